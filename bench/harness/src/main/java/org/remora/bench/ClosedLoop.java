@@ -1,5 +1,6 @@
 package org.remora.bench;
 
+import java.util.Arrays;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -27,6 +28,9 @@ final class ClosedLoop {
   private final AtomicLong failed = new AtomicLong();
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
 
+  /** Commands are copied from here. Computing each byte would take longer than a fast append. */
+  private final byte[] pattern;
+
   /** The number of submitted commands. It makes each command of a run different. */
   private long submitted;
 
@@ -34,6 +38,10 @@ final class ClosedLoop {
     this.subject = subject;
     this.outstanding = outstanding;
     this.bytes = bytes;
+    pattern = new byte[bytes + 256];
+    for (int i = 0; i < pattern.length; i++) {
+      pattern[i] = (byte) i;
+    }
   }
 
   /**
@@ -121,9 +129,10 @@ final class ClosedLoop {
   }
 
   private byte[] command(long number) {
-    byte[] command = new byte[bytes];
-    for (int i = 0; i < bytes; i++) {
-      command[i] = (byte) (i < Long.BYTES ? number >>> (Byte.SIZE * i) : 31 * number + i);
+    int from = (int) (31 * number) & 0xff;
+    byte[] command = Arrays.copyOfRange(pattern, from, from + bytes);
+    for (int i = 0; i < Math.min(bytes, Long.BYTES); i++) {
+      command[i] = (byte) (number >>> (Byte.SIZE * i));
     }
     return command;
   }

@@ -46,7 +46,8 @@ public record Contender(
         path,
         subject.getName(),
         Peer.entries(System.getProperty("java.class.path", "")),
-        List.of(),
+        // A fixed heap. While a heap grows, the JVM stops for seconds to touch the new pages.
+        List.of("-Xmx1g"),
         options);
   }
 }
