@@ -21,7 +21,9 @@ import org.remora.memory.Value;
  * than all the other work for the record.
  */
 final class RecordWriter {
-  private static final int BUFFER_BYTES = 1 << 20;
+  /** Small enough to stay in the processor's cache until the system has copied it. */
+  private static final int BUFFER_BYTES = 256 << 10;
+
   private static final long QUEUE_BYTES_MAX = 256L << 20;
   private static final long LOOK_MILLIS = 10;
   private static final int EMPTY_LOOKS_MAX = 10;
