@@ -5,7 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A client of a memory that forwards every call to another client, unless a subclass overrides the
- * method. {@link ForwardingProcess} does the same for a process. Used on the event loop only.
+ * method. {@link ForwardingProcess} does the same for a process. {@link #readRangeFrom} calls
+ * {@link #readRange} of this client, so that a subclass sees every read. Used on the event loop
+ * only.
  */
 public class ForwardingMemory implements Memory {
   /** The client to which this one forwards. */

@@ -60,6 +60,17 @@ public interface Memory {
    */
   void readRange(Region region, int first, int count, RangeCompletion completion);
 
+  /**
+   * As {@link #readRange}, for a caller that needs only the values from a certain number on. The
+   * number of a value is its first 8 bytes, unsigned and big-endian. The memory may answer with ⊥
+   * in place of a value whose number is below {@code least}, which saves the transfer of old
+   * entries of a ring buffer. It may also answer with the value.
+   */
+  default void readRangeFrom(
+      long least, Region region, int first, int count, RangeCompletion completion) {
+    readRange(region, first, count, completion);
+  }
+
   /** Writes one register, atomically. */
   void write(Region region, int register, Value value, Completion completion);
 

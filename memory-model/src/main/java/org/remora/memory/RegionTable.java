@@ -1,5 +1,6 @@
 package org.remora.memory;
 
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * never trusted.
  */
 public final class RegionTable {
-  private static final Value ZERO_WORD = Value.ofWord(0);
+  private static final Value[] NO_VALUES = {};
 
   /** The tag of an operation that has none; no region is ever in such an epoch. */
   public static final long UNTAGGED = -1;
@@ -81,7 +82,7 @@ public final class RegionTable {
       return null;
     }
     synchronized (state) {
-      return mayRead(state, process, epoch) ? state.get(register) : null;
+      return mayRead(state, process, epoch) ? state.registers.get(register) : null;
     }
   }
 
@@ -103,10 +104,74 @@ public final class RegionTable {
         return null;
       }
       for (int i = 0; i < count; i++) {
-        values[i] = state.get(first + i);
+        values[i] = state.registers.get(first + i);
       }
     }
     return Collections.unmodifiableList(Arrays.asList(values));
+  }
+
+  /**
+   * As {@link #readRange(int, long, int, int, int)}, for a host that only sends the values. Their
+   * storage stays reusable for later writes.
+   */
+  public @Nullable Loan borrowRange(int process, long epoch, int region, int first, int count) {
+    State state = find(region, first, count);
+    if (state == null) {
+      return null;
+    }
+    Value[] values = new Value[count];
+    synchronized (state) {
+      if (!mayRead(state, process, epoch)) {
+        return null;
+      }
+      state.registers.lend(first, values);
+    }
+    return new Loan(state, values);
+  }
+
+  /**
+   * The values of a range, borrowed from the table. They are valid only until {@link #close}: after
+   * that, writes may change their bytes. Used by one thread at a time.
+   */
+  public static final class Loan implements AutoCloseable {
+    private final State state;
+    private Value[] values;
+
+    private Loan(State state, Value[] values) {
+      this.state = state;
+      this.values = values;
+    }
+
+    /** The number of values; 0 once the loan is closed. */
+    public int size() {
+      return values.length;
+    }
+
+    /** The value at {@code index}, from 0. */
+    public Value get(int index) {
+      return values[index];
+    }
+
+    /** Replaces old values by ⊥, as {@link Memory#readRangeFrom} allows. */
+    public void omitBelow(long least) {
+      for (int i = 0; i < values.length; i++) {
+        Value value = values[i];
+        if (value.length() >= Long.BYTES && Long.compareUnsigned(value.longAt(0), least) < 0) {
+          values[i] = Value.BOTTOM;
+        }
+      }
+    }
+
+    /** Gives the values back. Without effect the second time. */
+    @Override
+    public void close() {
+      if (values.length > 0) {
+        values = NO_VALUES;
+        synchronized (state) {
+          state.registers.giveBack();
+        }
+      }
+    }
   }
 
   /** Writes a register for {@code process}. */
@@ -126,7 +191,30 @@ public final class RegionTable {
       if (!mayWrite(state, process, epoch, register)) {
         return Outcome.NAK;
       }
-      state.set(register, value);
+      state.registers.set(register, value);
+      return Outcome.ACK;
+    }
+  }
+
+  /**
+   * As {@link #write(int, long, int, int, Value)}, with a copy of the {@code length} bytes of
+   * {@code source} from index {@code from} on. The copy reuses the register's storage where
+   * possible.
+   *
+   * @throws IndexOutOfBoundsException if the bytes are not all there
+   */
+  public Outcome write(
+      int process, long epoch, int region, int register, ByteBuffer source, int from, int length) {
+    Objects.checkFromIndexSize(from, length, source.limit());
+    State state = find(region, register, 1);
+    if (state == null || !state.holds(length)) {
+      return Outcome.NAK;
+    }
+    synchronized (state) { // one lock for the check and the access, as above
+      if (!mayWrite(state, process, epoch, register)) {
+        return Outcome.NAK;
+      }
+      state.registers.copyIn(register, source, from, length);
       return Outcome.ACK;
     }
   }
@@ -142,9 +230,9 @@ public final class RegionTable {
       if (!mayRead(state, process, UNTAGGED) || !mayWrite(state, process, UNTAGGED, register)) {
         return OptionalLong.empty();
       }
-      long before = state.get(register).word();
+      long before = state.registers.get(register).word();
       if (before == expected) {
-        state.set(register, Value.ofWord(desired));
+        state.registers.set(register, Value.ofWord(desired));
       }
       return OptionalLong.of(before);
     }
@@ -238,7 +326,7 @@ public final class RegionTable {
           "this memory has no register " + register + " of region " + region);
     }
     synchronized (state) {
-      return state.get(register);
+      return state.registers.get(register);
     }
   }
 
@@ -262,7 +350,7 @@ public final class RegionTable {
                   + value);
     }
     synchronized (state) {
-      state.set(register, value);
+      state.registers.set(register, value);
     }
   }
 
@@ -348,21 +436,14 @@ public final class RegionTable {
 
   /** A region's permission and registers, guarded by this object's lock. */
   private static final class State {
-    private static final int PAGE_SHIFT = 5;
-    private static final int PAGE = 1 << PAGE_SHIFT;
-
     final Region region;
+    final Registers registers;
     final @Nullable Fence fence;
     Permission permission;
 
-    /**
-     * The registers in pages, up to the highest page written so far; a null page or register has
-     * the initial content. So a large region with few used registers takes little space.
-     */
-    private @Nullable Value[] @Nullable [] pages = new Value[0][];
-
     State(Region region) {
       this.region = region;
+      registers = new Registers(region);
       permission = region.initial();
       fence = region.legalChange() instanceof LegalChange.Fenced policy ? new Fence(policy) : null;
     }
@@ -373,34 +454,11 @@ public final class RegionTable {
     }
 
     boolean holds(Value value) {
-      return !value.isBottom()
-          && (region.words()
-              ? value.length() == Long.BYTES
-              : value.length() <= region.registerBytes());
+      return !value.isBottom() && holds(value.length());
     }
 
-    Value get(int register) {
-      int page = register >> PAGE_SHIFT;
-      @Nullable Value[] found = page < pages.length ? pages[page] : null;
-      Value value = found == null ? null : found[register & (PAGE - 1)];
-      if (value != null) {
-        return value;
-      }
-      return region.words() ? ZERO_WORD : Value.BOTTOM;
-    }
-
-    void set(int register, Value value) {
-      int page = register >> PAGE_SHIFT;
-      if (page >= pages.length) {
-        int most = ((region.registers() - 1) >> PAGE_SHIFT) + 1;
-        pages = Arrays.copyOf(pages, (int) Math.min(most, Math.max(page + 1L, 2L * page)));
-      }
-      @Nullable Value[] found = pages[page];
-      if (found == null) {
-        found = new Value[Math.min(PAGE, region.registers() - (page << PAGE_SHIFT))];
-        pages[page] = found;
-      }
-      found[register & (PAGE - 1)] = value;
+    boolean holds(int length) {
+      return region.words() ? length == Long.BYTES : length <= region.registerBytes();
     }
   }
 }

@@ -69,6 +69,20 @@ public final class Value {
     return new Value(bytes, 0, bytes.length);
   }
 
+  /** The size of the storage that holds this value. */
+  int capacity() {
+    return bytes.length;
+  }
+
+  /**
+   * A copy of other bytes, in the storage of this value. That destroys this value, so nobody else
+   * may hold it: see {@link Registers}.
+   */
+  Value overwrite(ByteBuffer source, int from, int count) {
+    source.get(from, bytes, 0, count);
+    return new Value(bytes, 0, count);
+  }
+
   /** The 8 bytes of {@code word}, big-endian: the content of a register of a region of words. */
   public static Value ofWord(long word) {
     byte[] bytes = new byte[Long.BYTES];

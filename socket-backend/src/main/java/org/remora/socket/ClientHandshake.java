@@ -17,6 +17,7 @@ final class ClientHandshake {
   private boolean mistrusted;
   private long incarnation;
   private boolean knowsFences;
+  private boolean omitsOldValues;
 
   ClientHandshake(Connection connection, Security security, Identity self, Identity peer) {
     this.connection = connection;
@@ -33,6 +34,11 @@ final class ClientHandshake {
   /** Whether the server is a memory host that knows fences. */
   boolean knowsFences() {
     return knowsFences;
+  }
+
+  /** Whether the server is a memory host that can omit old values from a range. */
+  boolean omitsOldValues() {
+    return omitsOldValues;
   }
 
   /** Whether the server has proven its identity. */
@@ -92,6 +98,7 @@ final class ClientHandshake {
     }
     incarnation = challenge.incarnation();
     knowsFences = challenge.knowsFences();
+    omitsOldValues = challenge.omitsOldValues();
     challenged = true;
     connection.send(Wire.PROOF, 0, proof);
     return true;

@@ -43,6 +43,9 @@ final class Handshake {
   /** The first bytes of the nonce of a memory host that knows fences. */
   private static final long FENCE_MAGIC = 0x524d5241464e4331L; // RMRAFNC1
 
+  /** The next bytes of that nonce, if the host can omit old values from a range. */
+  private static final int OMITS_MAGIC = 0x46524f4d; // FROM
+
   private static final int PROCESS_KIND = 1;
   private static final int MEMORY_KIND = 2;
   private static final byte[] CLIENT = "remora client".getBytes(StandardCharsets.UTF_8);
@@ -156,6 +159,12 @@ final class Handshake {
       return new ValueReader(nonce).takeLong() == FENCE_MAGIC;
     }
 
+    /** Whether the server accepts {@link Wire#READ_RANGE_FROM}. */
+    boolean omitsOldValues() {
+      ValueReader reader = new ValueReader(nonce);
+      return reader.takeLong() == FENCE_MAGIC && reader.takeInt() == OMITS_MAGIC;
+    }
+
     Value encode() {
       return new ValueWriter(NONCE_BYTES + 8 + proof.length())
           .putBytes(nonce)
@@ -182,9 +191,13 @@ final class Handshake {
     return Authentication.nonce(run.greeting());
   }
 
-  /** The nonce of a host that knows fences, of which 24 bytes are random. */
-  static Value nonceOfFences() {
-    return Authentication.nonce(new ValueWriter(Long.BYTES).putLong(FENCE_MAGIC).toValue());
+  /** The nonce of a memory host. It names the operations that the host has; 20 bytes are random. */
+  static Value nonceOfHost() {
+    return Authentication.nonce(
+        new ValueWriter(Long.BYTES + Integer.BYTES)
+            .putLong(FENCE_MAGIC)
+            .putInt(OMITS_MAGIC)
+            .toValue());
   }
 
   /** A number that is unique except with negligible probability; not 0. */

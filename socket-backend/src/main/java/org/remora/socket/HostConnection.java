@@ -3,7 +3,6 @@ package org.remora.socket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;
@@ -52,8 +51,8 @@ final class HostConnection extends Frames implements Runnable {
   private volatile boolean closed;
   private int sequence;
 
-  /** The values of a range that are still to be put into the current answer. */
-  private List<Value> range = List.of();
+  /** The range that the current answer still lacks values of; null if there is none. */
+  private RegionTable.@Nullable Loan range;
 
   private int rangeNext;
 
@@ -97,6 +96,7 @@ final class HostConnection extends Frames implements Runnable {
       close("the connection broke", e);
     } finally {
       close("the connection's thread has ended", null);
+      endRange();
       host.ended(this);
     }
   }
@@ -134,7 +134,7 @@ final class HostConnection extends Frames implements Runnable {
   }
 
   private void answer() throws IOException {
-    while (unsentBytes() > 0 || rangeNext < range.size()) {
+    while (unsentBytes() > 0 || (range != null && !closed)) {
       fillRange();
       drain();
     }
@@ -147,10 +147,7 @@ final class HostConnection extends Frames implements Runnable {
 
   @Override
   boolean isPaused() {
-    return stalled
-        || unsentBytes() >= UNSENT_BYTES_MAX
-        || rangeNext < range.size()
-        || (isProven() && !seated);
+    return stalled || unsentBytes() >= UNSENT_BYTES_MAX || range != null || (isProven() && !seated);
   }
 
   @Override
@@ -200,12 +197,15 @@ final class HostConnection extends Frames implements Runnable {
     return switch (type) {
       case Wire.READ -> bytes == 8 && read(process, in, from);
       case Wire.READ_RANGE ->
-          bytes == 12 && readRange(type, process, RegionTable.UNTAGGED, in, from);
+          bytes == 12 && readRange(type, process, RegionTable.UNTAGGED, 0, in, from);
+      case Wire.READ_RANGE_FROM ->
+          bytes == 20
+              && readRange(type, process, RegionTable.UNTAGGED, in.getLong(from + 12), in, from);
       case Wire.WRITE ->
           bytes >= 8 && write(type, process, RegionTable.UNTAGGED, in, from, from + 8, bytes - 8);
       case Wire.WISH -> bytes == 12 && wish(process, in, from);
       case Wire.READ_RANGE_AT ->
-          bytes == 20 && readRange(type, process, in.getLong(from + 12), in, from);
+          bytes == 20 && readRange(type, process, in.getLong(from + 12), 0, in, from);
       case Wire.WRITE_AT ->
           bytes >= 16
               && write(type, process, in.getLong(from + 8), in, from, from + 16, bytes - 16);
@@ -272,34 +272,39 @@ final class HostConnection extends Frames implements Runnable {
     return true;
   }
 
-  private boolean readRange(int type, int process, long epoch, ByteBuffer in, int at) {
+  private boolean readRange(int type, int process, long epoch, long least, ByteBuffer in, int at) {
     if (in.getInt(at + 8) > RANGE_MAX) {
       return false;
     }
-    List<Value> values =
-        host.memory.table.readRange(
+    RegionTable.Loan values =
+        host.memory.table.borrowRange(
             process, epoch, in.getInt(at), in.getInt(at + 4), in.getInt(at + 8));
     if (values == null) {
       return answer(type, Outcome.NAK);
     }
+    range = values;
+    rangeNext = 0;
+    values.omitBelow(least);
     long bytes = 0;
-    for (Value value : values) {
-      bytes += sizeOf(value);
+    for (int i = 0; i < values.size(); i++) {
+      bytes += sizeOf(values.get(i));
     }
     if (bytes > RANGE_BYTES_MAX) {
       return false;
     }
     begin(type | Wire.ANSWER, sequence - 1, Math.toIntExact(1 + bytes), 1).put((byte) Wire.ACK);
-    range = values;
-    rangeNext = 0;
     fillRange();
     return true;
   }
 
   /** Continues the answer to a range read, as far as there is room. */
   private void fillRange() {
-    while (rangeNext < range.size() && unsentBytes() < UNSENT_BYTES_MAX) {
-      Value value = range.get(rangeNext);
+    RegionTable.Loan values = range;
+    if (values == null) {
+      return;
+    }
+    while (rangeNext < values.size() && unsentBytes() < UNSENT_BYTES_MAX) {
+      Value value = values.get(rangeNext);
       int size = sizeOf(value);
       if (unsentBytes() > 0 && size > UNSENT_BYTES_MAX - unsentBytes()) {
         break; // it goes into the buffer when that has been sent
@@ -307,18 +312,24 @@ final class HostConnection extends Frames implements Runnable {
       put(room(size), value);
       rangeNext++;
     }
-    if (rangeNext == range.size() && rangeNext > 0) {
-      range = List.of();
-      rangeNext = 0;
+    if (rangeNext == values.size()) {
+      endRange();
+    }
+  }
+
+  private void endRange() {
+    if (range != null) {
+      range.close();
+      range = null;
     }
   }
 
   private boolean write(
       int type, int process, long epoch, ByteBuffer in, int at, int valueAt, int bytes) {
-    Value value = Value.copyOf(in, valueAt, bytes);
     try {
       return answer(
-          type, host.memory.write(process, epoch, in.getInt(at), in.getInt(at + 4), value));
+          type,
+          host.memory.write(process, epoch, in.getInt(at), in.getInt(at + 4), in, valueAt, bytes));
     } catch (HostMemory.FullException full) {
       return stall(full);
     }

@@ -1,6 +1,7 @@
 package org.remora.socket;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -304,19 +305,21 @@ final class HostMemory {
     return true;
   }
 
-  /** As {@link RegionTable#write(int, long, int, int, Value)}. */
-  Outcome write(int process, long epoch, int region, int register, Value value)
+  /** As {@link RegionTable#write(int, long, int, int, ByteBuffer, int, int)}. */
+  Outcome write(
+      int process, long epoch, int region, int register, ByteBuffer source, int from, int length)
       throws FullException {
     Journal kept = journal;
     if (kept == null) {
-      return writeInMemory(process, epoch, region, register, value);
+      return writeInMemory(process, epoch, region, register, source, from, length);
     }
+    Value value = Value.copyOf(source, from, length);
     // The journal has the same order as the memory. Its room is reserved before the memory changes,
     // because a value that others may have read must not be lost.
     synchronized (kept) {
       kept.reserve(value.length());
       synchronized (kept.showing) {
-        Outcome outcome = writeInMemory(process, epoch, region, register, value);
+        Outcome outcome = writeInMemory(process, epoch, region, register, source, from, length);
         if (outcome == Outcome.ACK) {
           keep(kept, region, register, value);
         }
@@ -387,12 +390,15 @@ final class HostMemory {
     written.computeIfAbsent(region, r -> new BitSet()).set(register);
   }
 
-  private Outcome writeInMemory(int process, long epoch, int region, int register, Value value)
+  private Outcome writeInMemory(
+      int process, long epoch, int region, int register, ByteBuffer source, int from, int length)
       throws FullException {
     Counted found = counted(region);
     if (found == null || !table.has(region, register)) {
-      return table.write(process, epoch, region, register, value);
+      return table.write(process, epoch, region, register, source, from, length);
     }
+    // A counted region gets a value of its exact size, because reused storage may be larger.
+    Value value = Value.copyOf(source, from, length);
     synchronized (found) {
       long more = growth(region, register, value);
       take(more);

@@ -87,6 +87,10 @@ final class MemoryConnection extends Connection implements RemoteConnection {
     return open && !isClosed();
   }
 
+  boolean awaitsAnswer() {
+    return open && memory.awaited() != null;
+  }
+
   @Override
   void connected() {
     handshake.greet(Handshake.MEMORY, process.run(), 0);
@@ -175,6 +179,12 @@ final class MemoryConnection extends Connection implements RemoteConnection {
               .putInt(operation.register)
               .putInt(operation.count)
               .putLong(operation.epoch);
+      case Wire.READ_RANGE_FROM ->
+          begin(type, number, 20)
+              .putInt(region)
+              .putInt(operation.register)
+              .putInt(operation.count)
+              .putLong(operation.least);
       case Wire.WRITE_AT -> {
         Value value = Objects.requireNonNull(operation.value);
         value.putInto(
@@ -189,16 +199,24 @@ final class MemoryConnection extends Connection implements RemoteConnection {
   }
 
   /** The type of the frame that carries an operation. */
-  private static int type(Operation operation) {
+  private int type(Operation operation) {
     return switch (operation.kind) {
       case READ -> Wire.READ;
-      case READ_RANGE -> operation.tagged ? Wire.READ_RANGE_AT : Wire.READ_RANGE;
+      case READ_RANGE ->
+          operation.tagged
+              ? Wire.READ_RANGE_AT
+              : mayOmit(operation) ? Wire.READ_RANGE_FROM : Wire.READ_RANGE;
       case WRITE -> operation.tagged ? Wire.WRITE_AT : Wire.WRITE;
       case COMPARE_AND_SWAP -> Wire.COMPARE_AND_SWAP;
       case CHANGE_PERMISSION -> Wire.CHANGE_PERMISSION;
       case DEFINE -> Wire.DEFINE;
       case WISH -> Wire.WISH;
     };
+  }
+
+  /** Whether the host may omit old values from a range. A word is never ⊥, so it is always sent. */
+  private boolean mayOmit(Operation operation) {
+    return operation.least != 0 && handshake.omitsOldValues() && !regionOf(operation).words();
   }
 
   @Override
@@ -331,7 +349,7 @@ final class MemoryConnection extends Connection implements RemoteConnection {
         memory.ended(operation, Outcome.ACK, value, List.of(), 0, "");
         return true;
       }
-      case Wire.READ_RANGE, Wire.READ_RANGE_AT -> {
+      case Wire.READ_RANGE, Wire.READ_RANGE_AT, Wire.READ_RANGE_FROM -> {
         List<Value> values = values(operation, in, from, to);
         if (values == null) {
           return false;

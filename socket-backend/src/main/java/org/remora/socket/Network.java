@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.Waiter;
@@ -42,15 +43,17 @@ final class Network implements Waiter {
   final Sockets sockets;
   final SplittableRandom jitter = new SplittableRandom();
   private final int self;
-  private final int looks;
+  private final Spinning spinning;
+  private final BooleanSupplier awaitsAnswer;
   private final List<Ticking> ticking = new ArrayList<>();
 
   /** Connections from other processes, the oldest first. */
   private final Set<LinkReceiver> accepted = new LinkedHashSet<>();
 
-  Network(int self, int looks) throws IOException {
+  Network(int self, int looks, BooleanSupplier awaitsAnswer) throws IOException {
     this.self = self;
-    this.looks = looks;
+    this.awaitsAnswer = awaitsAnswer;
+    spinning = new Spinning(looks);
     sockets = new Sockets();
   }
 
@@ -140,11 +143,12 @@ final class Network implements Waiter {
 
   @Override
   public int looks() {
-    return looks;
+    return spinning.looks();
   }
 
   @Override
   public boolean look() throws IOException {
+    spinning.looked();
     return sockets.look();
   }
 
@@ -156,10 +160,12 @@ final class Network implements Waiter {
   @Override
   public void flush() {
     sockets.flush();
+    spinning.turnEnded(awaitsAnswer.getAsBoolean());
   }
 
   @Override
   public void await(long nanosMax) throws IOException {
+    spinning.blocks();
     if (nanosMax == Long.MAX_VALUE) {
       sockets.await(0);
     } else if (nanosMax > NEAR_NANOS) {

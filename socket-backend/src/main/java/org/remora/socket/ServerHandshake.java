@@ -102,7 +102,7 @@ final class ServerHandshake {
         || said.tls() != tls) {
       return refuse(Handshake.Refusal.WRONG_PLACE);
     }
-    Value nonce = service == Handshake.MEMORY ? Handshake.nonceOfFences() : Authentication.nonce();
+    Value nonce = service == Handshake.MEMORY ? Handshake.nonceOfHost() : Authentication.nonce();
     Value own = Value.EMPTY;
     if (security instanceof PreSharedKeys keys) {
       byte @Nullable [] key = keys.key(self, said.from());

@@ -82,7 +82,8 @@ public final class SocketProcess implements Node {
     this.settings = settings;
     self = settings.self;
     group = settings.group;
-    network = new Network(self, settings.looks);
+    transport = new SocketTransport(this);
+    network = new Network(self, settings.looks, transport::awaitsAnswer);
     loop = new EventLoop("remora-process-" + self, this::failed, network);
     network.listen(listener, this);
     listening = group.processes().get(self - 1).of(listener);
@@ -91,7 +92,6 @@ public final class SocketProcess implements Node {
     coin = new LocalCoin(random, loop);
     Signer given = settings.signer;
     signer = given == null ? null : new CountingSigner(given, costs, loop);
-    transport = new SocketTransport(this);
     memories =
         new RemoteMemories(
             transport,
@@ -584,7 +584,8 @@ public final class SocketProcess implements Node {
     /**
      * How often the event loop polls its sockets before it blocks in the selector, {@value #LOOKS}
      * by default. One poll takes about a microsecond. More polls are faster where cores are idle,
-     * and slower where they are not.
+     * and slower where they are not. While the process waits for no memory's answer, it polls only
+     * as long as that finds work.
      */
     public Settings looks(int times) {
       if (times < 0) {

@@ -113,6 +113,16 @@ final class SocketTransport implements Transport, Network.Ticking {
     return trouble;
   }
 
+  /** Whether an operation is in flight to any memory. */
+  boolean awaitsAnswer() {
+    for (int i = 0; i < connections.size(); i++) {
+      if (connections.get(i).awaitsAnswer()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   void closed(MemoryConnection connection) {
     connections.remove(connection);
   }

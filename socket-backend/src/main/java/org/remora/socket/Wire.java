@@ -54,6 +54,9 @@ final class Wire {
   static final int READ_RANGE_AT = 24;
   static final int WRITE_AT = 25;
 
+  /** Only hosts that omit old values accept this: see Handshake.Challenge. */
+  static final int READ_RANGE_FROM = 26;
+
   static final int MESSAGE = 32;
   static final int RECEIVED = 33;
 

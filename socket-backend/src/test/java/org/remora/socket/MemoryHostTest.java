@@ -94,7 +94,7 @@ final class MemoryHostTest {
         switch (random.nextInt(4)) {
           case 0 -> client.bytes(bytes);
           case 1 -> client.frame(random.nextInt(256), random.nextInt(3), Value.of(bytes));
-          case 2 -> client.operation(random.nextInt(14, 26), Value.of(bytes));
+          case 2 -> client.operation(random.nextInt(14, 28), Value.of(bytes));
           default -> {
             ByteBuffer numbers = ByteBuffer.allocate(8 + 4 * random.nextInt(3));
             numbers.putInt(random.nextInt(2)).putInt(random.nextInt(-1, 6));
@@ -467,6 +467,38 @@ final class MemoryHostTest {
     }
   }
 
+  /** The host reuses the storage of registers, but not while an answer still needs it. */
+  @Test
+  void aSlowReaderGetsTheValuesThatItsReadFound() throws Exception {
+    int registers = 64;
+    byte[] bytes = new byte[512 << 10];
+    try (MemoryHost host = settings().start();
+        RawClient writer = RawClient.ready(host, 1, KEYS);
+        RawClient reader = RawClient.ready(host, 2, KEYS)) {
+      host.define(
+          Region.of(0, "ring", registers, bytes.length, Permission.open(3), LegalChange.NEVER));
+      for (int round = 1; round <= 2; round++) {
+        Arrays.fill(bytes, (byte) round);
+        for (int register = 0; register < registers; register++) {
+          writer.write(0, register, Value.of(bytes));
+          assertThat(writer.next()).isNotNull();
+        }
+        if (round == 1) {
+          reader.operation(
+              Wire.READ_RANGE,
+              Value.of(ByteBuffer.allocate(12).putInt(0).putInt(0).putInt(registers).array()));
+          await("the beginning of the answer", reader::hasInput);
+        }
+      }
+      Value answer = Objects.requireNonNull(reader.next()).body();
+      Arrays.fill(bytes, (byte) 1);
+      for (int register = 0; register < registers; register++) {
+        assertThat(answer.slice(5 + register * (4 + bytes.length), bytes.length))
+            .isEqualTo(Value.of(bytes));
+      }
+    }
+  }
+
   /** Writes to registers far apart need extra space, which counts towards the memory's limit. */
   @Test
   void registersFarApartAreCountedForWhatTheyTake() throws Exception {
@@ -477,7 +509,8 @@ final class MemoryHostTest {
     assertThatThrownBy(
             () -> {
               while (true) {
-                memory.write(1, RegionTable.UNTAGGED, 1, 32 * written[0], Value.of(new byte[1]));
+                memory.write(
+                    1, RegionTable.UNTAGGED, 1, 32 * written[0], ByteBuffer.allocate(1), 0, 1);
                 written[0]++;
               }
             })

@@ -4,6 +4,7 @@ import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.ByteBuffer;
@@ -117,6 +118,15 @@ final class RawClient implements AutoCloseable {
     Frame answer = Objects.requireNonNull(next());
     boolean bottom = answer.body.length() < 5 || answer.body.byteAt(1) < 0;
     return bottom ? Value.BOTTOM : answer.body.slice(5, answer.body.length() - 5);
+  }
+
+  /** Whether the host has sent something that was not read yet. */
+  boolean hasInput() {
+    try {
+      return in.available() > 0;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** The next frame; null at the end of the stream. */

@@ -116,6 +116,32 @@ final class SocketProcessTest {
   }
 
   @Test
+  void aHostOmitsOldValuesFromARange() throws Exception {
+    SocketProcess process = process(host().endpoint());
+    Region ring = Region.of(1, "ring", 5, 8, Permission.open(1), LegalChange.NEVER);
+    Region words = Region.ofWords(2, "words", 1, Permission.open(1), LegalChange.NEVER);
+    process.define(1, ring);
+    process.define(1, words);
+    // Numbers are unsigned: entries of a newer format have a high first byte, and must be seen.
+    List<Value> values =
+        List.of(Value.ofWord(6), Value.ofWord(7), Value.ofWord(-1), Value.of(new byte[7]));
+    CompletableFuture<List<Value>> ofRing = new CompletableFuture<>();
+    CompletableFuture<List<Value>> ofWords = new CompletableFuture<>();
+    process.execute(
+        () -> {
+          Memory memory = process.memory(1);
+          for (int i = 0; i < values.size(); i++) {
+            memory.write(ring, i, values.get(i), outcome -> {});
+          }
+          memory.readRangeFrom(7, ring, 0, 5, (outcome, found) -> ofRing.complete(found));
+          memory.readRangeFrom(7, words, 0, 1, (outcome, found) -> ofWords.complete(found));
+        });
+    assertThat(ofRing.get(30, TimeUnit.SECONDS))
+        .containsExactly(Value.BOTTOM, values.get(1), values.get(2), values.get(3), Value.BOTTOM);
+    assertThat(ofWords.get(30, TimeUnit.SECONDS)).containsExactly(Value.ofWord(0));
+  }
+
+  @Test
   void everyKindOfOperationEndsAsUnknown() throws Exception {
     MemoryHost host = host();
     Proxy proxy = open(new Proxy(host.endpoint(), 1));

@@ -153,7 +153,8 @@ final class Follower {
     int entries = layout.inARow(first, count);
     memories
         .way(memory)
-        .readRange(
+        .readRangeFrom(
+            first, // an entry begins with its index; the earlier ones are learned already
             layout.region,
             layout.registerOf(first),
             2 * entries,
@@ -202,7 +203,8 @@ final class Follower {
     ask(memory);
     memories
         .way(memory)
-        .readRange(
+        .readRangeFrom(
+            core.decided() + 1,
             core.layout().region,
             core.layout().registerOf(index),
             2,
@@ -239,11 +241,14 @@ final class Follower {
 
   /** How many entries to read at once where entries are as large as these. */
   private static int most(List<Value> registers) {
-    long bytes = 1;
-    for (int i = 0; i < registers.size(); i++) {
-      bytes += registers.get(i).length();
+    long bytes = 0;
+    int entries = 0; // positions that are empty, or were omitted, say nothing about the size
+    for (int i = 0; i < registers.size(); i += 2) {
+      int both = registers.get(i).length() + registers.get(i + 1).length();
+      bytes += both;
+      entries += both > 0 ? 1 : 0;
     }
-    long most = (long) READ_BYTES_MAX * (registers.size() / 2) / bytes;
+    long most = entries == 0 ? MANY : (long) READ_BYTES_MAX * entries / bytes;
     return (int) Math.max(FEW, Math.min(MANY, most));
   }
 

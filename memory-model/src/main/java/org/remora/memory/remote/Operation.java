@@ -2,6 +2,7 @@ package org.remora.memory.remote;
 
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.LegalChange;
+import org.remora.memory.Memory;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 
@@ -40,6 +41,9 @@ public class Operation {
 
   /** How many registers are read. */
   public int count;
+
+  /** The host may omit values whose number is lower; see {@link Memory#readRangeFrom}. */
+  public long least;
 
   /** The word that a compare-and-swap expects. */
   public long expected;

@@ -174,11 +174,23 @@ public final class RemoteMemory implements Memory {
 
   @Override
   public void readRange(Region region, int first, int count, RangeCompletion completion) {
-    readRange(region, first, count, false, 0, completion);
+    readRangeFrom(0, region, first, count, completion);
+  }
+
+  @Override
+  public void readRangeFrom(
+      long least, Region region, int first, int count, RangeCompletion completion) {
+    readRange(least, region, first, count, false, 0, completion);
   }
 
   private void readRange(
-      Region region, int first, int count, boolean tagged, long epoch, RangeCompletion completion) {
+      long least,
+      Region region,
+      int first,
+      int count,
+      boolean tagged,
+      long epoch,
+      RangeCompletion completion) {
     transport.check();
     Objects.requireNonNull(completion);
     region.checkRegisters(first, count);
@@ -198,6 +210,7 @@ public final class RemoteMemory implements Memory {
     if (operation != null) {
       operation.register = first;
       operation.count = count;
+      operation.least = least;
       operation.tagged = tagged;
       operation.epoch = epoch;
       send();
@@ -330,7 +343,7 @@ public final class RemoteMemory implements Memory {
 
     @Override
     public void readRange(Region region, int first, int count, RangeCompletion completion) {
-      RemoteMemory.this.readRange(region, first, count, true, epoch, completion);
+      RemoteMemory.this.readRange(0, region, first, count, true, epoch, completion);
     }
 
     @Override

@@ -1,0 +1,47 @@
+package org.remora.socket;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class SpinningTest {
+  private static final int LOOKS = 30;
+
+  private final Spinning spinning = new Spinning(LOOKS);
+
+  /** One turn and the wait after it; work arrives after ten polls or never. True if it polled. */
+  private boolean turn(boolean awaitsAnswer, boolean workArrivesSoon) {
+    spinning.turnEnded(awaitsAnswer);
+    boolean polls = spinning.looks() == LOOKS;
+    for (int i = 0; i < (polls ? 10 : 1); i++) {
+      spinning.looked();
+    }
+    if (!polls || !workArrivesSoon) {
+      spinning.blocks();
+    }
+    return polls;
+  }
+
+  @Test
+  void aFollowerPollsForItsAnswersButSeldomAfterThem() {
+    int inVain = 0;
+    for (int read = 0; read < 1_600; read++) {
+      assertThat(turn(true, true)).isTrue();
+      inVain += turn(false, false) ? 1 : 0;
+    }
+    assertThat(inVain).isBetween(100, 105);
+  }
+
+  @Test
+  void pollingResumesWhenWorkArrivesSoonAgain() {
+    for (int i = 0; i < 100; i++) {
+      turn(false, false);
+    }
+    for (int i = 0; i < Spinning.SKIPS_MAX; i++) {
+      turn(false, true);
+    }
+    for (int i = 0; i < 100; i++) {
+      assertThat(turn(false, true)).isTrue();
+    }
+  }
+}
