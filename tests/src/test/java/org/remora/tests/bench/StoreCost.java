@@ -26,7 +26,11 @@ import org.remora.socket.SocketProcess;
  */
 public final class StoreCost {
   private static final int MEMBERS = 3;
-  private static final int WARM_UP_ROUNDS = 10;
+
+  /** On two busy cores the JIT compiler needs about half a minute for the code of all loads. */
+  private static final int COMPILING_ROUNDS = 60;
+
+  private static final int WARM_UP_ROUNDS = 5;
   private static final int ROUNDS = Integer.getInteger("rounds", 40);
   private static final long ROUND_NANOS = 300_000_000;
   private static final PreSharedKeys KEY = PreSharedKeys.ofGroup(new byte[32]);
@@ -38,6 +42,12 @@ public final class StoreCost {
     Path directory = Path.of(args[0]);
     try (Group without = new Group(directory.resolve("without"), false);
         Group with = new Group(directory.resolve("with"), true)) {
+      for (int round = 0; round < COMPILING_ROUNDS; round++) {
+        Value command = Value.of(new byte[round % 2 == 0 ? 64 : 1024]);
+        int outstanding = round % 3 == 0 ? 1 : 64;
+        without.appendsPerSecond(command, outstanding);
+        with.appendsPerSecond(command, outstanding);
+      }
       compare(without, with, 1, 64);
       compare(without, with, 1, 1024);
       compare(without, with, 64, 64);
