@@ -37,6 +37,9 @@ final class Acceptors {
   /** By process: the number in the first Hello that it sent. */
   private final Map<Integer, Long> firstRuns = new TreeMap<>();
 
+  /** By process: the number in the last Hello that it sent. */
+  private final Map<Integer, Long> lastRuns = new TreeMap<>();
+
   /** The number of the prepare that asks what the acceptors know; 0 if they are not asked. */
   private long question;
 
@@ -123,6 +126,10 @@ final class Acceptors {
               ? new PaxosMessage.Rejected(run, Slot.NONE)
               : new PaxosMessage.RanBefore(run);
       links.send(from, answer.encode());
+      Long last = lastRuns.put(from, run);
+      if (check != null) {
+        check.greeted(from, last != null && last != run);
+      }
     } else if (check != null) {
       check.received(from, message, () -> received(from, message));
     } else {

@@ -24,12 +24,17 @@ import org.remora.memory.Region;
  *   <li>In {@link #PAXOS} and {@link #ALIGNED_PAXOS}, a majority of agents decides. The agents are
  *       the processes and, in Aligned Paxos, also the memories. A restarted process has forgotten
  *       its promises, so it proposes and learns, but no longer votes: it counts as a crashed agent.
- *       If {@code earlierRuns} is {@link EarlierRuns#UNKNOWN}, as by default between JVMs, a
- *       process asks the other agents about an earlier run before it votes. It waits up to 3
- *       seconds for a silent agent. <b>It misses a restart if all agents that know of the earlier
- *       run are silent for that long, or have restarted too.</b> Two values may then be decided. A
- *       {@link org.remora.memory.disk.StartFile} rules that out.
  * </ul>
+ *
+ * <p><b>Give each process of these two algorithms a {@link org.remora.memory.disk.StartFile}</b> if
+ * it runs in its own JVM and may be restarted. Safety then never depends on timing. Without the
+ * file, {@code earlierRuns} is {@link EarlierRuns#UNKNOWN}, and a process asks the other agents
+ * whether it has taken part before. It votes only when a majority, itself included, has answered,
+ * and it waits up to 3 seconds for the rest. It misses its restart only if every agent that knew
+ * the earlier run is silent for that long or has restarted too. Two values may then be decided. In
+ * Paxos this needs a majority of the processes to be restarted or silent; in Aligned Paxos one
+ * silent process can be enough. A process without a file cannot tell this case from a first start
+ * with a minority down, where it must vote.
  *
  * <p>A memory that restarts without its contents counts as crashed for good. A process that is
  * started afterwards cannot detect the loss, and must not join the instance. A host with an {@link

@@ -25,19 +25,21 @@ import org.slf4j.LoggerFactory;
  * join at p:
  *   send Hello(a random number) to the other processes;  read p's slot at every memory
  *   a process has received a different Hello from p, or a slot is not empty: never vote
- *   all processes have answered, and at most quorum − 2 memories have not: vote from now on
+ *   quorum − 1 other agents have answered, and the rest has answered or is overdue: vote from now on
  * </pre>
  *
  * <p>Safety. A vote of an earlier run matters only as a part of some proposer's quorum. A run
  * handles no message from a process until that process has answered the run's Hello. So if the
  * proposer was another process, that proposer knows the earlier run. If the earlier run was itself
  * the proposer, quorum − 1 other agents voted for it. Each of these agents is a process that knows
- * the run, or a memory in which the run wrote its slot.
+ * the run, or a memory in which the run wrote its slot. In both cases quorum − 1 agents had answered
+ * the earlier run before it voted, and the processes among them know it. In Paxos, a majority of
+ * the processes has therefore restarted or is silent whenever the check misses a run that voted.
  *
- * <p>Limit. The check stops waiting for a silent agent after {@link #WAIT_NANOS}, because a group
- * must be able to start without all its members. So it misses an earlier run if all agents that
- * know the run are silent for that long, or have restarted too. No check can do better without a
- * disk: the other agents see exactly the same as at a first start.
+ * <p>Limit. The check misses an earlier run if all agents that know the run have restarted too, or
+ * are silent for {@link #WAIT_NANOS} while quorum − 1 others answer. This run then sees exactly the
+ * same as at a first start with a minority down, where its vote is needed. In Aligned Paxos a
+ * single silent process can be enough, because a memory knows only the runs that wrote to it.
  */
 final class RestartCheck {
   /** Longer than a process may need before it sends its first message. */
@@ -53,7 +55,8 @@ final class RestartCheck {
   private final Links links;
   private final RightToVote right;
 
-  private final int silentMemoriesMax;
+  private final int memories;
+  private final int quorum;
   private final BitSet silentMemories = new BitSet();
 
   /** For each process that has not answered: the handling of its other messages. */
@@ -64,6 +67,9 @@ final class RestartCheck {
 
   /** Null before the start, and after the result. */
   private Clock.@Nullable Timer timeout;
+
+  /** Whether {@link #WAIT_NANOS} have passed since the start. */
+  private boolean overdue;
 
   /**
    * Prepares the check.
@@ -77,7 +83,8 @@ final class RestartCheck {
     this.links = links;
     this.right = right;
     silentMemories.set(1, memories + 1);
-    silentMemoriesMax = Math.max(0, Quorum.majority(process.processes() + memories) - 2);
+    this.memories = memories;
+    quorum = Quorum.majority(process.processes() + memories);
   }
 
   /** Starts the check, on the event loop. */
@@ -117,6 +124,17 @@ final class RestartCheck {
   }
 
   /**
+   * Repeats the Hello to a process that has sent its own, unless it knows this run. A process that
+   * has restarted must learn of this run again. Otherwise restarts of all processes, one after the
+   * other, would leave nobody who knows it.
+   */
+  void greeted(int from, boolean restarted) {
+    if (restarted || held.containsKey(from)) {
+      links.send(from, hello.encode());
+    }
+  }
+
+  /**
    * Takes the result of a read of this process's slot. Only the first result of a memory counts,
    * because later ones may show writes of this run.
    */
@@ -131,25 +149,57 @@ final class RestartCheck {
     if (found) {
       right.searched(true);
     }
-    boolean complete = awaited.isEmpty() && silentMemories.cardinality() <= silentMemoriesMax;
-    if (timeout != null && (complete || !right.isOpen())) {
+    if (timeout != null && (!right.isOpen() || mayEnd())) {
       timeout.cancel();
       timeout = null;
-      if (right.isOpen() && !held.isEmpty() && !warnedOfUnreachable) {
-        warnedOfUnreachable = true;
-        warn("the unreachable processes " + held.keySet());
+      if (right.isOpen() && !isConclusive()) {
+        warnOfDoubt();
       }
       right.searched(false);
     }
   }
 
-  private void expired() {
-    timeout = null;
-    warn(awaited.isEmpty() ? "memories " + silentMemories : "processes " + awaited);
-    right.searched(false);
+  private boolean mayEnd() {
+    boolean complete = awaited.isEmpty() && silentMemories.cardinality() <= Math.max(0, quorum - 2);
+    // No time limit applies to the quorum. Without one, nothing could be decided anyway.
+    return hasQuorum() && (complete || overdue);
   }
 
-  private void warn(String silent) {
+  /** Whether this process and the agents that have answered are a quorum. */
+  private boolean hasQuorum() {
+    return process.processes() + memories - silentAgents() >= quorum;
+  }
+
+  private int silentAgents() {
+    return held.size() + silentMemories.cardinality();
+  }
+
+  /** Whether the silent agents are too few to be all that know an earlier run. */
+  private boolean isConclusive() {
+    return held.size() < Math.max(1, quorum - 1 - memories)
+        && silentAgents() < Math.max(1, quorum - 1);
+  }
+
+  private void expired() {
+    overdue = true;
+    if (!hasQuorum()) {
+      LOG.warn(
+          "process {} does not vote in instance {} until a majority has answered it."
+              + " It has no answer from {}",
+          process.self(),
+          instance.number(),
+          silent());
+    }
+    answered(false);
+  }
+
+  private void warnOfDoubt() {
+    if (!overdue) {
+      if (warnedOfUnreachable) {
+        return;
+      }
+      warnedOfUnreachable = true;
+    }
     LOG.warn(
         "process {} assumes that it has not voted in instance {} before, but {} did not confirm"
             + " that. If the process has restarted, two values may be decided."
@@ -157,6 +207,13 @@ final class RestartCheck {
             + " after a restart it then votes in no instance",
         process.self(),
         instance.number(),
-        silent);
+        silent());
+  }
+
+  private String silent() {
+    List<String> names = new ArrayList<>();
+    held.keySet().forEach(other -> names.add("process " + other));
+    silentMemories.stream().forEach(memory -> names.add("memory " + memory));
+    return String.join(", ", names);
   }
 }

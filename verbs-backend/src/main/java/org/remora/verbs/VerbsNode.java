@@ -173,7 +173,8 @@ public final class VerbsNode implements Node {
 
     /**
      * Whether this process has run before under its number; unknown by default. {@link
-     * org.remora.memory.disk.StartFile} provides the value.
+     * org.remora.memory.disk.StartFile} provides the value. Set it for Paxos and Aligned Paxos:
+     * without it, they can miss a restart while other members are silent.
      */
     public Settings earlierRuns(EarlierRuns runs) {
       earlierRuns = Objects.requireNonNull(runs);
