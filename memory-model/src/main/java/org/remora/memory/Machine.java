@@ -35,8 +35,9 @@ public interface Machine {
    * As {@link #define}, for callers who need to know the result.
    *
    * @return completes when the memory has the region; exceptionally, with an {@link
-   *     IllegalArgumentException} that gives the reason, if it refuses. Does not complete while the
-   *     memory is unreachable
+   *     IllegalArgumentException} that gives the reason, if it refuses. That is a {@link
+   *     RegionConflictException} if another region has the id. Does not complete while the memory
+   *     is unreachable
    */
   default CompletableFuture<Void> defineAt(int memory, Region region) {
     try {

@@ -55,7 +55,7 @@ public final class RegionTable {
   /**
    * Adds a region in its initial state.
    *
-   * @throws IllegalArgumentException if there is one of the same id
+   * @throws RegionConflictException if there is one of the same id
    */
   public synchronized void define(Region region) {
     @Nullable State[] old = regions;
@@ -63,7 +63,7 @@ public final class RegionTable {
     @Nullable State[] grown =
         Arrays.copyOf(old, id < old.length ? old.length : Math.max(id + 1, 2 * old.length));
     if (grown[id] != null) {
-      throw new IllegalArgumentException(
+      throw new RegionConflictException(
           "region " + id + " is defined already, with the name " + grown[id].region.name());
     }
     grown[id] = new State(region);

@@ -1,5 +1,6 @@
 package org.remora.socket;
 
+import org.remora.memory.RegionConflictException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -256,10 +257,9 @@ final class HostMemory {
         return false;
       }
       Region other = Wire.decodeRegionOrNull(known);
-      throw new IllegalArgumentException(
-          "region "
-              + region.id()
-              + " is defined already with other settings; it was first defined as "
+      throw new RegionConflictException(
+          Wire.conflict(region.id())
+              + " with other settings; it was first defined as "
               + (other == null
                   ? "another region"
                   : other.name()

@@ -336,9 +336,12 @@ final class MemoryConnection extends Connection implements RemoteConnection {
     int bytes = to - from;
     if (!ack) {
       if (type == Wire.DEFINE) {
-        return end(operation, Outcome.NAK, Value.copyOf(in, from, bytes).asText());
+        String reason = Value.copyOf(in, from, bytes).asText();
+        int region = Objects.requireNonNull(operation.region).id();
+        memory.definitionRefused(operation, reason.startsWith(Wire.conflict(region)), reason);
+        return true;
       }
-      return bytes == 0 && end(operation, Outcome.NAK, "");
+      return bytes == 0 && end(operation, Outcome.NAK);
     }
     switch (type) {
       case Wire.READ -> {
@@ -365,13 +368,13 @@ final class MemoryConnection extends Connection implements RemoteConnection {
         return true;
       }
       default -> {
-        return bytes == 0 && end(operation, Outcome.ACK, "");
+        return bytes == 0 && end(operation, Outcome.ACK);
       }
     }
   }
 
-  private boolean end(Operation operation, Outcome outcome, String reason) {
-    memory.ended(operation, outcome, Value.BOTTOM, List.of(), 0, reason);
+  private boolean end(Operation operation, Outcome outcome) {
+    memory.ended(operation, outcome, Value.BOTTOM, List.of(), 0, "");
     return true;
   }
 

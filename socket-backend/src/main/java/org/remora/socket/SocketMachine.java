@@ -1,5 +1,6 @@
 package org.remora.socket;
 
+import org.remora.memory.RegionConflictException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -62,7 +63,7 @@ public final class SocketMachine implements RunningMachine {
     MemoryHost host = hosts.get(memory - 1);
     try {
       if (!host.memory.define(region)) {
-        throw new IllegalArgumentException("region " + region.id() + " is defined already");
+        throw new RegionConflictException("region " + region.id() + " is defined already");
       }
     } catch (HostMemory.FullException full) {
       throw new IllegalStateException("a memory without a journal reported a full journal", full);

@@ -70,6 +70,14 @@ final class Wire {
 
   private Wire() {}
 
+  /**
+   * The first words of the reason in a refused DEFINE if another region has the id. They are part
+   * of the protocol: the answer has no other field, and hosts of all releases send them.
+   */
+  static String conflict(int region) {
+    return "region " + region + " is defined already";
+  }
+
   /** The length of a value in an answer: −1 for ⊥. */
   static int wireLength(Value value) {
     return value.isBottom() ? -1 : value.length();

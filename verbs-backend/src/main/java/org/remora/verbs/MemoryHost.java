@@ -1,5 +1,6 @@
 package org.remora.verbs;
 
+import org.remora.memory.RegionConflictException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.BufferUnderflowException;
@@ -339,7 +340,7 @@ public final class MemoryHost implements Host {
         () -> {
           if (regions.get(region.id()) != null) {
             told.completeExceptionally(
-                new IllegalArgumentException("region " + region.id() + " is defined already"));
+                new RegionConflictException("region " + region.id() + " is defined already"));
             return;
           }
           untold.put(told, true);

@@ -559,8 +559,11 @@ final class VerbsConnection implements RemoteConnection {
   }
 
   private void defined(VerbsOperation definition, byte how) {
-    Outcome outcome = how == Wire.DONE ? Outcome.ACK : Outcome.NAK;
-    client.ended(definition, outcome, Value.BOTTOM, List.of(), 0, Wire.refusal(how));
+    if (how == Wire.DONE) {
+      client.ended(definition, Outcome.ACK, Value.BOTTOM, List.of(), 0, "");
+    } else {
+      client.definitionRefused(definition, how == Wire.DIFFERS, Wire.refusal(how));
+    }
     postWaiting();
   }
 

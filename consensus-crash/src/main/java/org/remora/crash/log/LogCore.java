@@ -1,5 +1,7 @@
 package org.remora.crash.log;
 
+import org.remora.memory.ProcessSet;
+import java.util.Objects;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -29,7 +31,8 @@ import org.slf4j.LoggerFactory;
  * that term. Otherwise they come from the {@link Follower} and from state transfers.
  */
 final class LogCore
-    implements Appends.Owner,
+    implements Admission.Owner,
+        Appends.Owner,
         Failures.Owner,
         Follower.Owner,
         Founding.Owner,
@@ -117,11 +120,8 @@ final class LogCore
 
   private long seekNanos;
 
-  /**
-   * Whether this replica must not lead yet, because its settings were not yet compared with the
-   * others'.
-   */
-  private boolean held;
+  /** Null if the settings are not compared with those of the memories. */
+  private @Nullable Admission admission;
 
   /** The reason why this replica has stopped; empty while it runs. */
   private String ended = "";
@@ -174,7 +174,11 @@ final class LogCore
   }
 
   /** Starts this replica; on the event loop. */
-  void start() {
+  @Override
+  public void start() {
+    if (closed) {
+      return;
+    }
     seekNanos = settings.timing().resendNanos();
     seekAt = process.clock().now() + seekNanos;
     keeper.recover();
@@ -471,18 +475,48 @@ final class LogCore
 
   @Override
   public boolean mayLead() {
-    return !held && (invited || configuration.replicas().contains(process.self()));
+    return (admission == null || admission.mayLead(configuration.memories()))
+        && (invited || configuration.replicas().contains(process.self()));
   }
 
-  /** Keeps this replica from leading until {@link #release}; to be called before the start. */
+  /** Leaves the call of {@link #start} to an {@link Admission}. May be called on any thread. */
   void hold() {
-    held = true;
+    Admission waiting = new Admission(this, process.memories(), configuration.memories());
+    admission = waiting;
+    process.execute(
+        () -> {
+          stand();
+          after(Admission.WAIT_NANOS, waiting::expired);
+        });
   }
 
-  void release() {
-    held = false;
-    stand();
-    advance();
+  Admission admission() {
+    return Objects.requireNonNull(admission);
+  }
+
+  @Override
+  public void admitted() {
+    if (!closed) {
+      stand();
+      advance();
+    }
+  }
+
+  @Override
+  public void waitsFor(ProcessSet silent) {
+    // From now on messages count as lost. They would pile up for as long as the memories are away.
+    links.onReceive((from, message) -> {});
+    silent.stream().forEach(listener::memorySilent);
+  }
+
+  @Override
+  public void answers(int memory) {
+    listener.memoryAnswers(memory);
+  }
+
+  @Override
+  public void refused(String why) {
+    leave(why, null);
   }
 
   /**
@@ -1091,6 +1125,7 @@ final class LogCore
       long said = answered == null ? -1 : answered.applied(p);
       applied.add(p == process.self() ? decided : said >= 0 ? said : reports.of(p));
     }
+    ProcessSet awaited = admission == null ? ProcessSet.none() : admission.awaited();
     return new ReplicaStatus(
         process.self(),
         current != null && current.isLeading(),
@@ -1099,8 +1134,8 @@ final class LogCore
         decided,
         Math.max(decided, claims.highest()),
         transfer.isActive(),
-        watch.isCutOff() || memories.isMajorityLost(),
-        watch.silent(),
+        watch.isCutOff() || memories.isMajorityLost() || !awaited.isEmpty(),
+        awaited.isEmpty() ? watch.silent() : awaited.stream().boxed().toList(),
         sessions.size(),
         configuration,
         applied,

@@ -307,14 +307,14 @@ public final class Replica {
     }
   }
 
-  /** Allows this replica to lead. */
-  void release() {
-    process.execute(core::release);
+  /** Reports that a memory has accepted this replica's settings. */
+  void acceptedAt(int memory) {
+    process.execute(() -> core.admission().accepted(memory));
   }
 
-  /** Stops this replica: its futures fail with the reason, and its listener is notified. */
-  void leave(String why) {
-    process.execute(() -> core.leave(why, null));
+  /** Reports that a memory has refused this replica's settings. */
+  void refusedAt(int memory, String why) {
+    process.execute(() -> core.admission().refused(memory, why));
   }
 
   private void check(Value command) {

@@ -1,5 +1,7 @@
 package org.remora.crash.log;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
@@ -30,6 +32,7 @@ public final class ReplicaStarter {
   private Archive archive = Archive.NONE;
   private @Nullable Omega omega;
   private boolean rehearses;
+  private boolean addsSessionLimits;
 
   ReplicaStarter(Node node, StateMachine machine, LogSettings settings) {
     this.node = Objects.requireNonNull(node);
@@ -90,55 +93,77 @@ public final class ReplicaStarter {
   }
 
   /**
-   * Starts the replica. It needs no memory to be reachable yet. It does not lead before a majority
-   * of the memories has accepted its settings. If half of them or more refuse, because the log
-   * began with other settings, the replica stops, and reports the reason ({@link
-   * ReplicaListener#ended}).
+   * Lets this replica record its limits on sessions at memories that have recorded only the log's
+   * ring and window. Such a record normally means the default limits. Use this only for a log with
+   * other limits that was begun by a build that did not record them. The limits of log n then take
+   * a region id of log n + 2,048.
+   */
+  public ReplicaStarter addSessionLimits() {
+    addsSessionLimits = true;
+    return this;
+  }
+
+  /**
+   * Starts the replica. It needs no memory to be reachable yet. It applies nothing before the
+   * memories have accepted its settings, and does not lead before a majority has. If half of them
+   * or more refuse, because the log began with other settings, the replica stops, and reports the
+   * reason ({@link ReplicaListener#ended}).
    */
   public Replica start() {
     int processes = node.processes();
-    Omega detector = omega;
-    CompletableFuture<Void> beats = CompletableFuture.completedFuture(null);
-    if (detector == null) {
-      int first = settings.processesOf(processes);
-      beats = node.defineAtMajority(HeartbeatOmega.region(first));
+    int first = settings.processesOf(processes);
+    List<Region> regions = new ArrayList<>();
+    if (omega == null) {
+      regions.add(HeartbeatOmega.region(first));
       if (first < processes) {
-        beats = CompletableFuture.allOf(beats, node.defineAtMajority(HeartbeatOmega.everybody()));
+        regions.add(HeartbeatOmega.everybody());
       }
-      detector = HeartbeatOmega.start(node, heartbeats.grownFrom(first));
     }
-    CompletableFuture<Void> entries =
-        node.defineAtMajority(ReplicatedLog.region(settings, processes));
+    regions.add(ReplicatedLog.region(settings, processes));
+    List<CompletableFuture<Void>> answers = new ArrayList<>();
+    for (int memory = 1; memory <= node.memories(); memory++) {
+      answers.add(defineAt(memory, regions));
+    }
+    Omega detector =
+        omega != null ? omega : HeartbeatOmega.start(node, heartbeats.grownFrom(first));
     Replica replica =
         ReplicatedLog.held(node, detector, machine, settings, members, listener, archive);
     if (rehearses) {
       node.execute(() -> Rehearsal.start(node));
     }
-    // The settings are compared only after the region was accepted. Otherwise a replica with a
-    // different ring could be the first to name the log's settings.
-    CompletableFuture<Void> agreed =
-        entries
-            .thenCompose(done -> compare(ReplicatedLog.ringAgreement(settings)))
-            .thenCompose(done -> compare(ReplicatedLog.sessionsAgreement(settings)));
-    var unused =
-        CompletableFuture.allOf(beats, agreed)
-            .whenComplete(
-                (done, refusal) -> {
-                  if (refusal == null) {
-                    replica.release();
-                  } else {
-                    Throwable cause = refusal.getCause() == null ? refusal : refusal.getCause();
-                    replica.leave(
-                        "the memories refuse this replica's settings: "
-                            + cause.getMessage()
-                            + difference(String.valueOf(cause.getMessage())));
-                  }
-                });
+    for (int m = 1; m <= answers.size(); m++) {
+      int memory = m;
+      var unused =
+          answers
+              .get(memory - 1)
+              .whenComplete(
+                  (done, refusal) -> {
+                    if (refusal == null) {
+                      replica.acceptedAt(memory);
+                    } else {
+                      replica.refusedAt(memory, describe(refusal));
+                    }
+                  });
+    }
     return replica;
   }
 
-  private CompletableFuture<Void> compare(Region agreement) {
-    return node.defineAtMajority(agreement).exceptionally(refusal -> differs(refusal, agreement));
+  /**
+   * Defines the regions at a memory, and then compares the settings. In the other order, a replica
+   * with a different ring could be the first to record its settings.
+   */
+  private CompletableFuture<Void> defineAt(int memory, List<Region> regions) {
+    return CompletableFuture.allOf(
+            regions.stream()
+                .map(region -> node.defineAt(memory, region))
+                .toArray(CompletableFuture<?>[]::new))
+        .thenCompose(done -> new SettingsRegion(node, settings, addsSessionLimits).compareAt(memory));
+  }
+
+  private String describe(Throwable refusal) {
+    Throwable cause = refusal.getCause() == null ? refusal : refusal.getCause();
+    String reason = String.valueOf(cause.getMessage());
+    return "the memories refuse this replica's settings: " + reason + difference(reason);
   }
 
   /** Describes how the settings differ, if the refusal says how large the log's region is there. */
@@ -162,19 +187,5 @@ public final class ReplicaStarter {
             + settings.ring()
             + " and entry-bytes "
             + settings.entryBytes();
-  }
-
-  /**
-   * Fails only if the memory has other settings. It may also refuse because this process may define
-   * no new region there: then it has no settings to compare. Every transport reports the first case
-   * with the words "defined already", which {@code RemoteLogConformance} checks.
-   */
-  private static @Nullable Void differs(Throwable refusal, Region agreement) {
-    Throwable cause = refusal.getCause() == null ? refusal : refusal.getCause();
-    if (String.valueOf(cause.getMessage()).contains("defined already")) {
-      throw new IllegalArgumentException(
-          cause.getMessage() + ". This replica expects a " + agreement.name(), cause);
-    }
-    return null;
   }
 }

@@ -6,10 +6,8 @@ import java.util.Objects;
 import java.util.function.IntFunction;
 import org.remora.crash.Omega;
 import org.remora.memory.Archive;
-import org.remora.memory.LegalChange;
 import org.remora.memory.Machine;
 import org.remora.memory.Node;
-import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
@@ -46,34 +44,6 @@ public final class ReplicatedLog {
    */
   public static Region regionAfter(LogSettings settings, int processes, int changes) {
     return new Layout(settings, processes, changes).region;
-  }
-
-  /**
-   * A region that is never written. Its name holds the settings that {@link #region} does not show.
-   * A memory refuses it to a replica whose settings differ, and answers with the name that it has.
-   */
-  static Region ringAgreement(LogSettings settings) {
-    return named(
-        settings.id() + 1, "log with ring " + settings.ring() + " and window " + settings.window());
-  }
-
-  /**
-   * As {@link #ringAgreement}, for the limits on sessions. They decide whether a command is
-   * applied, so replicas with different limits would diverge. Stored memories hold the name of the
-   * other region, which therefore cannot grow. The id follows that of the log's next generation.
-   */
-  static Region sessionsAgreement(LogSettings settings) {
-    return named(
-        settings.id() + Layout.GENERATION_IDS + 1,
-        "log with "
-            + settings.sessions()
-            + " sessions of "
-            + settings.sessionCommands()
-            + " commands");
-  }
-
-  private static Region named(int id, String name) {
-    return Region.of(id, name, 1, 1, Permission.soleWriter(1, 1), LegalChange.NEVER);
   }
 
   /** All processes and all memories. */
@@ -187,7 +157,7 @@ public final class ReplicatedLog {
     return replicas;
   }
 
-  /** As {@link #join}, but the replica does not lead before {@link Replica#release}. */
+  /** As {@link #join}, but the replica waits for its {@link Admission}. */
   static Replica held(
       ProcessContext process,
       Omega omega,
@@ -239,8 +209,9 @@ public final class ReplicatedLog {
     }
     if (held) {
       core.hold();
+    } else {
+      process.execute(core::start);
     }
-    process.execute(core::start);
     return new Replica(process, core);
   }
 }

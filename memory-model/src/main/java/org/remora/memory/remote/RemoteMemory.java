@@ -1,5 +1,6 @@
 package org.remora.memory.remote;
 
+import org.remora.memory.RegionConflictException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -94,6 +95,9 @@ public final class RemoteMemory implements Memory {
 
   /** Whether that connection has ended soon. */
   private boolean brief;
+
+  /** The word that a definition ends with if another region has its id. */
+  private static final long CONFLICT = 1;
 
   private record Definition(Region region, CompletableFuture<Void> defined) {}
 
@@ -535,6 +539,15 @@ public final class RemoteMemory implements Memory {
     }
   }
 
+  /**
+   * Ends a definition in flight that the host has refused.
+   *
+   * @param conflict whether the host has another region with that id
+   */
+  public void definitionRefused(Operation definition, boolean conflict, String reason) {
+    ended(definition, Outcome.NAK, Value.BOTTOM, List.of(), conflict ? CONFLICT : 0, reason);
+  }
+
   private void complete(
       Operation.Kind kind,
       Object completion,
@@ -548,11 +561,11 @@ public final class RemoteMemory implements Memory {
       case READ_RANGE -> ((RangeCompletion) completion).completed(outcome, values);
       case COMPARE_AND_SWAP, WISH -> ((WordCompletion) completion).completed(outcome, before);
       case WRITE, CHANGE_PERMISSION -> ((Completion) completion).completed(outcome);
-      case DEFINE -> defined((Definition) completion, outcome, reason);
+      case DEFINE -> defined((Definition) completion, outcome, before == CONFLICT, reason);
     }
   }
 
-  private void defined(Definition definition, Outcome outcome, String reason) {
+  private void defined(Definition definition, Outcome outcome, boolean conflict, String reason) {
     int region = definition.region.id();
     defining.remove(Integer.valueOf(region));
     if (!isBeingDefined(region)) {
@@ -578,9 +591,11 @@ public final class RemoteMemory implements Memory {
               + name
               + ": "
               + reason);
+      String message = "memory " + number + " refuses region " + name + ": " + reason;
       definition.defined.completeExceptionally(
-          new IllegalArgumentException(
-              "memory " + number + " refuses region " + name + ": " + reason));
+          conflict
+              ? new RegionConflictException(message)
+              : new IllegalArgumentException(message));
     }
   }
 

@@ -282,6 +282,23 @@ public abstract class RemoteLogConformance {
     assertThat(get(first.read(Value.EMPTY)).word()).isEqualTo(1);
   }
 
+  /** The replica tests for a region of earlier builds, with a definition that must be refused. */
+  @Test
+  void aReplicaWithOtherLimitsOnSessionsStopsAndNamesThem() throws Exception {
+    for (int i = 1; i <= MEMBERS; i++) {
+      start(i, host(i));
+    }
+    nodes[1] = node(1);
+    Replica first = starter(1, settings().withQueues(1024, 1024, 4096)).start();
+    get(first.append(Value.ofWord(1)));
+
+    nodes[2] = node(2);
+    Replica other = starter(2, settings().withQueues(1024, 1024, 2)).start();
+    assertThatThrownBy(() -> get(other.read(Value.EMPTY)))
+        .hasMessageContaining("2 sessions of 1024 commands");
+    assertThat(get(first.read(Value.EMPTY)).word()).isEqualTo(1);
+  }
+
   private ReplicaStarter starter(int self, LogSettings settings) {
     return ReplicatedLog.starter(nodes[self], new Sum(), settings).heartbeats(detector());
   }

@@ -1,5 +1,13 @@
 package org.remora.tests.log;
 
+import org.remora.memory.disk.FileArchive;
+import org.remora.memory.LegalChange;
+import org.remora.memory.Permission;
+import org.remora.memory.Region;
+import org.remora.crash.log.ReplicaStatus;
+import org.remora.crash.ScriptedOmega;
+import org.remora.crash.Omega;
+import java.util.concurrent.CompletableFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -32,6 +40,7 @@ import org.remora.socket.SocketProcess;
  */
 class ReplicaStarterTest {
   private static final LogSettings SETTINGS = LogSettings.of(1).withRing(64, 8);
+  private static final LogSettings FEW_SESSIONS = SETTINGS.withQueues(1024, 1024, 2);
   private static final PreSharedKeys KEY = PreSharedKeys.ofGroup(new byte[32]);
 
   /** Adds up how long the commands are. */
@@ -109,18 +118,143 @@ class ReplicaStarterTest {
     Replica first = start(process(1), SETTINGS);
     assertThat(first.append(Value.of("abc")).get(30, TimeUnit.SECONDS)).isNotNull();
 
-    Replica other = start(process(2), SETTINGS.withQueues(1024, 1024, 2));
+    Lengths machine = new Lengths();
+    assertRefused(ReplicatedLog.start(process(2), machine, FEW_SESSIONS), "and 2 sessions of 1024");
 
-    // The replica may follow the log until the memories have answered.
-    assertThatThrownBy(
-            () -> {
-              while (true) {
-                other.read(Value.EMPTY).get(30, TimeUnit.SECONDS);
-              }
-            })
-        .hasCauseInstanceOf(ClosedReplicaException.class)
-        .hasMessageContaining("log with 4096 sessions of 1024 commands");
+    assertThat(machine.query(Value.EMPTY)).as("applied").isEqualTo(Value.ofWord(0));
     assertThat(first.read(Value.EMPTY).get(30, TimeUnit.SECONDS)).isEqualTo(Value.ofWord(3));
+  }
+
+  @Test
+  void aReplicaWithTheDefaultLimitsEndsInALogWithOthers() throws Exception {
+    Replica first = start(process(1), FEW_SESSIONS);
+    assertThat(first.append(Value.of("abc")).get(30, TimeUnit.SECONDS)).isNotNull();
+
+    assertRefused(start(process(2), SETTINGS), "and 2 sessions of 1024");
+  }
+
+  @Test
+  void aReplicaWithOtherLimitsDoesNotApplyItsStore() throws Exception {
+    Path store = directory.resolve("store");
+    try (FileArchive archive = FileArchive.open(store, false);
+        SocketProcess process = process(1)) {
+      Replica first =
+          ReplicatedLog.starter(process, new Lengths(), SETTINGS).archive(archive).start();
+      assertThat(first.append(Value.of("abc")).get(30, TimeUnit.SECONDS)).isNotNull();
+      first.close().get(30, TimeUnit.SECONDS);
+    }
+
+    Lengths machine = new Lengths();
+    try (FileArchive archive = FileArchive.open(store, false);
+        SocketProcess process = process(1)) {
+      assertThat(archive.isEmpty()).isFalse();
+      assertRefused(
+          ReplicatedLog.starter(process, machine, FEW_SESSIONS).archive(archive).start(),
+          "2 sessions");
+    }
+    assertThat(machine.query(Value.EMPTY)).as("applied").isEqualTo(Value.ofWord(0));
+  }
+
+  @Test
+  void aLogLeavesTheRegionIdsOfOtherLogsAlone() throws Exception {
+    SocketProcess process = process(1);
+    Omega omega = ScriptedOmega.start(process, 1, List.of());
+    for (LogSettings settings : List.of(FEW_SESSIONS, LogSettings.of(1 + 2048).withRing(64, 8))) {
+      Replica replica =
+          ReplicatedLog.starter(process, new Lengths(), settings).omega(omega).start();
+      assertThat(replica.append(Value.of("abc")).get(30, TimeUnit.SECONDS)).isNotNull();
+    }
+  }
+
+  @Test
+  void theLimitsThatAnEarlierBuildRecordedStillCount() throws Exception {
+    SocketProcess process = process(1);
+    defineAsAnEarlierBuild(process, 2);
+    assertThat(start(process, FEW_SESSIONS).append(Value.of("abc")).get(30, TimeUnit.SECONDS))
+        .isNotNull();
+
+    assertRefused(start(process(2), SETTINGS.withQueues(1024, 1024, 3)), "log with 2 sessions");
+  }
+
+  @Test
+  void limitsThatAnEarlierBuildDidNotRecordAreAddedOnRequest() throws Exception {
+    SocketProcess process = process(1);
+    process.defineEverywhere(named(3, "log with ring 64 and window 8"));
+    Replica replica =
+        ReplicatedLog.starter(process, new Lengths(), FEW_SESSIONS).addSessionLimits().start();
+    assertThat(replica.append(Value.of("abc")).get(30, TimeUnit.SECONDS)).isNotNull();
+
+    assertThat(start(process(2), FEW_SESSIONS).read(Value.EMPTY).get(30, TimeUnit.SECONDS))
+        .isEqualTo(Value.ofWord(3));
+  }
+
+  @Test
+  void anEarlierBuildCanJoinALogWithTheDefaultLimits() throws Exception {
+    assertThat(start(process(1), SETTINGS).append(Value.of("abc")).get(30, TimeUnit.SECONDS))
+        .isNotNull();
+
+    defineAsAnEarlierBuild(process(2), 4096);
+  }
+
+  private static void defineAsAnEarlierBuild(SocketProcess process, int sessions) throws Exception {
+    for (int memory = 1; memory <= 3; memory++) {
+      for (Region region :
+          List.of(
+              named(3, "log with ring 64 and window 8"),
+              named(3 + 4096, "log with " + sessions + " sessions of 1024 commands"))) {
+        assertThat(process.defineAt(memory, region)).succeedsWithin(30, TimeUnit.SECONDS);
+      }
+    }
+  }
+
+  private static Region named(int id, String name) {
+    return Region.of(id, name, 1, 1, Permission.soleWriter(1, 1), LegalChange.NEVER);
+  }
+
+  private static void assertRefused(Replica replica, String reason) {
+    assertThatThrownBy(() -> replica.read(Value.EMPTY).get(30, TimeUnit.SECONDS))
+        .hasCauseInstanceOf(ClosedReplicaException.class)
+        .hasMessageContaining(reason);
+  }
+
+  /** The members are a minority of the memories that the process knows. */
+  @Test
+  void sparesThatDoNotRunDoNotStopTheLog() throws Exception {
+    for (int m = 4; m <= 6; m++) {
+      memories.add(Endpoint.unix(directory.resolve("m" + m)));
+    }
+    Replica replica =
+        ReplicatedLog.starter(process(1), new Lengths(), SETTINGS)
+            .members(ReplicatedLog.everybody(2, 3))
+            .start();
+
+    assertThat(replica.append(Value.of("abc")).get(30, TimeUnit.SECONDS)).isNotNull();
+  }
+
+  @Test
+  void aReplicaThatReachesNoMemoryReportsThatAndStartsLater() throws Exception {
+    end();
+    running.clear();
+    CompletableFuture<Integer> silent = new CompletableFuture<>();
+    Replica replica =
+        ReplicatedLog.starter(process(1), new Lengths(), SETTINGS)
+            .listener(
+                new ReplicaListener() {
+                  @Override
+                  public void memorySilent(int memory) {
+                    silent.complete(memory);
+                  }
+                })
+            .start();
+    CompletableFuture<Value> early = replica.append(Value.of("abc"));
+    assertThat(silent.get(30, TimeUnit.SECONDS)).isEqualTo(1);
+    assertThat(replica.status().get(30, TimeUnit.SECONDS).health())
+        .isEqualTo(ReplicaStatus.Health.CUT_OFF);
+
+    for (int m = 1; m <= 3; m++) {
+      running.add(MemoryHost.of(m, memories.get(m - 1), KEY).start());
+    }
+    assertThat(early.get(30, TimeUnit.SECONDS)).isEqualTo(Value.ofWord(3));
   }
 
   /**

@@ -1,0 +1,116 @@
+package org.remora.crash.log;
+
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Quorum;
+import org.remora.memory.Run;
+
+/**
+ * Decides when a starting replica may take part. It counts the memories that have accepted or
+ * refused the replica's settings. A replica with wrong settings could diverge from the others, so
+ * it applies nothing before a majority of the memories has accepted them, not even its own store.
+ *
+ * <p>The machine's memories may include spares and former members that do not run, and only the log
+ * says which are members. So after {@link #WAIT_NANOS} a replica also starts if some memories have
+ * accepted its settings and none has refused them. It leads only when a majority of the members has
+ * accepted them.
+ */
+final class Admission {
+  /** The replica, as far as this part needs it. */
+  interface Owner {
+    /** Loads the stored state, and begins to follow the log. Called at most once. */
+    void start();
+
+    /** {@link #mayLead} may have changed. Called only after {@link #start}. */
+    void admitted();
+
+    /** The replica has not started, because these memories have not answered for long. */
+    void waitsFor(ProcessSet silent);
+
+    /** A memory that was passed to {@link #waitsFor} has answered. */
+    void answers(int memory);
+
+    /** Too many memories have refused the settings. */
+    void refused(String why);
+  }
+
+  /** Longer than a process may need before it sends its first operation. */
+  static final long WAIT_NANOS = Run.SETTLING_NANOS + 1_000_000_000;
+
+  private final Owner core;
+  private final int memories;
+  private final ProcessSet firstMembers;
+  private ProcessSet accepted = ProcessSet.none();
+  private ProcessSet refused = ProcessSet.none();
+  private ProcessSet silent = ProcessSet.none();
+  private String firstRefusal = "";
+  private boolean overdue;
+  private boolean started;
+
+  /**
+   * For a machine with this many memories.
+   *
+   * @param firstMembers the memories that the log began with; only their silence is reported
+   */
+  Admission(Owner core, int memories, ProcessSet firstMembers) {
+    this.core = core;
+    this.memories = memories;
+    this.firstMembers = firstMembers;
+  }
+
+  void accepted(int memory) {
+    accepted = accepted.union(ProcessSet.of(memory));
+    answered(memory);
+  }
+
+  void refused(int memory, String why) {
+    if (refused.isEmpty()) {
+      firstRefusal = why;
+    }
+    refused = refused.union(ProcessSet.of(memory));
+    answered(memory);
+  }
+
+  /** To be called {@link #WAIT_NANOS} after the replica was created. */
+  void expired() {
+    overdue = true;
+    judge();
+    if (!started) {
+      silent = firstMembers.without(accepted).without(refused);
+      core.waitsFor(silent);
+    }
+  }
+
+  private void answered(int memory) {
+    if (silent.contains(memory)) {
+      silent = silent.without(ProcessSet.of(memory));
+      core.answers(memory);
+    }
+    judge();
+  }
+
+  private void judge() {
+    if (memories - refused.size() < Quorum.majority(memories)) {
+      core.refused(firstRefusal);
+    } else if (started) {
+      core.admitted();
+    } else if (hasMajority() || (overdue && !accepted.isEmpty() && refused.isEmpty())) {
+      started = true;
+      core.start();
+    }
+  }
+
+  private boolean hasMajority() {
+    return accepted.size() >= Quorum.majority(memories);
+  }
+
+  /** Whether the replica may lead a log that has these memories as its members. */
+  boolean mayLead(ProcessSet members) {
+    int accepting = members.size() - members.without(accepted).size();
+    return started && (hasMajority() || accepting >= Quorum.majority(members.size()));
+  }
+
+  /** The memories whose silence keeps the replica from starting; none once it has started. */
+  ProcessSet awaited() {
+    return started ? ProcessSet.none() : silent;
+  }
+}

@@ -1,0 +1,118 @@
+package org.remora.crash.log;
+
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.LegalChange;
+import org.remora.memory.Machine;
+import org.remora.memory.Permission;
+import org.remora.memory.Region;
+import org.remora.memory.RegionConflictException;
+
+/**
+ * Compares a replica's settings with those that a memory has recorded for the log. The record is
+ * the name of a region that is never written. The first replica defines that region, and the memory
+ * refuses the definition of a replica whose settings give another name.
+ *
+ * <p>A log owns two region ids: one for its entries, and one for this region. All other ids belong
+ * to logs and instances with other numbers.
+ *
+ * <p>The name holds the ring and the window. It also holds the limits on sessions, unless they are
+ * the defaults. These limits decide whether a command is applied, so replicas with different limits
+ * would diverge. Earlier builds recorded them in a separate region, with an id of another log. That
+ * region is still compared where it exists, but created only on request.
+ */
+final class SettingsRegion {
+  /** A size of a register that every host refuses. */
+  private static final int TOO_LARGE_BYTES = Integer.MAX_VALUE - 1024;
+
+  private final Machine machine;
+  private final LogSettings settings;
+
+  /** As {@link ReplicaStarter#addSessionLimits}. */
+  private final boolean addsLimits;
+
+  SettingsRegion(Machine machine, LogSettings settings, boolean addsLimits) {
+    this.addsLimits = addsLimits;
+    this.machine = machine;
+    this.settings = settings;
+  }
+
+  /** Completes when the memory has answered; exceptionally if it has other settings. */
+  CompletableFuture<Void> compareAt(int memory) {
+    LogSettings usual = LogSettings.of(settings.number());
+    boolean defaults =
+        settings.sessions() == usual.sessions()
+            && settings.sessionCommands() == usual.sessionCommands();
+    String ring = "log with ring " + settings.ring() + " and window " + settings.window();
+    String name = defaults ? ring : ring + ", and " + limits();
+    return conflict(memory, named(settings.id() + 1, name, 1))
+        .thenCompose(
+            conflict -> {
+              if (conflict == null) {
+                return CompletableFuture.completedFuture(null);
+              }
+              return (defaults
+                      ? CompletableFuture.completedFuture(conflict)
+                      : conflictWithEarlierRecord(memory, ring, conflict))
+                  .thenAccept(
+                      found -> {
+                        if (found != null) {
+                          throw new IllegalArgumentException(
+                              found.getMessage() + ". This replica expects a " + name, found);
+                        }
+                      });
+            });
+  }
+
+  /**
+   * Compares the two regions of an earlier build. If the second one is missing, the log has the
+   * default limits.
+   *
+   * @param first the conflict to report unless the memory has these regions
+   * @return null if the memory has both regions with this replica's settings
+   */
+  private CompletableFuture<@Nullable Throwable> conflictWithEarlierRecord(
+      int memory, String ring, Throwable first) {
+    int id = settings.id() + Layout.GENERATION_IDS + 1;
+    if (id > Region.ID_MAX) {
+      return CompletableFuture.completedFuture(first);
+    }
+    return conflict(memory, named(settings.id() + 1, ring, 1))
+        .thenCompose(
+            other ->
+                other == null ? mayCompare(memory, id) : CompletableFuture.completedFuture(false))
+        .thenCompose(
+            compares ->
+                compares
+                    ? conflict(memory, named(id, "log with " + limits(), 1))
+                    : CompletableFuture.completedFuture(first));
+  }
+
+  /** A definition that is too large tests whether a region exists, and never creates it. */
+  private CompletableFuture<Boolean> mayCompare(int memory, int id) {
+    return addsLimits
+        ? CompletableFuture.completedFuture(true)
+        : conflict(memory, named(id, "test for limits on sessions", TOO_LARGE_BYTES))
+            .thenApply(Objects::nonNull);
+  }
+
+  private String limits() {
+    return settings.sessions() + " sessions of " + settings.sessionCommands() + " commands";
+  }
+
+  /**
+   * Defines a region, and returns the refusal if another region has its id; else null. A memory may
+   * also refuse because this process may define no new region there. It then has no settings to
+   * compare.
+   */
+  private CompletableFuture<@Nullable Throwable> conflict(int memory, Region region) {
+    return machine
+        .defineAt(memory, region)
+        .handle((done, refusal) -> refusal instanceof RegionConflictException ? refusal : null);
+  }
+
+  private static Region named(int id, String name, int registerBytes) {
+    return Region.of(id, name, 1, registerBytes, Permission.soleWriter(1, 1), LegalChange.NEVER);
+  }
+}
