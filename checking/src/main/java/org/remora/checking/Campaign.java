@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A long series of random executions, one per seed. It runs many configurations in turn, on all
- * cores, and saves its progress. The seeds of one configuration run in order, by one worker at a
- * time. So the results of a configuration depend only on its seeds, not on other configurations or
+ * Runs a long series of random executions, one per seed. It runs many configurations in turn, on
+ * all cores, and saves its progress. For each configuration, one worker at a time runs the seeds in
+ * order. So the results of a configuration depend only on its seeds, not on other configurations or
  * interruptions.
  */
 public final class Campaign {

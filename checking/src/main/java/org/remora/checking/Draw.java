@@ -19,10 +19,9 @@ import org.remora.testing.Plan;
 import org.remora.testing.Worlds;
 
 /**
- * Generates a random {@link Plan} for a simulated run of one algorithm from a seed. The group sizes
- * and kinds of faults ({@link Worlds}) are chosen to suit the algorithm. {@link Given} holds the
- * settings that the caller has fixed. A plan has no more faults than the algorithm tolerates,
- * unless those settings ask for more.
+ * Generates the random {@link Plan} of a simulated run from a seed. The group sizes and the kinds
+ * of faults suit the given algorithm. The caller may fix some settings ({@link Given}). A plan has
+ * no more faults than the algorithm tolerates, unless the fixed settings ask for more.
  */
 final class Draw {
   /** The largest number of processes for local coins and for objects made of registers. */

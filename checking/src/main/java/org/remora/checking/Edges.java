@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.Neighbourhoods;
 
 /**
- * Converts graphs to and from the list of edges that stands for a graph in the plan of a simulated
- * run, such as {@code 1-2,2-3}.
+ * Converts a graph to and from its text form, a list of edges such as {@code 1-2,2-3}. Plans of
+ * simulated runs use this form.
  */
 final class Edges {
   private Edges() {}

@@ -23,7 +23,10 @@ import org.remora.testing.Plan;
 import org.remora.testing.Run;
 import org.remora.testing.Trial;
 
-/** The result of a run of one of Remora's algorithms, and the properties that it violates. */
+/**
+ * The result of one simulated run of one of Remora's algorithms. It includes the properties that
+ * the run has violated.
+ */
 public final class Execution {
   /** The longest wait for the reports of live processes, in events. */
   private static final long TELLING_EVENTS_MAX = 20_000;

@@ -10,7 +10,8 @@ import org.remora.memory.Value;
 import org.remora.testing.Flights;
 
 /**
- * The fixed settings of a random execution. A setting that is null or an empty map is random.
+ * The settings that a caller has fixed for a random execution. A setting that is null or an empty
+ * map is chosen at random.
  *
  * @param processes the number of processes
  * @param memories the number of memories

@@ -16,8 +16,8 @@ import org.remora.testing.Trial;
 import org.remora.testing.Worlds;
 
 /**
- * Random executions of one configuration, one per seed. The caller fixes some settings, and all
- * other settings are chosen at random.
+ * Searches for violations by running one algorithm in random executions, one per seed. The caller
+ * fixes some settings, and all other settings are chosen at random.
  *
  * @param algorithm the name of the algorithm
  * @param given the fixed settings

@@ -11,9 +11,9 @@ import org.remora.memory.Costs;
 import org.remora.testing.Flights;
 
 /**
- * Runs {@code check} and {@code agree} commands to measure an algorithm, and records their results
- * as {@link Evidence}. It runs exactly the command that the evidence names, including the parsing
- * of its arguments.
+ * Measures an algorithm by running {@code check} and {@code agree} commands. Each result is
+ * recorded with its command line, as {@link Evidence}. This class parses and runs exactly that
+ * command line, so a user can repeat the result.
  *
  * @param commands parses the arguments of commands
  * @param seed the first seed of every series of runs

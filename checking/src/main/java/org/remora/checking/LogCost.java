@@ -17,8 +17,8 @@ import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 
 /**
- * The cost of a client's command in a replicated log that tolerates one Byzantine replica, if
- * nothing goes wrong and commands come one by one.
+ * The cost of one client command in a Byzantine log that tolerates one faulty replica. It is
+ * measured without faults, with one command at a time.
  *
  * @param log the name of the log
  * @param replicas the number of replicas

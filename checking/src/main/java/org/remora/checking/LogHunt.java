@@ -15,8 +15,8 @@ import org.remora.testing.Trial;
 import org.remora.testing.Worlds;
 
 /**
- * Random executions of the replicated log, one per seed. The caller fixes some settings, and all
- * other settings are chosen at random.
+ * Searches for violations by running the replicated log in random executions, one per seed. The
+ * caller fixes some settings, and all other settings are chosen at random.
  *
  * @param given the fixed settings
  * @param rule the safety rule that the log breaks on purpose, to test the checks; null for none

@@ -3,9 +3,9 @@ package org.remora.byzantine;
 import org.remora.memory.Value;
 
 /**
- * The result of the fast path (Cheap Quorum) at a process that panicked, that is, gave up on that
- * path. It is the process's input for Preferential Paxos: a value, its priority, and the evidence
- * for that priority.
+ * The value with which a process continues after it has given up on Cheap Quorum, the fast path.
+ * The value is the process's input to Preferential Paxos. It comes with a priority, and with
+ * evidence for that priority.
  *
  * @param value the value
  * @param priority {@link #UNANIMOUS}, {@link #SIGNED} or {@link #BARE}

@@ -11,9 +11,10 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
- * Runs one layer of the Byzantine algorithms, such as the broadcast, in isolation. Model checkers
- * need this because they can only explore small systems. To break one rule on purpose, pass a
- * {@link Mutation} to a method; to break no rule, pass null. Used on the event loop only.
+ * Runs a single layer of the Byzantine algorithms, such as the broadcast, without the other layers.
+ * Model checkers need this, because the whole algorithm has too many states. Each method takes a
+ * {@link Mutation} that breaks one rule on purpose, or null to break none. Used on the event loop
+ * only.
  */
 public final class BareParts {
   private BareParts() {}

@@ -10,8 +10,7 @@ import org.remora.memory.ValueWriter;
  * The parameters of one instance of Byzantine agreement. They must be equal at all its processes.
  *
  * @param number the number of the instance, from 1, unique on its machine. The instance uses 2n+1
- *     consecutive region ids, starting at (2n+1)·number. An instance for crash faults uses its
- *     number as region id, so on a machine with both kinds, choose numbers whose region ids do not
+ *     consecutive region ids, starting at (2n+1)·number. An instance for crash faults uses the ids 2·number and 2·number + 1. On a machine with both kinds, choose numbers whose region ids do not
  *     overlap
  * @param processes n, the number of processes
  * @param faults f, the largest number of Byzantine processes to tolerate

@@ -4,9 +4,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
 /**
- * The points at which a Byzantine process departs from the algorithm that it otherwise runs. For
- * adversaries only. Each method gets the correct process's action and returns the action to take
- * instead.
+ * Hooks that make a process Byzantine, for tests. The process runs the correct algorithm, but
+ * passes certain actions through these methods. Each method gets the correct action, and returns
+ * the action to take instead.
  */
 public interface Deviation {
   /** Follows the algorithm. */

@@ -7,11 +7,10 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 
 /**
- * Checks whether this process wrote to its own regions in an earlier run, that is, before a
- * restart. It reads the regions at a majority of the memories. After such a read, a memory executes
- * no more operations of the earlier run. To decide, a run must write to a majority, and any two
- * majorities share a memory. So if the check finds no write, the earlier run has not decided, and
- * never will.
+ * Checks whether this process wrote to its own regions before a restart. It reads the regions at a
+ * majority of the memories. A memory that has answered this read executes no more operations of the
+ * earlier run. A run can decide only after writing to a majority, and any two majorities share a
+ * memory. So if the check finds no write, the earlier run has not decided, and never will.
  */
 final class EarlierWrites {
   private final List<MajorityReader> readers = new ArrayList<>();

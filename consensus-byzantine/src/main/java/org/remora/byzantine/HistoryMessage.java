@@ -9,11 +9,10 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The message that {@link TrustedLinks} broadcasts (T-send in [CJKR12, ABGMZ19]). It lists the
- * events at the sender since the sender's previous broadcast, and the protocol messages that the
- * sender produced in response. Older events are not repeated, and a received message is listed by
- * reference, without its content. So the size of a broadcast does not grow with the sender's
- * history of events.
+ * The message that {@link TrustedLinks} broadcasts (T-send in [CJKR12, ABGMZ19]). It has two lists:
+ * the sender's events since its previous broadcast, and the protocol messages that these events
+ * produced. Older events are not repeated. If an event is the receipt of a message, it names that
+ * message without its content. So broadcasts do not grow as the run goes on.
  *
  * @param events the events, in order
  * @param outputs the messages of the protocol, in order

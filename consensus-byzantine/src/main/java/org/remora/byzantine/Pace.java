@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 
 /**
- * Schedules the polls of registers. The interval is shortest after something new was found, and
- * doubles every few polls after that, up to a maximum.
+ * Chooses how long to wait before registers are polled again. The wait is shortest after a poll has
+ * found something new. It then doubles every few polls, up to a maximum.
  */
 final class Pace {
   private static final int LOOKS_PER_WAIT = 8;

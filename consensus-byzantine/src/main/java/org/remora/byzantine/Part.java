@@ -12,8 +12,8 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 
 /**
- * The common base of all algorithms' participants: it handles the application's calls, and holds
- * the decision's future and the report.
+ * The base class for one process's participant in any of the Byzantine algorithms. It handles the
+ * application's calls, and holds the future of the decision and the {@link Report}.
  */
 abstract class Part implements ByzantineConsensus {
   final ProcessContext process;

@@ -8,8 +8,8 @@ import org.remora.crash.Instance;
 import org.remora.memory.Value;
 
 /**
- * The protocol of Robust Backup [ABGMZ19, section 4.1]: the Paxos implementation in {@code
- * org.remora.crash}, unchanged.
+ * Adapts the crash-tolerant Paxos of {@code org.remora.crash} to the interface {@link Protocol}.
+ * Robust Backup runs that Paxos unchanged [ABGMZ19, section 4.1].
  */
 final class PaxosProtocol implements Protocol {
   private final ByzantineInstance instance;

@@ -3,8 +3,8 @@ package org.remora.byzantine;
 import org.remora.memory.Value;
 
 /**
- * A deterministic algorithm on a {@link ReplayedProcess}. This interface passes local events to the
- * algorithm. A local event, such as a proposal, is not caused by a message.
+ * A deterministic algorithm that runs on a {@link ReplayedProcess}. This interface passes local
+ * events to the algorithm. A local event is any input other than a message, such as a proposal.
  */
 interface Protocol {
   /**

@@ -9,9 +9,9 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 
 /**
- * A running copy of the protocol of one process p, driven by p's events. At p, the copy gets the
- * events as they happen. Every other process has its own copy, and replays on it the events that p
- * reports in its messages.
+ * One copy of the protocol state of a process p. The events of p are its only input. Process p
+ * feeds its own copy as the events happen. Every other process keeps a copy for p too, and feeds it
+ * the events that p reports. It can then check that p sent the right messages.
  */
 final class Replay {
   private final ReplayedProcess process;

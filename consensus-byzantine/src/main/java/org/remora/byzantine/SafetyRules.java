@@ -1,9 +1,9 @@
 package org.remora.byzantine;
 
 /**
- * The rules that safety depends on, and one rule that termination depends on ({@link
- * #keepsServing}). Each comes with the reason why it must hold. A {@link Mutation} breaks exactly
- * one rule, and the checkers must detect the resulting violation.
+ * The safety rules of the Byzantine algorithms, each with the reason why it must hold. One further
+ * rule is needed for termination ({@link #keepsServing}). A {@link Mutation} breaks exactly one
+ * rule, and the checkers must detect the resulting violation.
  */
 class SafetyRules {
   /** All rules kept. */

@@ -7,9 +7,9 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * Content with one signature. The signature covers a {@link Statement} with the content's hash and
- * its context, such as the instance. {@link Broadcast} and {@link CheapQuorum} store this record in
- * the registers that their pseudocode calls {@code Value}.
+ * A piece of content with one signature. The signature covers a {@link Statement}, which holds the
+ * content's hash and its context, such as the instance. The broadcast and Cheap Quorum store this
+ * record in their Value registers.
  *
  * @param content the content
  * @param signature the signature

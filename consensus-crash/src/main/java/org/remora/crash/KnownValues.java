@@ -8,10 +8,10 @@ import java.util.Map;
 import org.remora.memory.Value;
 
 /**
- * The proposed values that one process of {@link HybridBenOr} knows, as a map from the proposer's
- * id to the value's bytes. Ids whose values are equal form an equivalence class. Classes are
- * numbered from 1 in the order in which they became known. Class 0 contains the id 0, which stands
- * for the vote "?" (no value had a majority).
+ * The proposed values that one process of {@link HybridBenOr} knows, by the id of their proposer.
+ * Several processes may propose the same value, so each distinct value gets a class number, from 1
+ * in the order of arrival. Votes are compared by class. Class 0 is for the id 0, which is the vote
+ * "?" (no value had a majority).
  */
 final class KnownValues {
   /** The class by id, up to the highest known id; 0 for an unknown one. */

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import org.remora.memory.ProcessSet;
 
 /**
- * The graph along whose edges processes share memory, as the closed neighbourhood of every process:
- * N[p] is process p and its neighbours. Memory q belongs to process q, and is open to N[q].
+ * The graph that says which processes share memory. For each process p it lists N[p], which is p
+ * and its neighbours. Memory q belongs to process q, and the processes in N[q] may access it.
  */
 public final class Neighbourhoods {
   /** N[p] at p − 1, in increasing order. */

@@ -14,9 +14,9 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * The steps of Protected Memory Paxos at one memory [ABGMZ19, algorithm 6]: the memory as an
- * acceptor. Its region holds a {@link Slot} per process. All processes may read the region, exactly
- * one may write to it, and any process may make itself the writer.
+ * Uses one memory as a Paxos acceptor, as Protected Memory Paxos does [ABGMZ19, algorithm 6]. The
+ * memory's region holds a {@link Slot} per process. All processes may read the region, but only one
+ * may write to it. Any process may make itself that writer.
  *
  * <p>A slot is two registers written in turn ({@link OwnSlot}). On a memory whose writes are not
  * atomic, a revoked permission can cut a write short. That must not destroy the number that the

@@ -8,10 +8,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records whether a process may vote in a consensus instance, which it must not do if it voted
- * there before a restart ({@link SafetyRules#mayVote}). If the backend cannot tell whether the
- * process has restarted, the algorithm searches for traces of an earlier run. The process delays
- * its votes until that search ends.
+ * Records whether a process may vote in a consensus instance. It must not if it voted there before
+ * a restart ({@link SafetyRules#mayVote}). If the backend cannot tell whether the process has
+ * restarted, the algorithm searches for traces of an earlier run. The process delays its votes
+ * until that search ends.
  */
 final class RightToVote {
   private static final Logger LOG = LoggerFactory.getLogger(RightToVote.class);

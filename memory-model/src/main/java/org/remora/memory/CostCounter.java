@@ -3,9 +3,8 @@ package org.remora.memory;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Counts the operations of one process, for a backend. The counting methods are called by one
- * thread at a time, on the process's event loop, and cost a plain store each; {@link #sum} may be
- * called by any thread.
+ * Counts the operations of one process, for a backend. Only the process's event loop calls the
+ * counting methods, so they need no lock. Any thread may call {@link #sum}.
  */
 public final class CostCounter {
   private static final int READS = 0;

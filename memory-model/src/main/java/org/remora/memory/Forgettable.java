@@ -7,9 +7,8 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks a field that is only an optimization, such as a cache for a pure function: the object
- * behaves the same whatever the field holds. The field is ignored when two states of a program are
- * compared.
+ * Marks a field that does not affect the behaviour of its object, such as a cache. The explorer
+ * ignores such a field when it compares two states of a program.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)

@@ -3,8 +3,8 @@ package org.remora.memory;
 import java.util.Optional;
 
 /**
- * An application's handle on one memory that it hosts for a group, over any transport. It is the
- * counterpart of {@link Node}. Thread-safe.
+ * A running memory host, over any transport. An application uses it to control a memory that it
+ * serves to a group, as it uses a {@link Node} to control a process. Thread-safe.
  */
 public interface Host extends AutoCloseable {
   /** The number of the memory, from 1. */

@@ -4,7 +4,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process's client of one memory, with at most one operation in flight.
+ * Runs one process's operations on one memory strictly one after the other.
  *
  * <p>A lane is for a process that overwrites a register in successive attempts, such as the ballots
  * of Paxos. Concurrent operations take effect in any order. Without a lane, a late write of an

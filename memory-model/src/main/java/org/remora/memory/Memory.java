@@ -4,10 +4,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One process's client of one memory. Every method submits an operation and returns at once. The
- * operation's callback, its <em>completion</em>, runs later on the process's event loop, never
- * inside the submitting call. The completion runs at most once, and never runs if the memory has
- * crashed.
+ * The interface through which one process accesses one memory. Every method submits an operation
+ * and returns at once. The operation's callback, its <em>completion</em>, runs later on the
+ * process's event loop, never inside the submitting call. The completion runs at most once, and
+ * never runs if the memory has crashed.
  *
  * <p>The permission check and the access are one atomic step at the memory. Once a change of
  * permission is acknowledged, no operation that the new permission forbids takes effect at this

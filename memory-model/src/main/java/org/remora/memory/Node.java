@@ -3,9 +3,9 @@ package org.remora.memory;
 import java.util.Optional;
 
 /**
- * An application's handle on one process of a group, over any transport. A node is a {@link
- * ProcessContext}, so an algorithm can run on it. It is also a {@link Machine} that contains only
- * this process, so the algorithm's regions can be defined through the node. Thread-safe.
+ * One running process of a group, over any transport. A node is a {@link ProcessContext}, so an
+ * algorithm can run on it. It is also a {@link Machine} that contains only this process, so it can
+ * define the algorithm's regions. Thread-safe.
  */
 public interface Node extends ProcessContext, Machine, AutoCloseable {
   /**

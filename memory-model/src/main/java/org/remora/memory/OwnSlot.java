@@ -1,12 +1,12 @@
 package org.remora.memory;
 
 /**
- * A place in a memory that one process overwrites, while other processes rely on the last
- * acknowledged content. A single register is not enough on a memory whose writes are not atomic
- * ({@link FramedMemory}). There, a register can read as unwritten (⊥) during a write, and forever
- * if the write is interrupted. A slot therefore has {@value #REGISTERS} registers: process p owns
- * the registers 2(p − 1) and 2(p − 1) + 1. The owner writes them alternately, and a reader takes
- * the newer of the two contents.
+ * A pair of registers in which one process keeps a value that it overwrites repeatedly. Readers
+ * always find the last acknowledged value or a newer one. A single register cannot guarantee that
+ * on a memory whose writes are not atomic ({@link FramedMemory}). There, a register can read as
+ * unwritten (⊥) during a write, and forever if the write is interrupted. So the owner writes its
+ * {@link #REGISTERS} registers alternately, and a reader takes the newer content. Process p owns
+ * the registers 2(p − 1) and 2(p − 1) + 1.
  *
  * <p>Used on the event loop only.
  */

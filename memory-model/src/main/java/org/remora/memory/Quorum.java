@@ -1,6 +1,9 @@
 package org.remora.memory;
 
-/** Quorum sizes, in one place because they are easy to get wrong. */
+/**
+ * Computes the sizes of quorums, such as a majority. All algorithms use this class, because the
+ * formulas are easy to get wrong.
+ */
 public final class Quorum {
   private Quorum() {}
 

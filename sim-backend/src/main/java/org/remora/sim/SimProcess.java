@@ -17,7 +17,10 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 
-/** A process of a simulated world, in one of its runs: each restart creates a new object. */
+/**
+ * One run of a process in a simulated world. Each restart of the process creates a new object of
+ * this class.
+ */
 public final class SimProcess implements ProcessContext {
   private static final int FRAME_ATTEMPTS_MAX = 3;
 

@@ -5,8 +5,8 @@ import org.remora.memory.remote.Timers;
 import org.remora.memory.remote.Waiter;
 
 /**
- * Lets the event loop of a process wait for work when all memories are in this JVM. There are no
- * sockets to poll, so this {@link Waiter} waits only for other threads or for the next timer.
+ * Lets an event loop wait for work when all memories are in this JVM. There are no sockets to poll,
+ * so it waits only for a task from another thread or for the next timer.
  */
 record LocalWaiter(Completions completions) implements Waiter {
   /** About 10 to 20 µs: enough for another thread that is about to answer. */

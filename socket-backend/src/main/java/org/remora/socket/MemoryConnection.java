@@ -18,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The process's end of one connection to a memory host. It accepts only the answer to the oldest
- * operation in flight, and no more bytes than that answer can have.
+ * A process's end of one connection to a memory host. The host answers operations in order. So this
+ * end accepts only the answer to the oldest pending operation, and only up to the size that this
+ * answer can have.
  */
 final class MemoryConnection extends Connection implements RemoteConnection {
   private static final Logger LOG = LoggerFactory.getLogger(SocketProcess.class);

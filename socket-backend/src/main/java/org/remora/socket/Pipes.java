@@ -4,7 +4,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 
-/** Wraps a socket in a plain or a TLS {@link Pipe}, depending on the {@link Security} setting. */
+/**
+ * Wraps a socket in a {@link Pipe}: with TLS if the {@link Security} setting asks for it, otherwise
+ * without encryption.
+ */
 final class Pipes {
   private Pipes() {}
 

@@ -6,7 +6,7 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * The resources that the kit gives to a Byzantine {@link Behaviour}.
+ * Everything that the testing kit passes to the program of a Byzantine process ({@link Behaviour}).
  *
  * @param process the process itself: its memories, links, clock, coin and signer
  * @param program the algorithm that the correct processes run

@@ -5,8 +5,8 @@ import java.util.stream.Stream;
 import org.remora.memory.Value;
 
 /**
- * The definitions of agreement and validity. {@link Requirement} applies them to a simulated run.
- * They apply as well to decisions that were collected on another backend.
+ * Checks agreement and validity on a set of decisions. {@link Requirement} uses these checks for a
+ * simulated run. They work for decisions from any other backend too.
  */
 public final class Decisions {
   private Decisions() {}

@@ -6,9 +6,10 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
 /**
- * Shrinks a counterexample further than jqwik can. After a property that calls {@link Trial#check}
- * has failed, this hook also shrinks the order of events, and reports the result as the failure.
- * Put the hook on a property or its class: {@code @AddLifecycleHook(MinimalCounterexample.class)}.
+ * A jqwik hook that shrinks a counterexample further than jqwik can. It acts when a property that
+ * calls {@link Trial#check} has failed. It then also shrinks the order of events, and reports the
+ * result as the failure. Put the hook on a property or its class: {@code
+ * @AddLifecycleHook(MinimalCounterexample.class)}.
  */
 public final class MinimalCounterexample implements AroundPropertyHook {
   /** Called by jqwik. */

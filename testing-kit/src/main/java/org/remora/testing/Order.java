@@ -4,8 +4,8 @@ import java.util.List;
 import org.remora.sim.Choice;
 
 /**
- * The order of the events in a run. In an initial phase, an adversary or a list of choices may
- * decide which event comes next. All later events happen at their scheduled times.
+ * Says who chooses the order of the events in a run. The first events may be ordered by an
+ * adversary, or by a given list of choices. All later events happen at their scheduled times.
  */
 public sealed interface Order {
   /** The order of time from the start. */

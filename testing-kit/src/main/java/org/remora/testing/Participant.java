@@ -6,7 +6,8 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
- * A process that runs the algorithm, with everything that the plan says about it.
+ * Everything that the testing kit passes to the algorithm at one process: the process, its input,
+ * its leaders, and the callbacks for its result.
  *
  * @param process its memories, links, clock, coin and signer
  * @param input what it proposes, and when

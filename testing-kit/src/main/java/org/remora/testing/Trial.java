@@ -16,7 +16,7 @@ import org.remora.memory.Value;
 import org.remora.sim.TraceEvent;
 
 /**
- * An algorithm, the worlds to test it in, and the requirements that every run must meet. Immutable:
+ * The description of a test: an algorithm, the group sizes and faults to test it with, and the requirements that every run must meet. Immutable:
  * each setter returns a new trial. Runs are deterministic: the same settings and the same plan
  * always give the same outcome.
  *

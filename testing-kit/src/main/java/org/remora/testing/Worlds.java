@@ -18,8 +18,9 @@ import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
 
 /**
- * The worlds in which an algorithm is tested: the numbers of processes and memories, and how many
- * of them fail in which ways. Immutable: each setter returns a new object.
+ * The conditions under which an algorithm is tested: the numbers of processes and memories, and how
+ * many of them fail in which ways. Each combination is called a world. Immutable: each setter
+ * returns a new object.
  *
  * <p>A bound on faults, such as {@link #minority}, is a function of the number of processes or
  * memories. Crashed processes and Byzantine processes have separate bounds. The total number of

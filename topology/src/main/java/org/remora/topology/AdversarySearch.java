@@ -3,9 +3,10 @@ package org.remora.topology;
 import java.util.Arrays;
 
 /**
- * Searches a graph of n nodes for a small set of crashes that stops Hybrid Ben-Or. This search is
- * also called the attack. Let S be the surviving nodes, and N[S] these nodes together with their
- * neighbours. The goal is a large S with |N[S]| &le; n/2, which is called a witness.
+ * Searches a graph of n nodes for a small set of crashes that stops Hybrid Ben-Or. Let S be the
+ * surviving nodes, and N[S] these nodes together with their neighbours. The algorithm stops if
+ * |N[S]| &le; n/2; such a set S is called a witness. The search looks for a large witness. Options
+ * and reports call this search the attack.
  *
  * <p>The search uses simulated annealing to minimise |N[S]|. Each step replaces one member of S by
  * another node. In half of the steps the new node is chosen uniformly; in the others it is at most

@@ -8,9 +8,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the nodes and cables of one file, whatever its format. If some input cannot be taken
- * into the graph as written, this class rejects it or adds a note for the user. Errors begin with
- * the number of the line.
+ * Collects the nodes and cables of one file, whatever its format. Irregular input, such as a cable
+ * from a node to itself, is either rejected or reported to the user in a note. Error messages begin
+ * with the line number.
  */
 final class CablingBuilder {
   /** The attributes for the ports of an edge in DOT, GraphML, GML and JSON. */

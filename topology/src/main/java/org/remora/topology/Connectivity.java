@@ -3,11 +3,12 @@ package org.remora.topology;
 import java.util.Arrays;
 
 /**
- * Derives a lower bound on a graph's crash tolerance from its vertex connectivity. Suppose that the
- * graph has n nodes, and that at least κ nodes must be removed to disconnect it. Then any set T of
- * ⌈n/2⌉ nodes has at least κ neighbours outside T, or all nodes outside T are neighbours of T.
- * Crashes stop consensus only if they include such a set T and all its neighbours. So the graph
- * tolerates min(n, ⌈n/2⌉ + κ) − 1 crashes.
+ * Derives a lower bound on a graph's crash tolerance from its vertex connectivity κ: the number of
+ * nodes that must be removed to disconnect the graph.
+ *
+ * <p>Let the graph have n nodes. Crashes stop consensus only if they include some set T of ⌈n/2⌉
+ * nodes and all neighbours of T. Every such T has at least κ neighbours outside T, unless all other
+ * nodes are its neighbours. So the graph tolerates min(n, ⌈n/2⌉ + κ) − 1 crashes.
  */
 final class Connectivity {
   private Connectivity() {}

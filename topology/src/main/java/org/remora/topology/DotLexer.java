@@ -4,8 +4,8 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Splits DOT text into tokens like Graphviz's scanner, but refuses unquoted names that Graphviz
- * would split into several tokens, such as {@code leaf-1}.
+ * Splits DOT text into tokens, as Graphviz does. It refuses an unquoted name such as {@code
+ * leaf-1}, because Graphviz would split that name into several tokens.
  */
 final class DotLexer {
   /** The kind of a token. A keyword is a WORD, but not in quotes. */

@@ -9,9 +9,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Distinguishes hosts from switches in a cabling file. It uses a name pattern from the user, the
- * device roles in the file, typical words in device names, or the fact that a device has only one
- * neighbour. If a device remains ambiguous, the file is rejected.
+ * Decides which devices in a cabling file are hosts and which are switches. It can use four clues:
+ * a name pattern from the user, the roles in the file, typical words in names, and whether a device
+ * has only one neighbour. If a device remains ambiguous, the file is rejected.
  */
 final class HostFinder {
   private static final Set<String> HOST_WORDS =

@@ -3,9 +3,9 @@ package org.remora.topology;
 import java.util.Arrays;
 
 /**
- * Estimates the smallest and largest eigenvalue of a Laplacian by Lanczos' method, ignoring the
- * eigenvalue 0 of the constant vector. The estimates lie between the two true values, so they are
- * not safe bounds. The classes that prove bounds use the estimates as starting points.
+ * Estimates the smallest and largest eigenvalue of a Laplacian by Lanczos' method. It ignores the
+ * eigenvalue 0 of the constant vector. The estimated interval lies inside the true one, so it is
+ * not a safe bound. The classes that prove bounds use it as a starting point.
  */
 final class Lanczos {
   private final int steps;

@@ -5,9 +5,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The layers of a planned graph. A layer is a random permutation or matching of the nodes, and
- * links each node to its image or partner. The graph is the union of these links. The layers are
- * updated as nodes are added or removed.
+ * The random permutations and matchings from which a planned graph is built. Each of them is called
+ * a layer. A permutation links each node to its image, and a matching links each node to its
+ * partner. The graph consists of the links of all layers. This class updates the layers when nodes
+ * are added or removed.
  *
  * <p>Changes keep the layers uniformly distributed. A new node is inserted into a permutation's
  * cycle after a uniformly random node, or forms a cycle of its own (as in the Chinese restaurant

@@ -7,9 +7,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds a few additional links that raise a graph's proved crash tolerance. There are two
- * heuristics. The first links parts of the graph that the loss of one node would disconnect. The
- * second takes the eigenvector of the Laplacian's second smallest eigenvalue, and links nodes with
- * the lowest entries in that vector to nodes with the highest entries.
+ * heuristics. The first looks for parts of the graph that are joined by a single node, and links
+ * them directly. The second sorts the nodes by their entry in the Fiedler vector, the eigenvector
+ * of the Laplacian's second smallest eigenvalue. It then links nodes from opposite ends of that
+ * order.
  */
 final class MoreLinks {
   private static final int LINKS_MAX = 32;

@@ -6,8 +6,7 @@ import java.util.Arrays;
  * Looks for two large groups of processes such that no memory is accessible to both groups (a
  * {@link Split}).
  *
- * <p>Every node's memory is given to one of two sides; a process belongs to a side's group when
- * every memory it can reach is on that side. Simulated annealing moves memories between the sides.
+ * <p>The search assigns each memory to one of two sides. A process belongs to the group of a side if all memories that it can access are on that side. Simulated annealing moves memories between the sides.
  * The groups that it finds give an upper bound on the crashes that any algorithm survives. Larger
  * groups may exist.
  */

@@ -10,9 +10,9 @@ import org.remora.verbs.nic.Connections;
 import org.remora.verbs.nic.Wakeup;
 
 /**
- * Polls an RDMA card for work completions and connection events on behalf of an event loop. Only
- * the loop's polling thread may use the card. Tasks are therefore never submitted with {@link
- * EventLoop#execute}, which may run a task on the calling thread.
+ * Polls an RDMA card for work completions and connection events, on behalf of an event loop. Only
+ * the loop's polling thread may use the card. So never submit tasks to this loop with {@link
+ * EventLoop#execute}: that method may run the task on the calling thread.
  */
 final class CardWaiter implements Waiter {
   /** The process or host that handles the work. */

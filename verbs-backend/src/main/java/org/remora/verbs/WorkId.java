@@ -1,10 +1,9 @@
 package org.remora.verbs;
 
 /**
- * Packs four fields into the 64-bit id of a work request: the request's kind, the connection that
- * owns it, the generation of its queue pair, and the request's index. The id must be enough to
- * match a completion to its request, because an error completion carries nothing else that
- * identifies the request.
+ * Packs four fields into the 64-bit id of an RDMA work request: its kind, its connection, the
+ * generation of its queue pair, and its index. If a request fails, the card reports only this id.
+ * So the id alone must identify the request.
  *
  * <p>The generation is a number that changes whenever a queue pair is reconnected. Completions from
  * before the reconnection may still be in the queue, and are recognised by their old generation.

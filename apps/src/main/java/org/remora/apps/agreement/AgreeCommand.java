@@ -37,7 +37,9 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The {@code remora agree} command: one instance of consensus, run and reported. */
+/**
+ * The {@code remora agree} command: runs one instance of consensus, and reports the result.
+ */
 @Command(
     name = "agree",
     mixinStandardHelpOptions = true,

@@ -5,7 +5,7 @@ import org.remora.memory.Names;
 import picocli.CommandLine.ITypeConverter;
 
 /**
- * Converts the name on the command line to a constant.
+ * Converts a word on the command line to the constant with that name.
  *
  * @param <E> the type of the constants
  */

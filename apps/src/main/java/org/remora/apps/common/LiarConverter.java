@@ -2,7 +2,9 @@ package org.remora.apps.common;
 
 import org.remora.byzantine.log.Liar;
 
-/** Parses the name of a Byzantine replica's behaviour. */
+/**
+ * Parses the option that says in which way a replica lies, in tests of the Byzantine log.
+ */
 public final class LiarConverter extends ConstantConverter<Liar> {
   /** Creates the converter. */
   public LiarConverter() {

@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An output file of a command. The command checks that the file is writable before it starts its
- * work, so that a mistyped name does not cost hours of results.
+ * A file that a command will write its results to. The command checks that the file is writable
+ * before it starts its work. Otherwise a mistyped name could lose hours of results.
  *
  * @param option the option that names it
  * @param path the file

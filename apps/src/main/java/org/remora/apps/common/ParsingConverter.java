@@ -4,7 +4,8 @@ import java.util.function.Function;
 import picocli.CommandLine.ITypeConverter;
 
 /**
- * Converts an option with the parser that reads the same setting in a file.
+ * Converts the value of a command-line option. It uses the same parser as the configuration file,
+ * so both accept the same values.
  *
  * @param <T> the type of the option
  */

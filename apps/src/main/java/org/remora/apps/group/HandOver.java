@@ -12,8 +12,8 @@ import org.remora.store.StoreClient;
 import org.remora.store.byzantine.ByzantineStoreClient;
 
 /**
- * Ends a group that runs the Byzantine log, and writes its final state to a file. A successor group
- * starts from that file.
+ * Ends a group that runs the Byzantine log, and writes its final state to a file. A new group, the
+ * successor, starts from that file.
  *
  * @param from the group that ends
  * @param to its successor

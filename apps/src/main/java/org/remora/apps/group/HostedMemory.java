@@ -16,8 +16,8 @@ import org.remora.socket.Security;
 import org.remora.verbs.channel.PeerAuthentication;
 
 /**
- * Starts the memory host for {@code remora memory}, over sockets or over RDMA. Each transport has
- * an implementation, which describes its host for the output of that command.
+ * Starts the memory host for {@code remora memory}. There is one implementation for sockets and one
+ * for RDMA. Each also provides the details that the command prints about its host.
  */
 public interface HostedMemory {
   /**

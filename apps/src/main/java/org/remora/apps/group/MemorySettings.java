@@ -17,9 +17,9 @@ import org.remora.socket.MemoryHost;
 import org.remora.socket.Security;
 
 /**
- * The settings of a memory host. They come from the command line, the host's own configuration
- * file, or the host's entry in a group file. A setting has the same name in all three sources. If
- * several sources have a setting, the first source takes precedence.
+ * The settings of a memory host. They have three sources, in this order of precedence: the command
+ * line, the host's own configuration file, and the host's entry in a group file. A setting has the
+ * same name in all three.
  */
 public final class MemorySettings {
   private static final int PROCESSES_MAX = 4_095;

@@ -16,8 +16,8 @@ import org.remora.topology.Planner;
 import org.remora.topology.Seed;
 
 /**
- * Provides the graph along whose edges processes share memory: reads the file of {@code --graph},
- * or generates a graph for {@code --degree}.
+ * Provides the graph that says which processes share memory. The graph is read from the file of
+ * {@code --graph}, or generated for {@code --degree}.
  */
 public final class GraphOption {
   /** The seed for the planner. Any seed will do, since runs show how good the graph is. */

@@ -24,7 +24,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * The options for computing time, random seed and output. All commands that make a plan share them.
+ * The options that all commands for making a plan share: computing time, random seed and output
+ * files.
  */
 final class PlanOutput {
   /** The command that has these options. */

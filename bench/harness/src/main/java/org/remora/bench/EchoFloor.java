@@ -17,9 +17,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lower bound for comparison, not a log: a command crosses a TCP connection on loopback and comes
- * back, over plain blocking sockets. With one command outstanding, no log that uses a socket for
- * each command can be faster.
+ * Measures the fastest possible round trip over a socket, as a baseline for the logs. A command
+ * crosses a TCP connection on loopback and comes back, over plain blocking sockets. With one
+ * command outstanding, no log that uses a socket for each command can be faster.
  */
 public final class EchoFloor implements Subject {
   private static final int BUFFER_BYTES = 1 << 16;

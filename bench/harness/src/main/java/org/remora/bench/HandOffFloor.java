@@ -7,8 +7,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * A lower bound for comparison, not a log: a command is handed to another thread, which applies it.
- * No log that passes commands between threads can be faster.
+ * Measures the time to hand a command to another thread, which applies it. This is a baseline: no
+ * log that passes commands between threads can be faster.
  */
 public final class HandOffFloor implements Subject {
   private final Digest digest = new Digest();

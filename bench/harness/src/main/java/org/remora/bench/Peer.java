@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 
-/** The replicated logs to compare with. Each is built as a module of its own. */
+/**
+ * The replicated logs of other projects that the benchmark compares Remora with. Each is built as a
+ * separate module.
+ */
 public enum Peer {
   /** MicroRaft. */
   MICRORAFT("MicroRaft", "MicroRaft", "objects within one JVM, at the leader"),

@@ -6,7 +6,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A system to measure: a whole cluster of three replicas inside this JVM, and its client.
+ * A system that the benchmark measures: three replicas inside this JVM, and their client.
  * Implementations need a public constructor without parameters.
  */
 public interface Subject {

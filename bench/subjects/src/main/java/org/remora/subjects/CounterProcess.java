@@ -15,10 +15,10 @@ import org.remora.byzantine.hybster.TrustedCounter;
 import org.remora.memory.Value;
 
 /**
- * Runs the trusted counter of a replica for benchmarks of the Byzantine log. A trusted counter only
- * moves forwards, and certifies its values with a secret key. The counter has its own JVM, so that
- * the replica does not hold that key. Each call waits for an answer from that JVM, just as it would
- * if the counter ran on a memory host. The counter's JVM exits with the JVM that started it.
+ * Runs the trusted counter of a replica in a separate JVM, for benchmarks. A trusted counter only
+ * moves forwards, and certifies its values with a secret key. The separate JVM keeps that key away
+ * from the replica. Each call waits for an answer from that JVM, as it would if the counter ran on
+ * a memory host. The counter's JVM exits with the JVM that started it.
  */
 public final class CounterProcess implements TrustedCounter, AutoCloseable {
   private static final List<String> HEAP = List.of("-Xmx32m");

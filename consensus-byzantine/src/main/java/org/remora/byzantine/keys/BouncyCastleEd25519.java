@@ -4,8 +4,9 @@ import java.security.MessageDigest;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Ed25519 from Bouncy Castle's lightweight API. Of the two verification equations that RFC 8032
- * permits, it uses the equation with the cofactor; see {@link TorsionFree}.
+ * Ed25519 from Bouncy Castle's lightweight API. RFC 8032 permits two ways to verify a signature:
+ * with and without the cofactor. This implementation verifies with it; {@link TorsionFree} explains
+ * the difference.
  */
 final class BouncyCastleEd25519 implements Ed25519 {
   /** The key that has signed last. */

@@ -3,8 +3,9 @@ package org.remora.byzantine.keys;
 import java.util.Arrays;
 
 /**
- * Wraps an Ed25519 implementation that verifies with the cofactor. The wrapper accepts the same
- * signatures as verification without the cofactor.
+ * Makes an Ed25519 implementation that verifies with the cofactor as strict as one that verifies
+ * without it. All correct processes then accept the same signatures, whichever implementation they
+ * use.
  *
  * <p>RFC 8032 permits both kinds of verification. They differ on signatures whose curve point R
  * (the first half of a signature) has a component of small order. Only verification with the

@@ -10,8 +10,8 @@ import org.remora.byzantine.log.History.Node;
 import org.remora.memory.ProcessSet;
 
 /**
- * Computes the prefix of the log with which an epoch (a period with one leader) begins. It uses the
- * reports that processes send when they enter the epoch ({@link Input}). All processes compute the
+ * Computes the prefix of the log that a new leader must start from. The input is the reports that
+ * processes send when they enter that leader's epoch ({@link Input}). All processes compute the
  * same prefix from the same reports.
  */
 final class Beginning {

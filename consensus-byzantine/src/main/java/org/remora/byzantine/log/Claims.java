@@ -6,9 +6,9 @@ import org.remora.byzantine.log.History.Node;
 import org.remora.memory.Value;
 
 /**
- * The histories (prefixes of the log) that other processes report as decided. If f + 1 processes
- * report the same history, at least one of those processes is correct, so this process decides that
- * history too.
+ * Collects the reports of other processes about which prefix of the log is decided. If f + 1
+ * processes report the same prefix, at least one of them is correct. This process then decides that
+ * prefix too.
  */
 final class Claims {
   private final Core core;

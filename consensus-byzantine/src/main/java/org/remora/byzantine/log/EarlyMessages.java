@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Buffers messages of epochs that this process has not entered yet. An epoch is a period with one
- * leader. For each sender, only the messages of that sender's highest epoch are kept. Their number
- * is limited to the most that a correct process sends before the other processes enter the epoch.
+ * Buffers messages that belong to an epoch which this process has not entered yet. An epoch is a
+ * period with one leader. For each sender, only the messages of its highest epoch are kept, up to a
+ * limit. A correct sender never exceeds that limit before the others have entered the epoch.
  */
 final class EarlyMessages {
   private final int most;

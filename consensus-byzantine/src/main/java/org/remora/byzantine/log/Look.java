@@ -6,8 +6,8 @@ import org.remora.byzantine.MajorityReader;
 import org.remora.memory.Value;
 
 /**
- * Reads a majority of the memories to find the highest log index that may have been decided before
- * the read began. One such search is called a look.
+ * Finds the highest log index that may have been decided so far, by reading a majority of the
+ * memories. Linearizable reads need this index. One such search is called a look.
  *
  * <p>A look belongs to one epoch (a period with one leader), and covers the decisions of all
  * epochs:
@@ -18,8 +18,7 @@ import org.remora.memory.Value;
  *   <li>A decision of this epoch is stored at a majority of the memories, either as a certificate
  *       in a {@link Mark} or as an entry in the leader's ring buffer. A look reads both the marks
  *       and the ring buffer at a majority.
- *   <li>Decisions of earlier epochs are in the prefix of the log with which this epoch began. That
- *       prefix is not proven until the epoch has its first certificate. So a look that finds no
+ *   <li>Decisions of earlier epochs are in the prefix of the log with which this epoch began. The epoch's first certificate proves that prefix. So a look that finds no
  *       certificate of this epoch has no result.
  * </ul>
  *

@@ -8,9 +8,9 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The content of one register of a mark. A mark is the place at a memory where a process publishes
- * its highest certificate ({@link OwnMark}). A certificate has the signatures of f + 1 processes
- * over a prefix of the log.
+ * The highest certificate of a process, as the process publishes it in a register at every memory.
+ * A certificate consists of the signatures of f + 1 processes over a prefix of the log. {@link
+ * OwnMark} writes these registers, and {@link Marks} reads them.
  *
  * @param certificate the highest certificate that the process has written
  * @param point the prefix of the log that the certificate is for

@@ -6,9 +6,9 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * Identifies a prefix of the log (a history) by epoch, index and hash. An epoch is a period with
- * one leader, in which f + 1 processes sign points. A {@link Mark} publishes a point with those
- * signatures.
+ * Identifies a prefix of the log by its last index, its hash, and an epoch (a period with one
+ * leader). Processes sign points. A point with the signatures of f + 1 processes is published in a
+ * {@link Mark}.
  */
 record Point(long epoch, long index, Value hash) {
   static final int BYTES = 2 * Long.BYTES + History.HASH_BYTES;

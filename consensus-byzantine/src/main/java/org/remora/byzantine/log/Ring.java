@@ -8,11 +8,11 @@ import java.util.TreeMap;
 import org.remora.memory.Value;
 
 /**
- * Writes log entries into this process's ring buffer at every memory, while this process is the
- * leader. For each position of a ring buffer at most one write is in flight, even across changes of
- * leader. Entries may therefore queue up for a slow memory. A queued entry is dropped once it is
- * certified: f + 1 processes have signed the log up to at least that entry, and this process has
- * stored their signatures at a majority of the memories ({@link OwnMark}).
+ * Writes the leader's log entries into its ring buffer at every memory. At most one write is in
+ * flight for each position of a ring buffer, even across changes of leader. Entries may therefore
+ * queue up for a slow memory. A queued entry is dropped once a certificate covers it, because it is
+ * then decided without this write. The certificate consists of f + 1 signatures, and must be stored
+ * at a majority of the memories ({@link OwnMark}).
  */
 final class Ring {
   private final Core core;

@@ -8,11 +8,11 @@ import org.remora.byzantine.Finding;
 import org.remora.memory.Value;
 
 /**
- * Collects the signatures of the f + 1 processes that sign the log in an epoch (a period with one
- * leader). Their f + 1 signatures over the same prefix of the log form a certificate. Signatures
- * are verified only when a certificate is made. For each log index, only the first signature from
- * each process counts. Signatures for indexes far from the last {@linkplain Epoch#settled settled}
- * entry are dropped.
+ * Collects signatures over a prefix of the log until they form a certificate. In each epoch (a
+ * period with one leader), a fixed set of f + 1 processes signs, and a certificate needs all of
+ * them. The signatures are verified only when the certificate is made. For each log index, only the
+ * first signature from each process counts. Signatures for indexes far from the last {@linkplain
+ * Epoch#settled settled} entry are dropped.
  */
 final class Shares {
   private final Core core;

@@ -10,8 +10,8 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
- * Wraps a process, so that a {@link Liar} or a test can change, delay or drop its outgoing
- * messages.
+ * Wraps a process, so that its outgoing messages can be changed, delayed or dropped. Tests and the
+ * simulated Byzantine replicas ({@link Liar}) use it.
  */
 final class Talk extends ForwardingProcess {
   /** Decides what happens to each message. */

@@ -17,10 +17,11 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * One of several instances of the correct program on a Byzantine process. The instances share one
- * key, so the process signs conflicting statements: as leader, as co-signer of another leader's
- * entries, and as sender of requests. Writes and messages may be lost, late, damaged, or replaced
- * by earlier ones, differently for each memory and process.
+ * Simulates a Byzantine replica that signs conflicting statements, for tests. Several copies of the
+ * correct program, the twins, run on one process with the same key. They contradict each other as
+ * leader, as co-signer of another leader's entries, and as sender of requests. Their writes and
+ * messages may also be lost, late, damaged, or replaced by earlier ones, differently for each
+ * memory and process.
  */
 final class Twin extends ForwardingProcess {
   /** The state that the twins of a process share. */

@@ -9,10 +9,10 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Value;
 
 /**
- * Handles wishes: the votes of processes to move to a later epoch (a period with one leader). A
- * memory moves to an epoch once f + 1 processes have sent that memory a wish for the epoch. This
- * process enters an epoch once some memory has reached that epoch. Until then the process continues
- * in its current epoch.
+ * Handles the votes to move to a later epoch, that is, to another leader. Such a vote is called a
+ * wish, and is sent to the memories. A memory moves to an epoch once it has wishes for that epoch
+ * from f + 1 processes. This process stays in its current epoch until it sees that some memory has
+ * moved on.
  */
 final class Wishes {
   private final Core core;

@@ -5,12 +5,11 @@ import org.remora.memory.Quorum;
 import org.remora.memory.Run;
 
 /**
- * Decides when a starting replica may take part. It counts the memories that have accepted or
- * refused the replica's settings. A replica with wrong settings could diverge from the others, so
- * it applies nothing before a majority of the memories has accepted them, not even its own store.
+ * Decides when a starting replica may take part in the log. A replica with wrong settings could
+ * diverge from the others. So it applies nothing, not even its own store, until a majority of the
+ * memories has accepted its settings.
  *
- * <p>The machine's memories may include spares and former members that do not run, and only the log
- * says which are members. So after {@link #WAIT_NANOS} a replica also starts if some memories have
+ * <p>That majority may be out of reach, because spares and former members need not run, and only the log says which memories are members. So after {@link #WAIT_NANOS} a replica also starts if some memories have
  * accepted its settings and none has refused them. It leads only when a majority of the members has
  * accepted them.
  */

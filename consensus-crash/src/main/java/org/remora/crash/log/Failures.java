@@ -11,12 +11,14 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * Detects diverging replicas by comparing which commands have failed at each. Every replica keeps a
- * running total: how many commands have failed, and a hash that identifies these commands. It
- * reports each change to the others. If two replicas had equal totals before a command, and have
- * different totals after it, then the command failed at only one of them. That replica stops,
- * because it lacks the command's effect. So all replicas that remain agree, and at least one
- * remains. Later totals prove nothing, because a different state makes other commands fail.
+ * Detects replicas that diverge because a command failed at some replicas only. Every replica keeps
+ * a running total: the number of failed commands, and a hash that identifies them. It reports each
+ * change of its total to the others.
+ *
+ * <p>Suppose two replicas had equal totals before a command, and have different totals after it.
+ * Then the command failed at only one of them. That replica stops, because it lacks the command's
+ * effect. So all remaining replicas agree, and at least one remains. Only the first difference
+ * counts, because a wrong state makes other commands fail later.
  *
  * <p>Only the fact of a failure is compared. A state machine that gives different results, or whose
  * failed command has changed the state, is not detected. A difference at a command also goes

@@ -8,10 +8,10 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * A snapshot to send to lagging replicas that run an earlier release; newer replicas get an {@link
- * Outgoing} snapshot. A handout is encoded part by part, so that a large state does not hold up the
- * event loop. Sending starts only when the encoding is complete, because every message states the
- * total size. The whole snapshot is held as one value, which limits it to 2 GiB.
+ * A snapshot for lagging replicas that run an earlier release. Such replicas need the snapshot as
+ * one value, of at most 2 GiB; newer replicas get it as a stream ({@link Outgoing}). The value is
+ * encoded part by part, so that a large state does not block the event loop. Sending starts only
+ * when the encoding is complete, because every message states the total size.
  */
 final class Handout {
   /** The snapshot includes all entries up to this one. */

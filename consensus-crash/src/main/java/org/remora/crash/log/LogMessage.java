@@ -8,8 +8,8 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The messages between replicas. The only content of these messages that matters for safety is
- * their information about decided entries ({@link Claims}).
+ * The messages between replicas. Safety depends on only one part of their content: the statements
+ * about which entries are decided ({@link Claims}).
  */
 sealed interface LogMessage {
   /**

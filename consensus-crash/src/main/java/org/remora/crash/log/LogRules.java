@@ -4,9 +4,9 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Quorum;
 
 /**
- * The safety rules of the log, including the rules on when to tell an operator that a member may be
- * restarted. Each rule comes with the reason why it must hold. Each {@link LogMutation} breaks
- * exactly one rule, and the checkers must detect the resulting violation.
+ * The safety rules of the log, each with the reason why it must hold. Some rules say when the
+ * status may tell an operator that the next member can be restarted. Each {@link LogMutation}
+ * breaks exactly one rule, and the checkers must detect the resulting violation.
  */
 class LogRules {
   /** All rules kept. */

@@ -10,8 +10,9 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
 /**
- * The connections to the memories. A memory that restarts without its contents is a new incarnation
- * of that memory. Each connection leads to the incarnation that is a member of the log.
+ * A replica's connections to the memories. A memory that restarts without its contents counts as a
+ * different memory, called a new incarnation. For each memory, this class connects to the
+ * incarnation that the log lists as a member.
  *
  * <p>Where memories can restart without their contents, the log's first entry names the
  * incarnations that the log begins with. Later entries name each incarnation that replaces another.

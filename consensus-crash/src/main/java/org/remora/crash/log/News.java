@@ -4,11 +4,11 @@ import java.util.List;
 import org.remora.memory.Value;
 
 /**
- * Tracks which replicas wait for the decision of commands that they have sent to the leader. Such a
- * replica gets the decided entries at once, so that it need not read a memory before it answers its
- * client. The other replicas are notified later, so that they do not compete for the processor with
- * replicas whose clients are waiting. This class affects only speed: if a notification is lost, the
- * replica reads a memory instead.
+ * Chooses which replicas the leader notifies of a decision at once. These are the replicas that
+ * have sent it a command and wait for the result. They get the decided entries in a message, and so
+ * can answer their clients without reading a memory. The other replicas are notified later, so that
+ * they do not compete with them for the processor. This class affects only speed: if a notification
+ * is lost, the replica reads a memory instead.
  *
  * <p>Commands are numbered in the order in which they enter the leader's queue, which is the order
  * in which they get into entries. If the leader puts a command of its own ahead of the queued

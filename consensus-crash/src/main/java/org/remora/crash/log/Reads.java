@@ -9,10 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import org.remora.memory.Value;
 
 /**
- * Handles the linearizable reads requested at this replica. While this replica leads, it also
- * handles the other replicas' questions about their reads. For each read, the leader determines a
- * log index ({@link Term#read}). The replica that received the read answers it after applying all
- * entries up to that index.
+ * Handles linearizable reads. For each read, a replica asks the leader for a log index ({@link
+ * Term#read}). It answers the read after it has applied all entries up to that index. While this
+ * replica leads, this class also answers those requests from the other replicas.
  */
 final class Reads {
   /** The replica, as far as this part needs it. */

@@ -1,9 +1,9 @@
 package org.remora.crash.log;
 
 /**
- * The progress that the other replicas have reported. The leader uses it to wait for slower
- * replicas: an entry in the memories' ring buffer is overwritten only after all awaited replicas
- * have applied it. This waiting affects only speed, not safety.
+ * Records how far the other replicas have applied the log, according to their reports. The leader
+ * overwrites an entry in the memories' ring buffer only after those replicas have applied it,
+ * unless it has stopped waiting for them. This waiting affects only speed, not safety.
  */
 final class Reports {
   /** The replica, as far as this part needs it. */

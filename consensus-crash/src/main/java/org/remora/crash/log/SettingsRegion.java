@@ -10,9 +10,10 @@ import org.remora.memory.Region;
 import org.remora.memory.RegionConflictException;
 
 /**
- * Compares a replica's settings with those that a memory has recorded for the log. The record is
- * the name of a region that is never written. The first replica defines that region, and the memory
- * refuses the definition of a replica whose settings give another name.
+ * Compares a replica's settings with those that a memory has recorded for the log. The memory
+ * records them as the name of a region that is never written. The first replica defines that
+ * region. If a later replica has other settings, it defines the region with another name, and the
+ * memory refuses that.
  *
  * <p>A log owns two region ids: one for its entries, and one for this region. All other ids belong
  * to logs and instances with other numbers.

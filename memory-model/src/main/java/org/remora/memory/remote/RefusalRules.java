@@ -1,10 +1,10 @@
 package org.remora.memory.remote;
 
 /**
- * The rules that keep a process from using a region after a host has refused to define that region.
- * A host identifies a region by its number alone, and may hold a different region under that
- * number, such as the region of a log that was configured with more entries. Tests break the rules
- * one by one, and must find a violation.
+ * The rules that keep a process from using a region after a host has refused to define it. The host
+ * may hold a different region under the same number, for example that of a log with a larger ring.
+ * Operations name a region only by its number, so they would reach that other region. Tests break
+ * the rules one by one, and must find a violation.
  */
 class RefusalRules {
   /** No rule is broken. */

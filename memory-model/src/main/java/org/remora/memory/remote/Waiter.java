@@ -3,8 +3,9 @@ package org.remora.memory.remote;
 import java.io.IOException;
 
 /**
- * Lets an {@link EventLoop} poll and wait for a backend's I/O. The methods refer to two thread
- * roles: the <em>watcher</em> polls for work, and the <em>owner</em> runs the loop's callbacks.
+ * Lets an {@link EventLoop} poll a backend for I/O, and wait for it. The method comments call the
+ * thread that polls the <em>watcher</em>, and the thread that runs the loop's callbacks the
+ * <em>owner</em>.
  */
 public interface Waiter {
   /** How often the watcher polls before it waits. */

@@ -25,10 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts client connections. One thread reads all sockets. It passes whole frames to the event
- * loop, in one task for each select round. If there are only a few answers, the event loop writes
- * them itself, since waking the thread would take longer. If there are many, the thread writes
- * them, so that they do not delay the log.
+ * Accepts client connections, and reads all their sockets on one thread. After each select, the
+ * thread passes the complete frames to the event loop in a single task. The event loop writes a few
+ * answers to the sockets itself, because waking the thread would take longer. It leaves many
+ * answers to the thread, so that they do not delay the log.
  */
 final class Door {
   private static final Logger LOG = LoggerFactory.getLogger(CoordinationServer.class);

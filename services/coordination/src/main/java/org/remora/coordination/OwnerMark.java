@@ -1,8 +1,9 @@
 package org.remora.coordination;
 
 /**
- * Decodes and encodes ZooKeeper's field {@code ephemeralOwner}: 0 for a persistent node, the id of
- * the owning session for an ephemeral node, or a special value for a container or TTL node.
+ * Encodes and decodes ZooKeeper's field {@code ephemeralOwner}. The field is 0 for a persistent
+ * node, and the id of the owning session for an ephemeral node. Container nodes and TTL nodes have
+ * special values.
  */
 final class OwnerMark {
   private static final long CONTAINER = Long.MIN_VALUE;

@@ -1,9 +1,9 @@
 package org.remora.coordination;
 
 /**
- * Receives the effects of log commands while they are applied, in order, on the event loop. So a
- * client is notified of a change before any answer shows that change to the client. Implementations
- * must not throw.
+ * Is notified of the effects of log commands while they are applied, in order, on the event loop. A
+ * client's watch therefore fires before any answer can show the change to that client.
+ * Implementations must not throw.
  */
 interface StateObserver {
   /** A node has changed. */

@@ -1,6 +1,9 @@
 package org.remora.coordination;
 
-/** How long a watch stays, and what it covers. */
+/**
+ * The kinds of watches. They differ in whether they remain after their first event, and in which
+ * changes they report.
+ */
 enum WatchKind {
   /** Removed by its first event. */
   ONCE,

@@ -17,7 +17,7 @@ import org.remora.memory.ValueWriter;
  *   content   a 4-byte length, then that many bytes
  * </pre>
  *
- * @param series a random number that distinguishes logs that were restored from a backup. The store
+ * @param series a random number that identifies this restored log, as opposed to other logs restored from a backup. The store
  *     keeps the number from the first piece that it applies, and reports it in its {@link
  *     KeyValueStore.Summary}
  * @param backup identifies the backup, so that pieces of different backups are never mixed

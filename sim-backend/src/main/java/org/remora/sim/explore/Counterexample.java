@@ -4,8 +4,8 @@ import java.util.List;
 import org.remora.sim.TraceEvent;
 
 /**
- * An execution that breaks a property and is minimal: without any one of its events, it would no
- * longer break the property.
+ * A minimal execution that violates a property. If any one of its events is removed, the property
+ * is no longer violated.
  *
  * @param property the name of the broken property
  * @param schedule the events in one line, for {@link Explorer#replay}

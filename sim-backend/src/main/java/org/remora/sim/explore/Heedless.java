@@ -10,14 +10,11 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Saves the explorer work by detecting reads in flight whose result the process ignores, for
- * example because it has turned to something else meanwhile. The process continues in the same way
- * whatever the answer is. So the time at which such a read takes effect does not matter, and it
- * need not take effect before any other event.
+ * Saves the explorer work by detecting pending reads whose result the process ignores, for example
+ * because it has started another attempt. The process then continues in the same way whatever the
+ * answer is. So the explorer need not try different times at which such a read takes effect.
  *
- * <p>A read counts as ignored at a node (a state of the process) if all its possible answers lead
- * to the same next node and make the process send the same requests and messages. The possible
- * answers are taken from all memory contents that the explorer has seen.
+ * <p>A state of a process is called a node. A read counts as ignored at a node if every possible answer has the same effect: the same next node, and the same requests and messages. The possible answers come from all memory contents that the explorer has seen.
  *
  * <p>The explorer verifies that the process keeps ignoring the read. After an exploration, {@link
  * #check} follows all computed steps, starting from the node at which the read was ignored. The

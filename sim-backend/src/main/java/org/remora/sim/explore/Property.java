@@ -10,9 +10,9 @@ import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 
 /**
- * A property that must hold in every state of a world, or in at least one state. Properties of the
- * second kind show that the check is not vacuous: a world in which nothing happens would satisfy
- * all safety properties.
+ * A property that the explorer checks. It must hold either in every state, or in at least one
+ * state. The second kind shows that something happens in the explored system: a system that does
+ * nothing would satisfy every safety property.
  */
 public final class Property {
   final String name;

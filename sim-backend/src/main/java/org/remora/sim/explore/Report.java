@@ -4,9 +4,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The result of an exploration. If the search visited all states, {@code states}, {@code
- * transitions} and {@code revisits} depend on the explored system alone, except as {@link Explorer}
- * describes for several workers. A change in these numbers means a change in coverage.
+ * The result of an exploration. After a complete search, {@code states}, {@code transitions} and
+ * {@code revisits} are the same in every run, so a change in them means a change in coverage.
+ * {@link Explorer} describes rare exceptions with several workers.
  *
  * @param states the number of different states, including the initial one
  * @param transitions the number of transitions between states; a transition may consist of several

@@ -1,9 +1,9 @@
 package org.remora.sim.explore;
 
 /**
- * Models a process that is started again while its earlier run is still active, so that two runs of
- * the process exist at once. The explorer treats each run as a process of its own. Programs and
- * memories see one process.
+ * Lets the explorer model a restart in which the earlier run of a process is still active. Two runs
+ * of the process then exist at once. The explorer treats each run as a separate process, but
+ * programs and memories see the same process number for both.
  *
  * <p>The new run starts at the same time as all other processes. This covers a restart at any time,
  * because the requests and messages of the new run may be delayed for any length of time. It also

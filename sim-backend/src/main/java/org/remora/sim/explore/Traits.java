@@ -3,9 +3,9 @@ package org.remora.sim.explore;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Caches frequently used attributes of each request, answer or message in flight, such as its
- * process and memory, packed into a long. The attributes depend only on the number that identifies
- * the item in flight, so two threads that compute them at the same time get the same result.
+ * Caches the attributes of requests, answers and messages in flight, such as their process and
+ * memory. The attributes of one item are packed into a {@code long}. They depend only on the item's
+ * id, so two threads that compute them at the same time get the same result.
  */
 final class Traits {
   private static final int KNOWN = 1;

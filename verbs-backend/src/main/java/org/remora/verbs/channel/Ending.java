@@ -3,7 +3,7 @@ package org.remora.verbs.channel;
 import java.util.Objects;
 
 /**
- * The reason why a channel has no more messages.
+ * Says why a channel delivers no more messages.
  *
  * @param cause the kind of ending
  * @param reason a description for people

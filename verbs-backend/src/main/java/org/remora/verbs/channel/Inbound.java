@@ -9,10 +9,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles messages from the DATA frames of one channel. A message of one frame stays in the
- * buffer that it arrived in. A longer one is assembled in separate memory, which is limited per
- * channel. If a message would exceed that limit, its frames stay in their receive buffers until the
- * reader releases other messages. All later frames wait too.
+ * Assembles messages from the DATA frames of one channel. A message that fits into one frame stays
+ * in its receive buffer. A longer message is copied to separate memory, of which each channel has a
+ * limited amount. While that memory is full, further frames wait in their receive buffers until the
+ * reader releases earlier messages.
  */
 final class Inbound {
   private final ChannelCore channel;

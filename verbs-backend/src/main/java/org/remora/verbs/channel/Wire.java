@@ -4,9 +4,9 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries the frames of one channel, each from a buffer at one end into a buffer at the other,
- * exactly once and in order. The selector's lock is held during all calls to this interface, and
- * during its callbacks to the {@link ChannelCore}.
+ * Carries the frames of one channel from one end to the other, exactly once and in order. Each
+ * frame is sent from a buffer and received into a buffer. The selector's lock is held during all
+ * calls to this interface, and during its callbacks to the {@link ChannelCore}.
  */
 interface Wire {
   /** Posts a buffer to receive into; {@link ChannelCore#arrived} returns it. */

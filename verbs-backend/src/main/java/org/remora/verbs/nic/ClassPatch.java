@@ -12,8 +12,7 @@ import java.util.Map;
  *
  * <p>DiSNI is the Java RDMA library that this backend uses. Its static initialisers call {@code
  * System.loadLibrary("disni")}, which searches only the directories named when the JVM started.
- * With {@code loadLibrary} replaced by {@code load} and {@code disni} by a path, the same
- * initialisers load the library from our jar.
+ * This class replaces the string {@code loadLibrary} by {@code load}, and {@code disni} by a path. The initialisers then load the library that comes with Remora.
  */
 final class ClassPatch {
   private static final int MAGIC = 0xCAFEBABE;

@@ -4,10 +4,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Our own native functions ({@code src/main/native/verbs.c}), for calls that the RDMA library DiSNI
- * lacks or implements with a loss of information. Handles are C pointers, so DiSNI's native
- * functions and ours can use each other's objects. A function throws an exception if it fails or is
- * given the handle 0; any other invalid handle has undefined behaviour.
+ * Remora's own native functions ({@code src/main/native/verbs.c}). They provide the calls that the
+ * RDMA library DiSNI lacks, or for which it returns too little information. Both libraries use C
+ * pointers as handles, so each can use the other's objects. A function throws an exception if it
+ * fails or is given the handle 0. Any other invalid handle has undefined behaviour.
  */
 final class Natives {
   private Natives() {}

@@ -2,7 +2,10 @@ package org.remora.verbs.nic;
 
 import java.io.IOException;
 
-/** The scope of keys to registered memory: a key works only on queue pairs of the same domain. */
+/**
+ * An RDMA protection domain, which groups registered memory and queue pairs. A key to registered
+ * memory works only on queue pairs of the same domain.
+ */
 public final class ProtectionDomain extends Handle {
   private final Nic nic;
 
