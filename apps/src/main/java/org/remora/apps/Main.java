@@ -91,7 +91,7 @@ public final class Main implements Runnable {
             .execute(args);
     err.flush();
     if (out.checkError()) {
-      error(err, "remora", "standard output cannot be written");
+      error(err, "remora", "cannot write to standard output");
       return ExitCode.BAD_INPUT;
     }
     return code;

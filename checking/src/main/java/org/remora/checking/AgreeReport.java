@@ -89,7 +89,7 @@ public record AgreeReport(
       return broken;
     }
     if (live().allMatch(p -> plan.proposal(p).isBottom())) {
-      return "every process with a proposal failed before another process received it";
+      return "every proposer failed before its value reached another process";
     }
     return "no decision within " + patience;
   }

@@ -37,12 +37,14 @@ import org.remora.sim.explore.Property;
  * rival leaders are the worst case that the leader detector (Ω) can cause.
  *
  * <p>For the explorer, the "decision" of a process is a text that lists everything that its client
- * has seen so far. Some clients only open sessions, because that is the log's simplest command. It returns the id of the new session. The log numbers its sessions 1, 2, …, so their ids all differ. So two sessions with the same id prove that
- * replicas disagree on the log, whatever the cause.
+ * has seen so far. Some clients only open sessions, because that is the log's simplest command. It
+ * returns the id of the new session. The log numbers its sessions 1, 2, …, so their ids all differ.
+ * So two sessions with the same id prove that replicas disagree on the log, whatever the cause.
  *
  * @param memories the number of memories
  * @param ring the number of entries in the log's ring buffer; see {@link LogSettings}
- * @param window the largest number of undecided entries that a leader may have. The leader may write each of these entries before it is full
+ * @param window the largest number of undecided entries that a leader may have. The leader may
+ *     write each of these entries before it is full
  * @param messages whether messages between replicas ever arrive. Without them the world is smaller,
  *     and agreement depends on the memories alone anyway
  * @param leads for each process, when it considers itself the leader

@@ -267,7 +267,8 @@ public record Measurement(
 
     private @Nullable Evidence forced(String size, String mutation, String beyond) {
       return lab.breaks(
-          check() + size + " --mutation " + mutation, beyond + " and no check of the bound");
+          check() + size + " --mutation " + mutation,
+          beyond + ", with the algorithm's check of its bound disabled");
     }
 
     List<Laboratory.Agreed> common() {

@@ -10,8 +10,9 @@ import org.remora.memory.ValueWriter;
  * The parameters of one instance of Byzantine agreement. They must be equal at all its processes.
  *
  * @param number the number of the instance, from 1, unique on its machine. The instance uses 2n+1
- *     consecutive region ids, starting at (2n+1)·number. An instance for crash faults uses the ids 2·number and 2·number + 1. On a machine with both kinds, choose numbers whose region ids do not
- *     overlap
+ *     consecutive region ids, starting at (2n+1)·number. An instance for crash faults uses the ids
+ *     2·number and 2·number + 1. On a machine with both kinds, choose numbers whose region ids do
+ *     not overlap
  * @param processes n, the number of processes
  * @param faults f, the largest number of Byzantine processes to tolerate
  * @param valueBytes the largest size of a proposed value, in bytes
@@ -53,7 +54,8 @@ public record ByzantineInstance(
   public ByzantineInstance {
     Objects.requireNonNull(timing);
     if (run.isBottom()) {
-      throw new IllegalArgumentException("the name of a run may be empty, but not ⊥");
+      throw new IllegalArgumentException(
+          "the name of a run may be empty, but must not be Value.BOTTOM");
     }
     if (number < 1 || processes < 1 || faults < 0 || valueBytes < 1 || broadcastsMax < 1) {
       throw new IllegalArgumentException(

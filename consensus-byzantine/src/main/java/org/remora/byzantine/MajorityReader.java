@@ -24,8 +24,9 @@ import org.remora.memory.Value;
  * first. The reader asks that memory again after a while. The read completes once a majority of
  * memories has answered.
  *
- * <p>A Byzantine writer may have put different values on different memories. So the result for a register lists all distinct values found; an empty register adds none. If a correct process wrote the
- * register once, and completed the write before the read began, the result is that one value.
+ * <p>A Byzantine writer may have put different values on different memories. So the result for a
+ * register lists all distinct values found; an empty register adds none. If a correct process wrote
+ * the register once, and completed the write before the read began, the result is that one value.
  */
 public final class MajorityReader {
   private final Clock clock;

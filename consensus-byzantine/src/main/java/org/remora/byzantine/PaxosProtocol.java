@@ -67,7 +67,8 @@ final class PaxosProtocol implements Protocol {
     // The future completes on the event loop, while this protocol handles an event.
     CompletableFuture<Void> told = decision.thenAccept(decided);
     if (told.isCompletedExceptionally()) {
-      throw new IllegalStateException("Paxos, or the callback for its decision, failed");
+      throw new IllegalStateException(
+          "Paxos has failed, or the callback for its decision threw an exception");
     }
   }
 }

@@ -22,7 +22,9 @@ import org.remora.memory.Value;
  * only input, and messages and timers its only output. So any process can replay the events that a
  * process p reports, and check that the algorithm produces exactly the messages that p sent.
  *
- * <p>The clock always shows 0, and the source of randomness always gives the same result. That is harmless if the algorithm uses them only to choose timeouts. The expiry of a timeout is an event too: p measures the real time, and the others replay the event. Used on the event loop only.
+ * <p>The clock always shows 0, and the source of randomness always gives the same result. That is
+ * harmless if the algorithm uses them only to choose timeouts. The expiry of a timeout is an event
+ * too: p measures the real time, and the others replay the event. Used on the event loop only.
  */
 final class ReplayedProcess implements ProcessContext {
   private final int self;

@@ -48,8 +48,8 @@ public final class HybridInstance {
       long registers = 2L * rounds * objects.registers(members);
       if (rounds < 1 || registers > Integer.MAX_VALUE) {
         throw new IllegalArgumentException(
-            "the number of rounds must be positive, and the registers of all rounds "
-                + "must fit in one region, but got "
+            "the number of rounds must be positive, and small enough that their "
+                + "registers fit in one region; got "
                 + rounds
                 + " rounds among "
                 + members
@@ -246,8 +246,8 @@ public final class HybridInstance {
               refused,
               () ->
                   failed.accept(
-                      "a register-based consensus object did not agree within its"
-                          + " limit of turns"));
+                      "the processes that share a memory did not agree before the registers of "
+                          + "their consensus object ran out"));
     };
   }
 }

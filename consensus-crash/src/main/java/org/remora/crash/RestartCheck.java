@@ -32,9 +32,10 @@ import org.slf4j.LoggerFactory;
  * handles no message from a process until that process has answered the run's Hello. So if the
  * proposer was another process, that proposer knows the earlier run. If the earlier run was itself
  * the proposer, quorum − 1 other agents voted for it. Each of these agents is a process that knows
- * the run, or a memory in which the run wrote its slot. In both cases quorum − 1 agents had answered
- * the earlier run before it voted, and the processes among them know it. In Paxos, a majority of
- * the processes has therefore restarted or is silent whenever the check misses a run that voted.
+ * the run, or a memory in which the run wrote its slot. In both cases quorum − 1 agents had
+ * answered the earlier run before it voted, and the processes among them know it. In Paxos, a
+ * majority of the processes has therefore restarted or is silent whenever the check misses a run
+ * that voted.
  *
  * <p>Limit. The check misses an earlier run if all agents that know the run have restarted too, or
  * are silent for {@link #WAIT_NANOS} while quorum − 1 others answer. This run then sees exactly the

@@ -177,10 +177,11 @@ class HybridBenOrTest {
     HybridInstance instance = HybridInstance.of(Instance.of(1), Neighbourhoods.complete(3));
     assertThatThrownBy(() -> instance.install(SimWorld.of(3, 2).build()))
         .hasMessage("a graph of 3 processes does not fit a machine of 3 processes and 2 memories");
-    assertThatThrownBy(() -> instance.withRounds(0)).hasMessageContaining("must fit in one region");
+    assertThatThrownBy(() -> instance.withRounds(0))
+        .hasMessageContaining("their registers fit in one region");
     assertThatThrownBy(
             () -> instance.with(ConsensusObjects.REGISTERS).withRounds(Integer.MAX_VALUE))
-        .hasMessageContaining("must fit in one region");
+        .hasMessageContaining("their registers fit in one region");
   }
 
   @Test

@@ -1,15 +1,15 @@
 package org.remora.crash;
 
-import java.util.SplittableRandom;
-import org.remora.memory.Coin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.memory.Clock;
+import org.remora.memory.Coin;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.ProcessContext;

@@ -110,7 +110,10 @@ public final class Lane {
 
   private void occupy() {
     if (inFlight) {
-      throw new IllegalStateException("another operation is still in flight at memory " + number());
+      throw new IllegalStateException(
+          "a lane runs one operation at a time, but another is still in flight at "
+              + "memory "
+              + number());
     }
     inFlight = true;
   }

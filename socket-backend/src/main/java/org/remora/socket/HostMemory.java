@@ -1,6 +1,5 @@
 package org.remora.socket;
 
-import org.remora.memory.RegionConflictException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -17,6 +16,7 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
+import org.remora.memory.RegionConflictException;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Run;
 import org.remora.memory.Value;

@@ -86,7 +86,8 @@ final class LinkSender implements Network.Ticking {
     LinkConnection now = connection;
     if (now != null && now.open && now.handshake.incarnation() != session) {
       now.close(
-          "the receiving process has restarted, and this connection leads to its" + " older run",
+          "this connection leads to an earlier run of the receiving process, which "
+              + "has restarted since",
           null);
     }
     hurry();
@@ -284,8 +285,8 @@ final class LinkSender implements Network.Ticking {
       if (type == Wire.READY && handshake.isChallenged() && size == Long.BYTES) {
         if (process.peer(to).isReplaced(handshake.incarnation())) {
           close(
-              "the receiving process has restarted, and this connection leads to its"
-                  + " older run",
+              "this connection leads to an earlier run of the receiving process, which "
+                  + "has restarted since",
               null);
           return true;
         }

@@ -1,6 +1,5 @@
 package org.remora.socket;
 
-import org.remora.memory.RegionConflictException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -18,6 +17,7 @@ import org.remora.memory.Costs;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
+import org.remora.memory.RegionConflictException;
 import org.remora.memory.RunningMachine;
 import org.remora.memory.Signer;
 

@@ -591,8 +591,8 @@ public final class SocketProcess implements Node {
     public Settings looks(int times) {
       if (times < 0) {
         throw new IllegalArgumentException(
-            "the setting looks (the number of socket polls before blocking) must"
-                + " not be negative: "
+            "the number of socket polls before blocking (the setting 'looks') must "
+                + "not be negative: "
                 + times);
       }
       looks = times;

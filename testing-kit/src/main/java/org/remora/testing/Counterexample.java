@@ -93,7 +93,9 @@ public record Counterexample(
     return found
         + "\n  drawn  "
         + drawn
-        + (minimal ? "\n  minimal: nothing can be left out" : "\n  perhaps not minimal: gave up")
+        + (minimal
+            ? "\n  minimal: nothing can be left out"
+            : "\n  perhaps not minimal: shrinking gave up")
         + " ("
         + runs
         + " runs)";

@@ -8,8 +8,8 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 /**
  * A jqwik hook that shrinks a counterexample further than jqwik can. It acts when a property that
  * calls {@link Trial#check} has failed. It then also shrinks the order of events, and reports the
- * result as the failure. Put the hook on a property or its class: {@code
- * @AddLifecycleHook(MinimalCounterexample.class)}.
+ * result as the failure. Put the hook on a property or its class:
+ * {@code @AddLifecycleHook(MinimalCounterexample.class)}.
  */
 public final class MinimalCounterexample implements AroundPropertyHook {
   /** Called by jqwik. */

@@ -66,7 +66,8 @@ public final class Outage {
     checkPeriod(since, until);
     if (since < 12 * DELAY) {
       throw new IllegalArgumentException(
-          "a memory needs time to lag: the period must begin after at least 12 delays, not at "
+          "this outage must begin at least 12 delays after the start, so that "
+              + "memories can fall behind first; it begins at "
               + since
               + " ns");
     }

@@ -224,7 +224,9 @@ final class PlanText {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "unknown flights: " + name + " is not the name of a latency distribution"));
+                    "invalid field 'flights': "
+                        + name
+                        + " is not the name of a latency distribution"));
   }
 
   private static Behaviour behaviour(String name, List<Behaviour> behaviours) {

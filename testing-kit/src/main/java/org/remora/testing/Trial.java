@@ -16,9 +16,9 @@ import org.remora.memory.Value;
 import org.remora.sim.TraceEvent;
 
 /**
- * The description of a test: an algorithm, the group sizes and faults to test it with, and the requirements that every run must meet. Immutable:
- * each setter returns a new trial. Runs are deterministic: the same settings and the same plan
- * always give the same outcome.
+ * The description of a test: an algorithm, the group sizes and faults to test it with, and the
+ * requirements that every run must meet. Immutable: each setter returns a new trial. Runs are
+ * deterministic: the same settings and the same plan always give the same outcome.
  *
  * <pre>{@code
  * static final Trial TRIAL =
@@ -184,7 +184,7 @@ public final class Trial {
 
   private static void require(boolean positive) {
     if (!positive) {
-      throw new IllegalArgumentException("a limit of a trial must be at least 1");
+      throw new IllegalArgumentException("the limits of a trial must be at least 1");
     }
   }
 

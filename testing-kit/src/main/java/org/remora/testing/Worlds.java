@@ -551,7 +551,8 @@ public final class Worlds {
       List<Fault> failures = faults.stream().filter(Worlds::isFailure).toList();
       require(
           !failures.isEmpty(),
-          "the predicate of tolerating() must accept plans without crashes and restarts");
+          "the predicate given to tolerating() rejects a plan that has no crashes "
+              + "or restarts, but must accept such plans");
       faults.remove(failures.get(random.nextInt(failures.size())));
     }
     return plan.withFaults(faults);

@@ -175,7 +175,7 @@ class PlanTest {
     }
     assertThat(counts).containsExactly(0, 1, 2);
     assertThatThrownBy(() -> worlds.tolerating(plan -> false).draw(1))
-        .hasMessageContaining("must accept plans without crashes");
+        .hasMessageContaining("rejects a plan that has no crashes");
   }
 
   @Test
@@ -223,7 +223,7 @@ class PlanTest {
         "n=3; a plan needs all of the fields",
         "n=3 n=3; unknown or repeated field of a plan: n=3",
         "rubbish; unknown or repeated field of a plan: rubbish",
-        "n=3 m=1 seed=1 flights=none order=in-time faults=- byzantine=-; unknown flights: none",
+        "n=3 m=1 seed=1 flights=none order=in-time faults=- byzantine=-; invalid field 'flights': none",
         "n=3 m=1 seed=1 flights=uneven order=x faults=- byzantine=-;"
             + " cannot parse the scheduling choice: x",
         "n=3 m=1 seed=1 flights=uneven order=in-time faults=x byzantine=-; cannot parse the fault: x",

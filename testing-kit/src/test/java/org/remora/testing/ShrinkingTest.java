@@ -147,7 +147,7 @@ class ShrinkingTest {
                 .require(Requirement.termination())
                 .shrinkRunsMax(2));
     assertThat(found.minimal()).isFalse();
-    assertThat(found.report()).contains("perhaps not minimal: gave up (");
+    assertThat(found.report()).contains("perhaps not minimal: shrinking gave up (");
   }
 
   @Test

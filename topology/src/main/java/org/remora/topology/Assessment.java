@@ -131,8 +131,8 @@ public record Assessment(
         || !split.separates(graph)
         || tolerance.certified() >= tolerance.refuted()) {
       throw new IllegalStateException(
-          "internal error: a set of crashes that was found to stop consensus is invalid"
-              + " for this graph, or contradicts the proved crash tolerance");
+          "internal error: the search found crashes that stop consensus, but they "
+              + "contradict the graph or its proved tolerance");
     }
     return new Assessment(tolerance, certificates, witness, split, spectrum);
   }

@@ -79,7 +79,7 @@ final class DotGraph {
     }
     if (besideLine > 0) {
       cabling.note(
-          "names with only spaces between them, as in line "
+          "words that are separated only by spaces, as in line "
               + besideLine
               + ", are read as separate nodes: a name with spaces needs quotes");
     }

@@ -326,8 +326,8 @@ public final class GraphPicture {
     text("text", title(), "x", font, "y", y, "font-size", 1.3 * font, "font-weight", "bold");
     if (stuck > 0) {
       entry(1, true, true, "survivors that are stuck: " + stuck);
-      entry(2, false, true, "crashed, memory within their reach: " + (read - stuck));
-      entry(3, false, false, "crashed, out of reach: " + (n - read) + ", half of all or more");
+      entry(2, false, true, "crashed neighbours of survivors: " + (read - stuck));
+      entry(3, false, false, "other crashed nodes: " + (n - read) + " (at least half of all)");
       line(4, SURVIVOR, "", "link of a stuck survivor");
     }
     int hidden = 0;

@@ -67,7 +67,8 @@ public record NetworkPlan(
                 less.labels(),
                 less.graph(),
                 d,
-                new Construction.Other("for the losses of devices: " + less.construction().name()),
+                new Construction.Other(
+                    "selected to survive losses of devices: " + less.construction().name()),
                 zones,
                 request.queuePairs(),
                 request.seed().derive("coins"),

@@ -82,7 +82,9 @@ final class NodeLinkGraph {
       }
     }
     if (!anyName && allPlaces) {
-      cabling.note("the ends of links are read as positions in the list of nodes, from 0");
+      cabling.note(
+          "the source and target of each link are read as indexes into the list of "
+              + "nodes, starting at 0");
       return true;
     }
     return false;

@@ -87,8 +87,8 @@ public record Plan(
     if (construction instanceof Construction.RandomLayers layers) {
       notes.add(
           layers.seed().carriesCertificate()
-              ? "the proof from the graph's randomness (the seed certificate) assumes that the"
-                  + " seed was random, and was not selected among several"
+              ? "the seed certificate assumes that the seed was random, and was not "
+                  + "selected among several"
               : "the seed was picked by hand, so no proof can rely on the graph being random");
     }
     if (!graph.isConnected()) {
@@ -98,8 +98,8 @@ public record Plan(
       notes.add(
           "eigenvalues were left out: above "
               + Assessment.SPECTRUM_NODES
-              + " nodes they take minutes to compute, and prove a lower tolerance than the"
-              + " graph's randomness does");
+              + " nodes they take minutes to compute, and prove less than the seed "
+              + "certificate");
     }
     return notes;
   }

@@ -6,9 +6,10 @@ import java.util.Arrays;
  * Looks for two large groups of processes such that no memory is accessible to both groups (a
  * {@link Split}).
  *
- * <p>The search assigns each memory to one of two sides. A process belongs to the group of a side if all memories that it can access are on that side. Simulated annealing moves memories between the sides.
- * The groups that it finds give an upper bound on the crashes that any algorithm survives. Larger
- * groups may exist.
+ * <p>The search assigns each memory to one of two sides. A process belongs to the group of a side
+ * if all memories that it can access are on that side. Simulated annealing moves memories between
+ * the sides. The groups that it finds give an upper bound on the crashes that any algorithm
+ * survives. Larger groups may exist.
  */
 final class SplitSearch {
   private final CompactGraph graph;

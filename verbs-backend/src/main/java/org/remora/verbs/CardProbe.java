@@ -324,7 +324,7 @@ public final class CardProbe {
 
   /** All processes count with compare-and-swap; no step may be lost or counted twice. */
   private Check swaps() throws IOException {
-    String property = "compare-and-swap loses no change";
+    String property = "compare-and-swap loses no update";
     for (int process = 1; process <= PROCESSES; process++) {
       if (!machine.verbs(process).memory(1).supportsCompareAndSwap()) {
         return new Check(property, 0, 0, "not offered by the cards; no algorithm needs it");

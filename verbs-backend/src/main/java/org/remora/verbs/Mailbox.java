@@ -15,7 +15,8 @@ import org.remora.verbs.nic.SendList;
  * buffer is free here, the peer's messages wait in the peer's card. So the peer cannot make this
  * side hold more messages than it has buffers.
  *
- * <p>A memory's host stops receiving from a process while its answers to that process cannot be sent. A process never stops receiving, because both ends could then wait for each other for ever.
+ * <p>A memory's host stops receiving from a process while its answers to that process cannot be
+ * sent. A process never stops receiving, because both ends could then wait for each other for ever.
  */
 final class Mailbox implements AutoCloseable {
   /** The number of buffers in each direction. */

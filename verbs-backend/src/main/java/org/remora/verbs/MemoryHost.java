@@ -1,6 +1,5 @@
 package org.remora.verbs;
 
-import org.remora.memory.RegionConflictException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.BufferUnderflowException;
@@ -25,6 +24,7 @@ import org.remora.memory.Host;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
+import org.remora.memory.RegionConflictException;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.disk.IncarnationFile;

@@ -73,7 +73,9 @@ final class PostedWork {
       }
       case CHANGE_PERMISSION, DEFINE, WISH ->
           throw new IllegalStateException(
-              operation.kind + " cannot be posted to the RDMA card: the memory's host executes it");
+              operation.kind
+                  + " must be sent to the memory's host as a message, and cannot be posted to"
+                  + " the RDMA card");
     }
   }
 

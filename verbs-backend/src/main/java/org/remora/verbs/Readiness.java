@@ -148,7 +148,8 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
                   OperationBuffers.aligned(TRIAL_BYTES),
                   Access.LOCAL_WRITE | Access.REMOTE_WRITE | Access.REMOTE_READ)) {
         if (pair.isClosed() || memory.isClosed()) {
-          throw new IOException("a new queue pair or registration was closed at once");
+          throw new IOException(
+              "a queue pair or memory registration was closed right after it was " + "created");
         }
       }
     } catch (IOException e) {

@@ -37,9 +37,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/**
- * The {@code remora agree} command: runs one instance of consensus, and reports the result.
- */
+/** The {@code remora agree} command: runs one instance of consensus, and reports the result. */
 @Command(
     name = "agree",
     mixinStandardHelpOptions = true,
@@ -61,7 +59,7 @@ import picocli.CommandLine.Spec;
       "  Two processes, three memories, one round trip:",
       "    remora agree --algorithm protected-memory-paxos --processes 2 --memories 3 \\",
       "        --propose red,blue",
-      "  The same when process 1 and memory 3 crash before process 1 has an answer:",
+      "  The same, but process 1 and memory 3 crash before the first decision:",
       "    remora agree --algorithm protected-memory-paxos --processes 2 --memories 3 \\",
       "        --propose red,blue --crash-process 1@1.5 --crash-memory 3@0 --trace crash.svg",
       "  On real threads:",
@@ -102,7 +100,9 @@ public final class AgreeCommand implements Callable<Integer> {
   @Option(
       names = "--address",
       paramLabel = "ADDRESS",
-      description = "An address of the RDMA card, for rdma or verbs; remora devices lists them.",
+      description =
+          "The IP address of the RDMA card, for --transport rdma or --backend "
+              + "verbs. remora devices lists the addresses.",
       converter = AddressConverter.class)
   private @Nullable InetAddress address;
 
@@ -260,7 +260,7 @@ public final class AgreeCommand implements Callable<Integer> {
   private Duration timeout() {
     check(
         timeout == null || backend() != SIM,
-        "--timeout is not for --backend sim, whose time is virtual");
+        "--timeout cannot be used with --backend sim, which runs in virtual time");
     return timeout == null ? TIMEOUT_DEFAULT : timeout;
   }
 

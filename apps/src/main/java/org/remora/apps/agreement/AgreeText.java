@@ -212,7 +212,9 @@ final class AgreeText {
         crashes("process", plan.processCrashes(), p -> !report.crashedProcesses().contains(p)));
     parts.addAll(
         crashes("memory", plan.memoryCrashes(), m -> !report.crashedMemories().contains(m)));
-    return parts.isEmpty() ? happened : happened + "; planned after the end: " + listed(parts);
+    return parts.isEmpty()
+        ? happened
+        : happened + "; the run ended before these crashes: " + listed(parts);
   }
 
   private List<String> crashes(

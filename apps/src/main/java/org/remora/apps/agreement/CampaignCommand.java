@@ -78,7 +78,8 @@ public final class CampaignCommand implements Callable<Integer> {
       names = "--runs",
       paramLabel = "N",
       description =
-          "Stops when every configuration has run N seeds, those of earlier runs included.",
+          "Stops when every configuration has run N seeds. Seeds that are recorded "
+              + "in --state count too.",
       converter = RangeConverter.Positive.class)
   private @Nullable Integer runs;
 
@@ -92,7 +93,8 @@ public final class CampaignCommand implements Callable<Integer> {
   @Option(
       names = "--algorithm",
       paramLabel = "NAME",
-      description = "Only this algorithm; may be given for several. By default all nine.")
+      description =
+          "Runs only this algorithm; repeat the option for several. By default all " + "nine run.")
   private List<String> algorithms = new ArrayList<>();
 
   @Option(

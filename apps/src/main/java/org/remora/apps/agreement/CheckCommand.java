@@ -112,8 +112,8 @@ public final class CheckCommand implements Callable<Integer> {
       names = "--after",
       paramLabel = "SCHEDULE",
       description =
-          "With --exhaustive: only executions that begin with this schedule, in the notation of a"
-              + " counterexample.")
+          "With --exhaustive: explores only executions that begin with these "
+              + "events. Write them as in the schedule of a counterexample.")
   private @Nullable String after;
 
   @Option(
@@ -126,7 +126,8 @@ public final class CheckCommand implements Callable<Integer> {
   @Option(
       names = "--replay",
       paramLabel = "SCHEDULE",
-      description = "Runs only the execution with this schedule, which a counterexample shows.")
+      description =
+          "Repeats one execution. Give the schedule that was printed with its " + "counterexample.")
   private @Nullable String replay;
 
   @Option(

@@ -114,7 +114,9 @@ record Exploration(
       out.println("no violation");
       report
           .neverSeen()
-          .forEach(name -> out.println("expected in some state, but never seen: " + name));
+          .forEach(
+              name ->
+                  out.println("no explored state has this property, although one should: " + name));
     }
   }
 

@@ -92,8 +92,8 @@ abstract class ExploredWorld {
     }
     check(
         world.processCrashes(PROCESSES_MAX).isEmpty(),
-        "--crash-process with --exhaustive needs an algorithm for crash faults;"
-            + " for Byzantine algorithms, every possible crash is explored anyway");
+        "--crash-process does not apply to Byzantine algorithms with "
+            + "--exhaustive, which explores every crash");
     if (runs instanceof AgreeAlgorithm.Byzantine byzantine) {
       @Nullable Mutation broken =
           mutation == null ? null : Names.constant(Mutation.class, mutation);

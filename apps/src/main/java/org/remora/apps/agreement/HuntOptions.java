@@ -52,8 +52,8 @@ final class HuntOptions {
       names = "--adversarial",
       paramLabel = "E",
       description =
-          "An adversary chooses the order of the first E events, without regard to time, then the"
-              + " schedule is fair. By default the seed determines the number.",
+          "An adversary chooses the order of the first E events. Later events "
+              + "happen in the order of their times. By default the seed determines the number.",
       converter = AdversarialConverter.class)
   private @Nullable Integer adversarial;
 
@@ -78,9 +78,9 @@ final class HuntOptions {
   @Option(
       names = "--ignore-permissions",
       description =
-          "Memories do not enforce permissions. This shows that the algorithms depend on"
-              + " permissions. Without changes of permission, no algorithm on shared registers"
-              + " alone can decide in two delays.")
+          "Lets memories ignore permissions, to show that the algorithms need them."
+              + " Shared registers without permissions cannot give a safe decision in two"
+              + " delays.")
   private boolean ignorePermissions;
 
   HuntOptions() {}

@@ -28,8 +28,8 @@ import picocli.CommandLine.Spec;
     description = {
       "Measures every algorithm in the simulator: how many faults it survives, how many faults"
           + " stop it, and how many delays it takes. Also compares the ways to share memory."
-          + " Every cell is measured: a bound is the formula that fits the results at several"
-          + " sizes.",
+          + " Every cell is measured. A bound such as n >= 2f+1 is fitted to the "
+          + "results of several group sizes.",
       ""
     },
     sortOptions = false,
@@ -57,7 +57,7 @@ public final class TableCommand implements Callable<Integer> {
       names = "--runs",
       paramLabel = "N",
       description =
-          "The number of seeds with which each number of faults is tested; 200 by default."
+          "How many random runs test each number of faults; 200 by default."
               + " Algorithms for Byzantine faults get a sixth of that number.",
       converter = RunsConverter.class)
   private @Nullable Integer runs;

@@ -67,16 +67,16 @@ final class WorldOptions {
       names = "--algorithm",
       paramLabel = "NAME",
       description = {
-        "The algorithm. n processes agree although f of them, or of m memories, crash:",
+        "The algorithm. For n processes and m memories, of which f may crash:",
         "  paxos                   n >= 2f+1, over messages",
         "  disk-paxos              n >= f+1, m >= 2f+1",
         "  protected-memory-paxos  n >= f+1, m >= 2f+1",
         "  aligned-paxos           n+m >= 2f+1 in any mix",
         "  hybrid-ben-or           the live processes and their graph neighbours must be a"
             + " majority; no memory may crash",
-        "n >= 2f+1 processes agree although f of them are Byzantine, and g of m >= 2g+1 memories"
-            + " crash:",
-        "  robust-backup           Paxos over links that carry their history",
+        "For n >= 2f+1 processes of which f may be Byzantine, and m >= 2g+1 "
+            + "memories of which g may crash:",
+        "  robust-backup           Paxos whose messages are checked by replay",
         "  preferential-paxos      the same; decides one of the f+1 inputs of highest priority",
         "  cheap-quorum            decides in one round trip, or aborts",
         "  fast-and-robust         decides in one round trip, or by preferential-paxos"
@@ -356,7 +356,7 @@ final class WorldOptions {
     check(
         smallest().prefersPriority(),
         String.format(
-            "--priorities is for %s, not for %s",
+            "--priorities applies only to %s, not to %s",
             AgreeAlgorithm.names().stream()
                 .filter(name -> AgreeAlgorithm.smallest(name).prefersPriority())
                 .collect(Collectors.joining(", ")),
@@ -480,7 +480,8 @@ final class WorldOptions {
   private void onlyOverGraph(String option, @Nullable Object given) {
     check(
         given == null || isHybrid(),
-        String.format("%s is for %s, not for %s", option, AgreeAlgorithm.Hybrid.NAME, algorithm));
+        String.format(
+            "%s applies only to %s, not to %s", option, AgreeAlgorithm.Hybrid.NAME, algorithm));
   }
 
   private static boolean isByzantine(AgreeAlgorithm runs) {

@@ -46,8 +46,8 @@ import picocli.CommandLine.Spec;
     usageHelpWidth = 100,
     footer = {
       "",
-      "log: one client in a closed loop submits the next command when one is done. Every row is the"
-          + " median of the rounds.",
+      "log: one client submits a new command whenever an earlier one completes."
+          + " Each row shows the median over all rounds.",
       "Exit code: 0 if all was measured and the replicas of every row agreed, 1 if not."
     })
 public final class BenchCommand implements Callable<Integer> {
@@ -145,7 +145,7 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--plot",
       paramLabel = "FILE.svg",
-      description = "Draws the medians and the throughputs.")
+      description = "Draws a chart of the median latencies and the throughputs.")
   private @Nullable Path plot;
 
   @Option(
@@ -180,8 +180,8 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--unrehearsed",
       description =
-          "failover: measures takeovers before their code is compiled. By default, replicas"
-              + " rehearse takeovers when they start, as remora replica does.")
+          "failover: measures without a warm-up. By default, replicas warm up their"
+              + " takeover code when they start, as remora replica does.")
   private boolean unrehearsed;
 
   @Option(names = "--json", description = "Prints one JSON object.")

@@ -92,7 +92,8 @@ public final class CoordinationCommand implements Callable<Integer> {
   @Option(
       names = "--with-memory",
       description =
-          "Also hosts the memory of the same number, so that remora memory is not needed.")
+          "Also hosts the memory that has this replica's number, so that no "
+              + "separate remora memory is needed.")
   private boolean withMemory;
 
   @Option(

@@ -37,8 +37,8 @@ final class CoordinationOptions {
       names = "--import",
       paramLabel = "DIR",
       description =
-          "Fills a new service with the data of a ZooKeeper server: its dataDir. Does nothing if"
-              + " that was done before. Fails if the service has other data.")
+          "Fills a new service with the data in this directory, a ZooKeeper "
+              + "server's dataDir. Does nothing if they were imported before. Fails if the service has other data.")
   private @Nullable Path importData;
 
   @Option(
@@ -144,7 +144,8 @@ final class CoordinationOptions {
       names = "--tls-certificates",
       paramLabel = "need|want",
       description =
-          "need: TLS clients must have a certificate (the default). want: it is optional.",
+          "Whether TLS clients must have a certificate: need (they must; the "
+              + "default) or want (it is optional).",
       converter = CertificatesConverter.class)
   private @Nullable Certificates tlsCertificates;
 

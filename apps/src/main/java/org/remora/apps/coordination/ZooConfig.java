@@ -254,7 +254,8 @@ final class ZooConfig implements SettingSource {
         return new Answer(name, rule.use, rule.reason);
       }
     }
-    return new Answer(name, Use.NOT_SUPPORTED, "ZooKeeper 3.9 does not have this setting either");
+    return new Answer(
+        name, Use.NOT_SUPPORTED, "this setting is unknown to Remora and to ZooKeeper 3.9");
   }
 
   /** The answers as a JSON object. */
@@ -295,8 +296,8 @@ final class ZooConfig implements SettingSource {
     if (!inGroup && (servers > 1 || settings.containsKey("dynamicConfigFile"))) {
       throw new BadInputException(
           file
-              + " belongs to an ensemble: list all its servers in a group file, and start with"
-              + " --group");
+              + " configures several servers: list them all in a group file, and start "
+              + "with --group");
     }
   }
 

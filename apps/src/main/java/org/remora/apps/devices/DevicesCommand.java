@@ -29,8 +29,8 @@ import picocli.CommandLine.Spec;
     versionProvider = Version.class,
     description = {
       "Shows the RDMA devices of this machine, what is missing, and how to fix it.",
-      "With --serve on one machine and --probe on another, it checks over the network what the"
-          + " algorithms rely on."
+      "With --serve on one machine and --probe on another, it tests whether "
+          + "their cards behave as the algorithms require."
     },
     sortOptions = false,
     sortSynopsis = false,
@@ -56,8 +56,9 @@ public final class DevicesCommand implements Callable<Integer> {
       names = "--probe",
       paramLabel = "HOST",
       description =
-          "Checks the cards between this machine and one that runs --serve: the order of writes,"
-              + " whole words, atomic operations, and revocation.",
+          "Tests the cards of this machine and of one that runs --serve: the order "
+              + "of writes, atomic 8-byte words, compare-and-swap, and the revocation of "
+              + "permissions.",
       converter = DeviceProbe.HostConverter.class)
   private @Nullable InetSocketAddress probe;
 
@@ -65,7 +66,8 @@ public final class DevicesCommand implements Callable<Integer> {
       names = "--from",
       paramLabel = "ADDRESS",
       description =
-          "With --probe: an address of this machine's card, by default the one that leads to HOST.",
+          "With --probe: the IP address of this machine's card; by default the "
+              + "address from which HOST is reached.",
       converter = AddressConverter.class)
   private @Nullable InetAddress from;
 

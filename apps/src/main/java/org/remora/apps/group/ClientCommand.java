@@ -42,8 +42,8 @@ import picocli.CommandLine.Spec;
     synopsisSubcommandLabel = "ACTION",
     footer = {
       "",
-      "Exit code: 0 if it was done, 1 if a key had no value or not the expected one, or no replica"
-          + " answered."
+      "Exit code: 0 on success; 1 if the key has no value, if cas finds another"
+          + " value, or if no replica answers."
     })
 public final class ClientCommand implements Runnable {
   @Spec private CommandSpec spec;
@@ -75,8 +75,9 @@ public final class ClientCommand implements Runnable {
       names = "--byzantine",
       scope = CommandLine.ScopeType.INHERIT,
       description =
-          "Accepts an answer only if f+1 replicas give it. Implied by byzantine: in the group file;"
-              + " only for put, get, cas, delete and hand-over.")
+          "Accepts an answer only if f+1 replicas give it. This is the default if "
+              + "the group file has a section 'byzantine'. Only for put, get, cas, delete"
+              + " and hand-over.")
   private boolean byzantine;
 
   @Option(
@@ -260,7 +261,8 @@ public final class ClientCommand implements Runnable {
   @Command(
       name = "hand-over",
       description =
-          "Ends a Byzantine group for good, and writes the state with which its successor begins."
+          "Ends a Byzantine group for good, and writes its final state to a file. A"
+              + " new group starts from that file."
               + " Needs the key of the administrator. If it fails, run it again.")
   int handOver(
       @Parameters(paramLabel = "NEXT.yaml", description = "The group file of the successor.")
@@ -322,8 +324,7 @@ public final class ClientCommand implements Runnable {
   @Command(
       name = "resize",
       description =
-          "Changes the ring, the window or the entry size of the running log. Do not change them in"
-              + " the group file, which has the settings that the log began with.")
+          "Changes the ring, the window or the entry size of the running log. Leave the group file unchanged: it must keep the original settings.")
   int resize(
       @Option(
               names = "--ring",
@@ -430,8 +431,8 @@ public final class ClientCommand implements Runnable {
   @Command(
       name = "accept-loss",
       description = {
-        "After most memories have lost their contents: prints what the replicas still have, and"
-            + " what could be missing. Changes nothing without --yes.",
+        "Use this if most memories have lost their contents. Prints what the "
+            + "replicas still have, and what could be missing. Changes nothing without --yes.",
         "Exit code 1 while the log waits for --yes or for memories."
       })
   int acceptLoss(

@@ -304,7 +304,10 @@ public final class GroupFile {
       return null;
     }
     if (tls == null) {
-      throw top.mistake("byzantine", "needs tls: with a key-file, any member can act as another");
+      throw top.mistake(
+          "byzantine",
+          "a Byzantine group needs tls: with a shared key-file, any member could "
+              + "impersonate another");
     }
     if (members.replicas().size() < replicas.size()
         || members.memories().size() < memories.size()
@@ -317,7 +320,10 @@ public final class GroupFile {
     if (part.has("succeeds")) {
       if (successors == SUCCESSIONS_MAX) {
         throw part.mistake(
-            "succeeds", "the group files form a cycle, or a chain of more than " + SUCCESSIONS_MAX);
+            "succeeds",
+            "the group files refer to each other in a cycle, or the number of "
+                + "predecessors exceeds "
+                + SUCCESSIONS_MAX);
       }
       predecessor = read(part.path("succeeds")).byzantine(successors + 1);
       if (predecessor == null) {

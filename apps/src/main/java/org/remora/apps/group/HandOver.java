@@ -30,7 +30,8 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
     ByzantineGroup from = file.byzantine();
     if (from == null || from.log().administrator() == 0) {
       throw new BadInputException(
-          "hand-over needs a Byzantine group that has had an 'administrator' since it began");
+          "hand-over works only for a Byzantine group that was first started with "
+              + "the setting 'administrator'");
     }
     ByzantineGroup to = GroupFile.read(next).byzantine();
     if (to == null || !to.succeeds(from)) {

@@ -14,7 +14,8 @@ final class LossText {
     switch (report.loss()) {
       case NONE -> text.append("There is no loss to accept.\n");
       case UNREACHABLE -> {
-        text.append("The log waits: too few memories answer and have its contents.\n");
+        text.append(
+            "The log waits: too few of the memories that answer still have its " + "entries.\n");
         report.emptiedMemories().forEach(m -> text.append("  memory " + m + ": lost contents\n"));
         silentMemories(report, text);
         text.append(

@@ -54,7 +54,8 @@ public final class MemoryCommand implements Callable<Integer> {
       names = "--group",
       paramLabel = "FILE.yaml",
       description =
-          "The group of a replicated log: its entry for this memory may have the options below.")
+          "The group file of a replicated log. The options below may also be set in"
+              + " this memory's entry there.")
   private @Nullable Path group;
 
   @Option(names = "--number", paramLabel = "M", description = "The number of this memory, from 1.")
@@ -80,7 +81,8 @@ public final class MemoryCommand implements Callable<Integer> {
   @Option(
       names = "--processes",
       paramLabel = "N",
-      description = "How many processes the group has, for rdma and for --define.")
+      description =
+          "The number of processes in the group; for --transport rdma and for " + "--define.")
   private @Nullable Integer processes;
 
   @Option(
@@ -107,7 +109,8 @@ public final class MemoryCommand implements Callable<Integer> {
       names = "--members",
       paramLabel = "FILE",
       description =
-          "The public keys of the group, processes first and memories after them, for rdma.")
+          "For rdma: a file with the group's public keys, first those of the "
+              + "processes, then those of the memories.")
   private @Nullable Path members;
 
   @Option(
@@ -129,8 +132,8 @@ public final class MemoryCommand implements Callable<Integer> {
       names = "--define",
       paramLabel = "ALGORITHM",
       description = {
-        "For processes that may be Byzantine: the host itself defines the regions of this"
-            + " algorithm, such as fast-and-robust, before it accepts connections."
+        "Creates the regions of this algorithm, such as fast-and-robust, before "
+            + "the host accepts connections. Use it if processes may be Byzantine."
       },
       converter = HostDefined.AlgorithmConverter.class)
   private @Nullable ByzantineAlgorithm define;
@@ -138,7 +141,8 @@ public final class MemoryCommand implements Callable<Integer> {
   @Option(
       names = "--instances",
       paramLabel = "K",
-      description = "With --define: for instances 1 to K; 1 by default.")
+      description =
+          "With --define: creates the regions of consensus instances 1 to K; 1 by " + "default.")
   private @Nullable Integer instances;
 
   @Option(

@@ -78,8 +78,9 @@ public final class ReplicaCommand implements Callable<Integer> {
       names = "--liar",
       paramLabel = "NAME",
       description =
-          "For drills in a Byzantine group: this replica lies in this way, for example"
-              + " equivocates or lies-to-clients. It counts as one of the f faulty ones.",
+          "Makes this replica lie, to test a Byzantine group. Examples: "
+              + "equivocates, lies-to-clients. The replica counts as one of the f faulty "
+              + "ones.",
       converter = LiarConverter.class)
   private @Nullable Liar liar;
 

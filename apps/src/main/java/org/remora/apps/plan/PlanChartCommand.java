@@ -31,8 +31,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "chart",
     description =
-        "Makes a plan for each of several degrees. Draws how many crashes each plan is certified"
-            + " to survive, and how many are shown to stop it.",
+        "Makes a plan for each of several degrees. For each plan, draws how many crashes it is proved to survive, and how "
+            + "many are known to stop it.",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     sortOptions = false,
@@ -96,8 +96,8 @@ final class PlanChartCommand extends PlanTask {
         .setLegendPosition(LegendPosition.InsideSE)
         .setChartBackgroundColor(Color.WHITE)
         .setSeriesColors(new Color[] {Color.GRAY, new Color(0xD55E00), new Color(0x0072B2)});
-    chart.addSeries("no graph survives more", x, universal);
-    chart.addSeries("shown to be fatal", x, refuted);
+    chart.addSeries("upper bound for all graphs", x, universal);
+    chart.addSeries("known to stop consensus", x, refuted);
     chart.addSeries("certified", x, certified);
     Terminal.clear(spec.commandLine().getErr());
     if (output.isJson()) {

@@ -35,7 +35,8 @@ import picocli.CommandLine.Option;
     usageHelpWidth = 100,
     footer = {
       "",
-      "Exit code: 0 if the plan is made (and as many crashes as --failures are certified), 1 if it",
+      "Exit code: 0 if a plan is made and, with --failures, certified for that "
+          + "many crashes, 1 if it",
       "is certified for fewer, 2 for bad usage or bad input.",
       "",
       "Examples:",
@@ -85,15 +86,16 @@ public final class PlanCommand extends PlanTask {
       names = "--zones",
       paramLabel = "FILE",
       description =
-          "CSV with the header node,zone[,degree]. Links connect different zones; degree limits the"
-              + " links of single nodes.")
+          "CSV with the header node,zone[,degree]. Links are made only between different zones. The column degree limits "
+              + "the links of each node.")
   private @Nullable Path zoneFile;
 
   @Option(
       names = "--even-spread",
       description =
-          "Spread each node's neighbours evenly over the other zones, which must have equal sizes,"
-              + " even if fewer crashes are certified then.")
+          "Spreads each node's neighbours evenly over the other zones, even if the "
+              + "plan is then certified for fewer crashes. All zones must have the same "
+              + "size.")
   private boolean evenSpread;
 
   @Option(names = "--graph", paramLabel = "FILE", description = "The graph to audit.")

@@ -19,8 +19,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "grow",
     description =
-        "Adds nodes to a JSON plan. Changes few links, and keeps the certificate that the plan's"
-            + " random seed provides.",
+        "Adds nodes to a JSON plan. Changes only a few links. A proof of tolerance that relies on the plan's"
+            + " random seed stays valid.",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     sortOptions = false,

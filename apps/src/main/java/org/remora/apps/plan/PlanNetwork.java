@@ -38,8 +38,8 @@ final class PlanNetwork implements PlanText.Extra {
       names = "--hosts",
       paramLabel = "PATTERN",
       description =
-          "The names of the network's hosts, like 'web*,db?' (default: by role, name or number of"
-              + " neighbours).")
+          "Patterns for the names of the hosts, like 'web*,db?'. By default, hosts "
+              + "are recognised by role, name or number of neighbours.")
   private @Nullable String hosts;
 
   @Option(

@@ -53,8 +53,8 @@ final class PlanOutput {
       names = "--seed",
       paramLabel = "S",
       description =
-          "The seed of an earlier plan, to repeat it: at least 32 random hexadecimal digits. A"
-              + " shorter seed works too, but cannot certify the plan's crash tolerance.",
+          "The seed of an earlier plan, to repeat it: at least 32 random hexadecimal digits. A shorter seed works too, but proofs that rely on a random seed then do "
+              + "not apply.",
       converter = SeedConverter.class)
   private @Nullable Seed seed;
 
@@ -62,7 +62,9 @@ final class PlanOutput {
       names = "--exact-nodes",
       paramLabel = "N",
       defaultValue = "64",
-      description = "Solve graphs of up to N nodes exactly, at most 128 (default 64).")
+      description =
+          "Computes the exact crash tolerance for graphs of up to N nodes; N is at "
+              + "most 128 (default 64).")
   private int exactNodes;
 
   @Option(
@@ -70,8 +72,8 @@ final class PlanOutput {
       paramLabel = "S",
       defaultValue = "0",
       description =
-          "Time limit for the exact search; after S seconds the report has the bounds found so far"
-              + " (default: 20 million subproblems).")
+          "Stops the exact search after S seconds, and reports the bounds found so "
+              + "far. By default the search stops after 20 million subproblems.")
   private int exactSeconds;
 
   @Option(

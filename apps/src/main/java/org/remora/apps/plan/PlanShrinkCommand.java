@@ -20,8 +20,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "shrink",
     description =
-        "Takes nodes out of a JSON plan. Changes few links, and keeps the certificate that the"
-            + " plan's random seed provides.",
+        "Takes nodes out of a JSON plan. Changes only a few links. A proof of tolerance that relies on the plan's"
+            + " random seed stays valid.",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     sortOptions = false,
@@ -38,8 +38,8 @@ final class PlanShrinkCommand extends PlanTask {
       required = true,
       paramLabel = "NODE",
       description =
-          "The names of the nodes to take out. Choose them without looking at the plan's links,"
-              + " or the certificate does not hold.")
+          "The names of the nodes to take out. Do not choose them by their links: the proof of tolerance needs the "
+              + "remaining links to be random.")
   private List<String> removed = new ArrayList<>();
 
   @Override

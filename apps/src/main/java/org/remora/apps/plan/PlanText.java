@@ -64,7 +64,7 @@ final class PlanText {
     if (t.impossible() < n) {
       line(
           out,
-          "impossible for any algorithm from %s on: two groups of %d share no memory",
+          "impossible for any algorithm with %s or more: two groups of %d share no memory",
           crashes(t.impossible()),
           n - t.impossible());
     }

@@ -106,7 +106,7 @@ class AgreeByzantineTest {
           --byzantine 1:nice     | --byzantine: unknown behaviour nice; known: silent, flood
           --byzantine 1:silent --byzantine 1:flood | --byzantine: process 1 is given twice
           --byzantine 1:silent --crash-process 2@1 | fast-and-robust needs n >= 2f+1 processes: with 2 of 3 faulty no majority
-          --priorities 1         | --priorities is for preferential-paxos, not for fast-and-robust
+          --priorities 1         | --priorities applies only to preferential-paxos, not to fast-and-robust
           --processes 26         | --processes must be a number from 1 to 25, not 26
           """)
   void badInput(String arguments, String message) {

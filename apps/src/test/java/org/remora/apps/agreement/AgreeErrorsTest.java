@@ -73,7 +73,7 @@ class AgreeErrorsTest {
           agree --algorithm paxos --seed 9223372036854775808 | --seed must be a whole number of 64 bits, not 9223372036854775808
           agree --algorithm paxos --latency slow | unknown latency slow; known: constant, uniform, wide, heavy-tailed
           agree --algorithm paxos --latency uniform --backend local | --latency works only with --backend sim
-          agree --algorithm paxos --timeout 5    | --timeout is not for --backend sim, whose time is virtual
+          agree --algorithm paxos --timeout 5    | --timeout cannot be used with --backend sim, which runs in virtual time
           agree --algorithm paxos --timeout 0 --backend local | --timeout must be a number from 1 to 3,600, not 0
           agree --algorithm paxos --trace x.svg --backend local | --trace works only with --backend sim
           agree --algorithm paxos --backend verbs | --backend verbs needs the --address of an RDMA card; see remora devices
@@ -210,6 +210,6 @@ class AgreeErrorsTest {
         Main.run(
             new PrintWriter(full), new PrintWriter(err), "agree", "--algorithm", "paxos", "--json");
     assertThat(code).isEqualTo(2);
-    assertThat(err).hasToString("remora: standard output cannot be written\n");
+    assertThat(err).hasToString("remora: cannot write to standard output\n");
   }
 }

@@ -156,7 +156,7 @@ class AgreeOverGraphTest {
     Ran other = Ran.of("agree", "--algorithm", "paxos", "--graph", path);
     assertThat(other.code()).isEqualTo(2);
     assertThat(other.err())
-        .isEqualTo("remora agree: --graph is for hybrid-ben-or, not for paxos\n");
+        .isEqualTo("remora agree: --graph applies only to hybrid-ben-or, not to paxos\n");
   }
 
   private String file(String name, String content) throws IOException {

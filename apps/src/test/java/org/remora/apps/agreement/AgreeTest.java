@@ -62,7 +62,7 @@ class AgreeTest {
                   agreement  holds: no two decisions differ
                   validity   holds: only proposed values were decided
                   cost       7 memory writes, 2 reads, 3 permission changes, 2 messages, 172 bytes
-                  crashed    process 1 at delay 1.5, memory 3 at delay 0; planned after the end: memory 1 at delay 50
+                  crashed    process 1 at delay 1.5, memory 3 at delay 0; the run ended before these crashes: memory 1 at delay 50
                   repeat     remora agree --algorithm protected-memory-paxos --processes 2 --memories 3 --propose red,blue --crash-process 1@1.5 --crash-memory 3@0 --crash-memory 1@50 --seed 42
                 """,
                 ""));
@@ -166,7 +166,7 @@ class AgreeTest {
           --algorithm disk-paxos --memories 1 --crash-memory 1@1 | disk-paxos needs m >= 2f+1 memories: 1 of 1 crashed
           --algorithm protected-memory-paxos --memories 2 --crash-memory 1@1 | protected-memory-paxos needs m >= 2f+1 memories: 1 of 2 crashed
           --algorithm aligned-paxos --crash-process 2@0 --crash-memory 1@0 --crash-memory 3@0 | aligned-paxos needs n+m >= 2f+1 agents: 1 of 3 processes and 2 of 3 memories crashed
-          --algorithm paxos --propose red --crash-process 1@0 | every process with a proposal failed before another process received it
+          --algorithm paxos --propose red --crash-process 1@0 | every proposer failed before its value reached another process
           """)
   void withoutADecision(String flags, String reason) {
     Ran ran = Ran.remora("agree --json " + flags);

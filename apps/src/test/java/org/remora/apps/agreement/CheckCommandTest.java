@@ -201,7 +201,7 @@ class CheckCommandTest {
     "fast-and-robust --exhaustive, --exhaustive does not support fast-and-robust",
     "hybrid-ben-or --exhaustive --coin local, --coin cannot be combined with --exhaustive",
     "hybrid-ben-or --exhaustive --memories 1, has one memory per process",
-    "paxos --exhaustive --degree 1, --degree is for hybrid-ben-or",
+    "paxos --exhaustive --degree 1, --degree applies only to hybrid-ben-or",
     "robust-backup --exhaustive --processes 1, nobody is left to decide",
     "paxos --exhaustive --processes 5, at most 4 processes and 5 memories",
     "paxos --mutation panic-without-revoking, unknown mutation panic-without-revoking; known: skip",

@@ -39,7 +39,7 @@ class ZooConfigTest {
             line ->
                 assertThat(line)
                     .isEqualTo(
-                        "colour: not supported, ZooKeeper 3.9 does not have this setting either"),
+                        "colour: not supported, this setting is unknown to Remora and to ZooKeeper 3.9"),
             line -> assertThat(line).startsWith("initLimit: not needed, "),
             line -> assertThat(line).isEqualTo("tickTime: used"));
     assertThat(
@@ -87,7 +87,7 @@ class ZooConfigTest {
         "sessionRequireClientSASLAuth=true | clients must log in with SASL (--require-auth), but no"
             + " users are set",
         "enforce.auth.enabled=true | unknown authentication scheme",
-        "server.1=a:1:2\\nserver.2=b:1:2 | belongs to an ensemble",
+        "server.1=a:1:2\\nserver.2=b:1:2 | configures several servers",
         "tickTime=soon | tickTime must be a number, not soon",
         "maxClientCnxns=-1 | the limit of connections must not be negative: -1"
       })

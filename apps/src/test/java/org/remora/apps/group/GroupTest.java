@@ -239,7 +239,7 @@ class GroupTest {
     start("memory 1", "memory --number 1 --group " + group);
     String waits =
         """
-        The log waits: too few memories answer and have its contents.
+        The log waits: too few of the memories that answer still have its entries.
           memory 1: lost contents
           memory 2: no answer
         Start the memories that do not answer. If one of them is lost for good, \

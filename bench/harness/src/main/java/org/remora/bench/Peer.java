@@ -18,7 +18,7 @@ public enum Peer {
   /** JGroups-raft. */
   JGROUPS_RAFT("JGroups-raft", "JGroupsRaft", "TCP, log in memory, at the leader"),
   /** Aeron Cluster. */
-  AERON_CLUSTER("Aeron Cluster", "AeronCluster", "UDP, yielding, client over UDP"),
+  AERON_CLUSTER("Aeron Cluster", "AeronCluster", "UDP, yielding threads, client over UDP"),
   /** SOFAJRaft. */
   SOFAJRAFT("SOFAJRaft", "SofaJRaft", "TCP, RocksDB without fsync, at the leader"),
   /** Apache Ratis. */

@@ -51,7 +51,10 @@ import org.remora.memory.ValueWriter;
  *              its leader proposes the initial batches again, then new batches
  * </pre>
  *
- * <p>JOIN is not in the Hybster paper. It keeps the messages of a view change small. The JOIN certificates of a quorum prove the initial batches of a view. Without these certificates, a replica could prove those batches only by sending the VIEW_CHANGE messages of this view and of all earlier views.
+ * <p>JOIN is not in the Hybster paper. It keeps the messages of a view change small. The JOIN
+ * certificates of a quorum prove the initial batches of a view. Without these certificates, a
+ * replica could prove those batches only by sending the VIEW_CHANGE messages of this view and of
+ * all earlier views.
  */
 final class Agreement extends ViewProtocol {
   static final int CHANNEL = 4;

@@ -44,9 +44,7 @@ public record Hybster(ByzantineLog log) {
    */
   public Hybster {
     ViewProtocol.checkNewView(
-        Agreement.quorum(log),
-        Agreement.changeBytesMax(log),
-        "smaller entries, or fewer entries after a checkpoint");
+        Agreement.quorum(log), Agreement.changeBytesMax(log), "a smaller entryBytes or entriesMax");
   }
 
   /**

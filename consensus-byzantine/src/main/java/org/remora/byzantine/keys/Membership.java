@@ -29,8 +29,7 @@ import org.remora.memory.ValueWriter;
 public record Membership(List<PublicKey> keys) {
   private static final int PROCESSES_MAX = 4096;
   private static final String NOT_OF_PRIME_ORDER =
-      "is not of prime order: whether its signatures are valid would depend on the"
-          + " Ed25519 provider";
+      "is not of prime order, so Ed25519 providers could disagree on its signatures";
 
   /**
    * Checks the keys.

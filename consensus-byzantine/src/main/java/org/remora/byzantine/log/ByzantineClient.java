@@ -270,8 +270,7 @@ public final class ByzantineClient {
       ByzantineLog successor, Signer signer, Clock clock, Connections connections) {
     if (ending != null) {
       throw new IllegalStateException(
-          "this client asked to end the log, so this client cannot continue in the "
-              + "successor log: use a"
+          "a client that has asked to end the log cannot continue in the successor log: use a"
               + " new client with a higher session number");
     }
     if (closed) {
@@ -310,7 +309,7 @@ public final class ByzantineClient {
   private boolean isPossible(Value content, CompletableFuture<Value> result) {
     if (content.isBottom() || content.length() > log.clientBytes()) {
       throw new IllegalArgumentException(
-          "a request must not be ⊥, and may have at most "
+          "a request must not be Value.BOTTOM, and may have at most "
               + log.clientBytes()
               + " bytes, not "
               + content.length());
@@ -483,7 +482,8 @@ public final class ByzantineClient {
                 new IllegalStateException(
                     "the replicas refused the request: " + reply.content().asText()));
         case LATER, SUCCEEDED ->
-            throw new AssertionError("a LATER or SUCCEEDED reply cannot complete a request");
+            throw new AssertionError(
+                "internal error: replies of the kinds LATER and SUCCEEDED are not results");
       }
     }
   }

@@ -105,7 +105,7 @@ public record ByzantineLog(
       throw new IllegalArgumentException(
           "invalid settings of the log: ring must be at least 2, entryBytes at least "
               + 2 * REQUEST_BYTES
-              + ", and patienceNanos at least 1; the run name must not be ⊥");
+              + ", and patienceNanos at least 1; the run name must not be Value.BOTTOM");
     }
     if (checkpointEvery < 1 || entriesMax / 2 < checkpointEvery || chunkBytes < 1) {
       throw new IllegalArgumentException(
@@ -471,8 +471,8 @@ public record ByzantineLog(
     }
     if (process.memories() == 0 || !process.memory(1).supportsFences()) {
       throw new IllegalArgumentException(
-          "a Byzantine log needs memories with fences (to refuse writes of replaced leaders),"
-              + " and this machine has no such memories");
+          "this machine's memories do not support fences, which a Byzantine log "
+              + "needs to lock out replaced leaders");
     }
     Value before = beginning == null ? Value.EMPTY : beginning.identity();
     if (!before.equals(predecessor)) {

@@ -46,7 +46,7 @@ public final class ByzantineReplica {
     int most = core.log.commandBytes();
     if (command.isBottom() || command.length() > most) {
       throw new IllegalArgumentException(
-          "a command must not be ⊥, and may have at most "
+          "a command must not be Value.BOTTOM, and may have at most "
               + most
               + " bytes, not "
               + command.length());

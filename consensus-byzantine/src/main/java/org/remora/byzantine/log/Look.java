@@ -18,8 +18,9 @@ import org.remora.memory.Value;
  *   <li>A decision of this epoch is stored at a majority of the memories, either as a certificate
  *       in a {@link Mark} or as an entry in the leader's ring buffer. A look reads both the marks
  *       and the ring buffer at a majority.
- *   <li>Decisions of earlier epochs are in the prefix of the log with which this epoch began. The epoch's first certificate proves that prefix. So a look that finds no
- *       certificate of this epoch has no result.
+ *   <li>Decisions of earlier epochs are in the prefix of the log with which this epoch began. The
+ *       epoch's first certificate proves that prefix. So a look that finds no certificate of this
+ *       epoch has no result.
  * </ul>
  *
  * <p>Successive looks reuse one {@code Look} object and its two readers: one for the marks and one

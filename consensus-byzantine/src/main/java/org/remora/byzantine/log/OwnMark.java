@@ -18,7 +18,10 @@ import org.remora.memory.Value;
  * leader). A prefix is decided once a majority of the memories has a certificate of one epoch for
  * that prefix or for a longer prefix.
  *
- * <p>A leader may append only a limited number of entries beyond a stable checkpoint. To move that limit, it must first write the proof of a newer checkpoint into its mark at a majority of the memories. The next epoch must find that proof. So a process never replaces the checkpoint in its mark by an older one, even after a restart.
+ * <p>A leader may append only a limited number of entries beyond a stable checkpoint. To move that
+ * limit, it must first write the proof of a newer checkpoint into its mark at a majority of the
+ * memories. The next epoch must find that proof. So a process never replaces the checkpoint in its
+ * mark by an older one, even after a restart.
  *
  * <p>At each memory at most one write is in flight, across all epochs. The mark has two registers,
  * which are written in turn: if a write leaves one register partly written, the other register

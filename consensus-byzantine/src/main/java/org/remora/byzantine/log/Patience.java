@@ -17,7 +17,8 @@ import org.remora.memory.Clock;
  *       so even a process with nothing to decide must vote.
  * </ul>
  *
- * <p>One timeout covers all causes, because the process cannot tell them apart: the leader may be silent or ignore some requests, or another process may withhold its signature.
+ * <p>One timeout covers all causes, because the process cannot tell them apart: the leader may be
+ * silent or ignore some requests, or another process may withhold its signature.
  *
  * <p>After half of the timeout the process tries to catch up by itself and sends its requests to
  * all others. After the whole timeout it votes to leave the epoch. The timeout doubles with every

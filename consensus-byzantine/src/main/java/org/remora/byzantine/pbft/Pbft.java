@@ -48,7 +48,7 @@ public record Pbft(ByzantineLog log) {
               + (3 * log.faults() + 1));
     }
     ViewProtocol.checkNewView(
-        log.processes(), Agreement.changeBytesMax(log), "fewer entries after a checkpoint");
+        log.processes(), Agreement.changeBytesMax(log), "a smaller entriesMax");
   }
 
   /**

@@ -105,9 +105,9 @@ class LargeBatchesTest {
     ByzantineLog log = Hybster.of(0, 3, 1).log();
     assertThatThrownBy(() -> new Hybster(log.withCheckpoints(128, 256)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("fewer entries after a checkpoint");
+        .hasMessageContaining("entriesMax");
     assertThatThrownBy(() -> new Hybster(log.withEntryBytes(Integer.MAX_VALUE)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("smaller entries");
+        .hasMessageContaining("a smaller entryBytes");
   }
 }

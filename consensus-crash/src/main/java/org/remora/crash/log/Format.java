@@ -7,7 +7,9 @@ import org.remora.memory.Value;
 
 /**
  * The format versions of everything that the log writes. Release 0.1 writes version 1, and so does
- * this release. Release 0.1 had no field for a version. So the version is stored in the unused high bits of another field, as listed below. These bits hold the version minus 1, and are therefore 0 in version 1.
+ * this release. Release 0.1 had no field for a version. So the version is stored in the unused high
+ * bits of another field, as listed below. These bits hold the version minus 1, and are therefore 0
+ * in version 1.
  *
  * <pre>
  *   entry      the first byte of its index

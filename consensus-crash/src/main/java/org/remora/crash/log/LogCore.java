@@ -1,10 +1,9 @@
 package org.remora.crash.log;
 
-import org.remora.memory.ProcessSet;
-import java.util.Objects;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -17,6 +16,7 @@ import org.remora.memory.Clock;
 import org.remora.memory.Links;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

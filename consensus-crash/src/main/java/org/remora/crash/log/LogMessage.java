@@ -275,7 +275,7 @@ sealed interface LogMessage {
   private static Value takeBytes(ValueReader reader) {
     Value bytes = reader.takeValue();
     if (bytes.isBottom()) {
-      throw new MalformedValueException("a field of a log message is ⊥, but must hold bytes");
+      throw new MalformedValueException("a required field of a log message has no value");
     }
     return bytes;
   }

@@ -321,7 +321,7 @@ public final class Replica {
     int most = commandBytes();
     if (command.isBottom() || command.length() > most) {
       throw new IllegalArgumentException(
-          "a command must not be ⊥, and may have at most "
+          "a command must not be Value.BOTTOM, and may have at most "
               + most
               + " bytes, not "
               + command.length());

@@ -75,7 +75,9 @@ public final class ReplicaMetrics implements MeterBinder, ReplicaListener {
       Gauge.builder("remora.log.replica.lag", this, lag(p))
           .tag("process", Integer.toString(self))
           .tag("replica", Integer.toString(p))
-          .description("How many entries a replica is behind this one, by its last report")
+          .description(
+              "How many entries another replica is behind this one, according to its "
+                  + "last report")
           .register(registry);
     }
     for (int m = 1; m <= memories; m++) {

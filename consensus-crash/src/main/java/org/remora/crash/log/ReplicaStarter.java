@@ -157,7 +157,8 @@ public final class ReplicaStarter {
             regions.stream()
                 .map(region -> node.defineAt(memory, region))
                 .toArray(CompletableFuture<?>[]::new))
-        .thenCompose(done -> new SettingsRegion(node, settings, addsSessionLimits).compareAt(memory));
+        .thenCompose(
+            done -> new SettingsRegion(node, settings, addsSessionLimits).compareAt(memory));
   }
 
   private String describe(Throwable refusal) {

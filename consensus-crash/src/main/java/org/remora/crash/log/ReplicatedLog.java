@@ -18,8 +18,8 @@ import org.remora.memory.Region;
  *
  * <p>Safety depends neither on the leader detector nor on timing. The log makes progress while a
  * majority of the memories is alive and at least one live replica has not fallen too far behind to
- * catch up. A process may restart after a crash under its old number; the memories then refuse its earlier run. Its state is lost unless it has an archive, which keeps the state on
- * disk.
+ * catch up. A process may restart after a crash under its old number; the memories then refuse its
+ * earlier run. Its state is lost unless it has an archive, which keeps the state on disk.
  *
  * <p>A memory that restarts without its contents is a new incarnation. It becomes a member again if
  * the machine can tell incarnations apart ({@link org.remora.memory.Memory#incarnation}). On such a

@@ -160,7 +160,7 @@ final class Resizing {
       next = shape.with(change.apply(core.settings()));
       if (next.entryBytes() > Math.max(shape.entryBytes(), core.entryBytesMax())) {
         throw new IllegalArgumentException(
-            "messages of this transport carry entries of at most "
+            "cannot resize the log: this transport limits an entry to "
                 + core.entryBytesMax()
                 + " bytes, not "
                 + next.entryBytes());

@@ -14,7 +14,9 @@ import org.remora.memory.Outcome;
  * request that arrives during a round of questions waits for the next round. Only one round runs at
  * a time, which bounds the cost.
  *
- * <p>To learn a replica's last entry, the leader asks it for entries from an index far beyond the end of the log. The answer names the last entry and repeats that index. Each round uses another index, so late answers to an earlier round are recognised.
+ * <p>To learn a replica's last entry, the leader asks it for entries from an index far beyond the
+ * end of the log. The answer names the last entry and repeats that index. Each round uses another
+ * index, so late answers to an earlier round are recognised.
  */
 final class Survey {
   /** The replica, as far as this part needs it. */

@@ -57,11 +57,14 @@ import org.remora.memory.Value;
  *
  * <p><b>Leftovers.</b> A records file may overwrite an older file ({@link SpareFiles}). Old records
  * may then remain after the last new record, or in pages whose new content was lost in a power
- * failure. Old records must not be mistaken for new ones. Usually their numbers show the difference: the records of a file are numbered from N without a gap, and old records have lower numbers. The mask covers two cases in which the numbers are not enough. First, a power failure can leave intact records after a lost record, and the
- * restarted process reuses their numbers for new records. The old records fail the checksum,
- * because they have another mask. Second, a client's command may contain bytes that look like a
- * record with any number, but the client does not know the mask. If the new header itself was lost,
- * the N in the old header does not match the file's name.
+ * failure. Old records must not be mistaken for new ones. Usually their numbers show the
+ * difference: the records of a file are numbered from N without a gap, and old records have lower
+ * numbers. The mask covers two cases in which the numbers are not enough. First, a power failure
+ * can leave intact records after a lost record, and the restarted process reuses their numbers for
+ * new records. The old records fail the checksum, because they have another mask. Second, a
+ * client's command may contain bytes that look like a record with any number, but the client does
+ * not know the mask. If the new header itself was lost, the N in the old header does not match the
+ * file's name.
  */
 final class ArchiveFiles {
   static final int HEADER_BYTES = 24;

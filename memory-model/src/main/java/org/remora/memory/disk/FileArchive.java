@@ -88,7 +88,8 @@ public final class FileArchive implements Archive {
         Files.createDirectories(directory);
       }
     } catch (FileAlreadyExistsException file) {
-      throw new IOException(directory + " is a file; a replica's store is a directory", file);
+      throw new IOException(
+          directory + " is a file, but a replica's store must be a directory", file);
     } catch (IOException e) {
       throw new IOException("cannot make the directory " + directory + ": " + reason(e), e);
     }

@@ -1,6 +1,5 @@
 package org.remora.memory.remote;
 
-import org.remora.memory.RegionConflictException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,6 +13,7 @@ import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
+import org.remora.memory.RegionConflictException;
 import org.remora.memory.Value;
 
 /**
@@ -593,9 +593,7 @@ public final class RemoteMemory implements Memory {
               + reason);
       String message = "memory " + number + " refuses region " + name + ": " + reason;
       definition.defined.completeExceptionally(
-          conflict
-              ? new RegionConflictException(message)
-              : new IllegalArgumentException(message));
+          conflict ? new RegionConflictException(message) : new IllegalArgumentException(message));
     }
   }
 
@@ -758,7 +756,8 @@ public final class RemoteMemory implements Memory {
     RemoteConnection former = connection;
     if (former != null) {
       connection = null;
-      former.close("the process reconnects with a new epoch");
+      former.close(
+          "the process reconnects with a higher epoch number, to replace its " + "earlier run");
       connectLater();
     }
   }

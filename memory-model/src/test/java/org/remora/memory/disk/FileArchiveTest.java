@@ -520,7 +520,7 @@ class FileArchiveTest {
         .isInstanceOf(IOException.class)
         .hasMessageContaining("is not a replica's store: it holds the unrelated file group.key");
     assertThatThrownBy(() -> FileArchive.open(key, false))
-        .hasMessageContaining("is a file; a replica's store is a directory");
+        .hasMessageContaining("is a file, but a replica's store must be a directory");
     assertThat(Files.readString(key)).isEqualTo("00ff");
     assertThat(folder.toFile().list()).containsExactly("group.key");
   }

@@ -400,7 +400,7 @@ final class Door {
     doneBefore = doneNow;
     handedOverBefore = handedOver;
     if (stuckSweeps == STUCK_SWEEPS) {
-      LOG.warn("accepting no clients until the replica has finished a long task");
+      LOG.warn("new clients must wait: the replica is busy with a long task");
     }
   }
 

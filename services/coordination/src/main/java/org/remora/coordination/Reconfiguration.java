@@ -94,8 +94,8 @@ final class Reconfiguration {
     } else if (leads && changing == 0 && rounds >= Keeper.ROUNDS_PER_TICK) {
       rounds = 0;
       LOG.warn(
-          "this leader takes over a reconfig request, because the server that began the request"
-              + " has not completed it within a tick");
+          "this leader takes over a reconfig request: another server began it, but "
+              + "has not completed it within one tick");
       var unused =
           complete(pending, members)
               .whenComplete(

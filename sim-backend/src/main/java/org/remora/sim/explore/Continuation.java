@@ -66,7 +66,8 @@ final class Continuation {
       state = round(state);
     }
     throw new IllegalStateException(
-        "the liveness check reached its limit of rounds without repeating a state");
+        "the liveness check has no result: within its limit of rounds, the "
+            + "execution neither ended nor repeated a state");
   }
 
   /**
@@ -86,7 +87,8 @@ final class Continuation {
     }
     if (path.size() == ROUNDS_MAX_WHATEVER) {
       throw new IllegalStateException(
-          "the liveness check reached its limit of rounds without repeating a state");
+          "the liveness check has no result: within its limit of rounds, the "
+              + "execution neither ended nor repeated a state");
     }
     path.add(fingerprint);
     for (int[] next : rounds(state)) {

@@ -15,15 +15,19 @@ import org.remora.memory.RegionTable;
  * event may be delayed for ever.
  *
  * <p>The processes run the production code. If several executions differ only in the order of
- * events that commute, only one of these executions is explored. The comment of {@link World} says which one, and proves that no outcome is missed. The exploration covers the outcomes of all crashes
- * even if it generates no crash events; {@code World} and {@code LazyOrders} explain why. An {@link
- * Adversary} describes what Byzantine processes may do.
+ * events that commute, only one of these executions is explored. The comment of {@link World} says
+ * which one, and proves that no outcome is missed. The exploration covers the outcomes of all
+ * crashes even if it generates no crash events; {@code World} and {@code LazyOrders} explain why.
+ * An {@link Adversary} describes what Byzantine processes may do.
  *
  * <p>If the search visits all states, its verdict does not depend on the number of worker threads.
- * The counts may vary, however. Two arrivals that commute are explored in the order in which a worker first saw them, and in rare cases that changes the number of states. Use one worker for counts that always repeat. If a bound on the depth cuts the search off, the number of transitions differs from run to run. With {@link #readsMajorities}, the number of states then differs too, by a few in a
- * million: the shortest known path to a state depends a little on the order in which the workers
- * reach it. If there are several violations, the violation that is found first may vary, unless
- * there is only one worker.
+ * The counts may vary, however. Two arrivals that commute are explored in the order in which a
+ * worker first saw them, and in rare cases that changes the number of states. Use one worker for
+ * counts that always repeat. If a bound on the depth cuts the search off, the number of transitions
+ * differs from run to run. With {@link #readsMajorities}, the number of states then differs too, by
+ * a few in a million: the shortest known path to a state depends a little on the order in which the
+ * workers reach it. If there are several violations, the violation that is found first may vary,
+ * unless there is only one worker.
  *
  * <p>Not thread-safe. Each setter returns this object.
  */

@@ -14,7 +14,9 @@ import java.util.Set;
  * because it has started another attempt. The process then continues in the same way whatever the
  * answer is. So the explorer need not try different times at which such a read takes effect.
  *
- * <p>A state of a process is called a node. A read counts as ignored at a node if every possible answer has the same effect: the same next node, and the same requests and messages. The possible answers come from all memory contents that the explorer has seen.
+ * <p>A state of a process is called a node. A read counts as ignored at a node if every possible
+ * answer has the same effect: the same next node, and the same requests and messages. The possible
+ * answers come from all memory contents that the explorer has seen.
  *
  * <p>The explorer verifies that the process keeps ignoring the read. After an exploration, {@link
  * #check} follows all computed steps, starting from the node at which the read was ignored. The
@@ -103,7 +105,7 @@ final class Heedless {
         throw new IllegalStateException(
             "the explorer assumed that process "
                 + next.process
-                + " ignores the answer to a read for good, but the process uses that answer later");
+                + " would never use the answer to a read, but the process uses it later");
       }
       for (int input : node.steps().keys()) {
         ProcessAutomaton.Step step = automaton.step(node, input);

@@ -149,7 +149,8 @@ final class MemoryAutomaton {
       }
     }
     throw new IllegalStateException(
-        "no possible result of the request matches the values that the adversary wrote last");
+        "cannot replay the request: none of its possible results matches the "
+            + "adversary's last writes");
   }
 
   /**

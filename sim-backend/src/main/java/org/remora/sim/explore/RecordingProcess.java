@@ -233,7 +233,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
   private void decide(Value value) {
     if (decisions == decisionsMax) {
       throw new IllegalStateException(
-          "the process decided too often: it decided " + decision + ", and then " + value);
+          "the process decided more often than allowed: first " + decision + ", and then " + value);
     }
     if (decisionsMax == 1 && run > 0 && decision != null && !decision.equals(value)) {
       throw new IllegalStateException(

@@ -252,7 +252,7 @@ public abstract class RemoteLogConformance {
     startAll();
     assertThatThrownBy(
             () -> get(replicas[1].resize(now -> now.withRing(2, 1).withEntryBytes(16 << 20))))
-        .hasMessageContaining("messages of this transport carry entries of at most");
+        .hasMessageContaining("this transport limits an entry to");
     append(3);
     assertAllHaveTheSum();
   }

@@ -105,7 +105,7 @@ class PlayedCardTest {
     "atomics=0, ''",
     "relaxed=1, an acknowledged write is read by other processes",
     "torn=1, a word of 8 bytes is read as it was written",
-    "races=1, compare-and-swap loses no change"
+    "races=1, compare-and-swap loses no update"
   })
   void theProbeFindsWhatIsWrong(String provider, String broken) throws Exception {
     PlayedCard.Ran ran = card.run(provider, List.of(ProbeProgram.class.getName()));

@@ -253,7 +253,8 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
   private PooledBuffer take(Place place) throws IOException {
     PooledBuffer buffer = selector.pool.take(place);
     if (buffer == null) {
-      throw new IllegalStateException("the pool has fewer free buffers than it reported");
+      throw new IllegalStateException(
+          "internal error: the buffer pool has fewer free buffers than it reported");
     }
     buffers.add(buffer);
     return buffer;
@@ -317,7 +318,9 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
     }
     if (problem == null && (frame.kind == ChannelFrame.HELLO) == helloReceived) {
       problem =
-          helloReceived ? "the peer sent a second HELLO" : "the peer's first frame is not a HELLO";
+          helloReceived
+              ? "the peer sent a second HELLO frame"
+              : "the peer's first frame is not a HELLO";
     }
     if (problem == null) {
       problem = handle(frame, buffer);
@@ -349,7 +352,7 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
       case ChannelFrame.END -> {
         post(buffer);
         if (ending != null) {
-          return "the peer sent a second END";
+          return "the peer sent a second END frame";
         }
         ending = new Ending(Ending.Cause.FINISHED, "the peer has shut down its output");
         return null;

@@ -28,8 +28,9 @@ import org.slf4j.LoggerFactory;
  * The {@link Links} of one process to processes in other JVMs, over channels of any {@link
  * Transport}. Each pair of processes has one connection. The process with the higher number
  * connects, and reconnects when the connection breaks. The process with the lower number connects
- * only if it has had no connection for {@link Settings#greetingMillis}. That is needed after it has restarted, because its peer may still use an address that leads to the earlier run. One
- * thread serves all connections.
+ * only if it has had no connection for {@link Settings#greetingMillis}. That is needed after it has
+ * restarted, because its peer may still use an address that leads to the earlier run. One thread
+ * serves all connections.
  *
  * <p>Guarantees: between processes that do not crash, each message arrives exactly once, even if a
  * connection breaks in between, and messages of one sender arrive in order. The sender named with a

@@ -389,7 +389,7 @@ final class RdmaFabric implements Fabric {
         }
       }
     } catch (IOException e) {
-      LOG.warn("cannot wait for the last connections to end", e);
+      LOG.warn("waiting for the remaining connections to close has failed", e);
     }
   }
 

@@ -12,7 +12,8 @@ import java.util.Map;
  *
  * <p>DiSNI is the Java RDMA library that this backend uses. Its static initialisers call {@code
  * System.loadLibrary("disni")}, which searches only the directories named when the JVM started.
- * This class replaces the string {@code loadLibrary} by {@code load}, and {@code disni} by a path. The initialisers then load the library that comes with Remora.
+ * This class replaces the string {@code loadLibrary} by {@code load}, and {@code disni} by a path.
+ * The initialisers then load the library that comes with Remora.
  */
 final class ClassPatch {
   private static final int MAGIC = 0xCAFEBABE;
