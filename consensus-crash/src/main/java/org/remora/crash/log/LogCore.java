@@ -516,7 +516,7 @@ final class LogCore
 
   @Override
   public void refused(String why) {
-    leave(why, null);
+    leave(why, "Correct the settings, and start this replica again", null);
   }
 
   /**
@@ -1020,14 +1020,18 @@ final class LogCore
 
   @Override
   public void leave(String why, @Nullable Throwable cause) {
+    leave(why, "Restart this replica, so that it fetches their state", cause);
+  }
+
+  private void leave(String why, String cure, @Nullable Throwable cause) {
     if (!closed) {
       close(why);
       omega.abdicate();
       LOG.error(
-          "replica {} has stopped participating: {}. The other replicas continue. "
-              + "Restart this replica, so that it fetches their state",
+          "replica {} has stopped participating: {}. The other replicas continue. {}",
           process.self(),
           why,
+          cure,
           cause);
       listener.ended(why);
     }
