@@ -74,7 +74,7 @@ record ReplicatedMap(Map<String, String> map) implements StateMachine {
       System.err.println("gave up: start replicas 1, 2 and 3 with the same directory and secret");
       System.exit(1);
     }
-    System.out.println("ready for KEY=VALUE, or KEY");
+    System.out.println("ready: type KEY=VALUE to write, or KEY to read");
     for (Scanner in = new Scanner(System.in, UTF_8); in.hasNextLine(); ) {
       Value line = Value.of(in.nextLine());
       var answer = text(line).contains("=") ? replica.append(line) : replica.read(line);

@@ -9,20 +9,21 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
 /**
- * Connects one process's proposer to the acceptors of all processes, and runs the process's own
- * acceptor.
+ * Connects one process's Paxos proposer to the acceptors of all processes, and runs the process's
+ * own acceptor.
  *
  * <p><b>After a restart</b> the process's own acceptor has forgotten its promises, so it no longer
  * answers ({@link SafetyRules#mayVote}) and counts as crashed. If the backend does not report
  * restarts, {@link RestartCheck} detects them.
  *
  * <p>The proposer of a restarted process still works, but must not reuse a proposal number. An
- * acceptor may have promised or accepted that number for the run before the restart. So the
+ * acceptor may have promised or accepted that number before the restart. So the
  * proposer first asks each acceptor for the highest number that the acceptor knows. It asks with a
  * prepare message whose number is below all real proposal numbers. Such a message is always
- * rejected and changes nothing. Its number is random, so that an answer to the earlier run cannot
- * be mistaken for an answer to this run. An acceptor that has answered receives nothing more from
- * the earlier run.
+ * rejected and changes nothing. Its number is random, so that a late answer to a message from
+ * before the restart cannot be mistaken for a new answer. Once an acceptor has answered, no message
+ * from before the restart reaches it any more. So its answer covers every old number that it will
+ * ever see.
  */
 final class Acceptors {
   private final Links links;

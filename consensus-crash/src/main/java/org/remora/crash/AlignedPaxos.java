@@ -13,24 +13,26 @@ import org.remora.memory.Value;
 /**
  * Aligned Paxos [ABGMZ19, section 5.2]: both the n processes and the m memories vote, and are
  * called agents. A decision needs a majority of the n + m agents, in any mix. So all memories may
- * crash, or most processes, as long as a majority of the agents is alive. A decision takes 2 delays
- * in the common case.
+ * crash, or most processes, as long as a majority of the agents is alive. A decision takes 2
+ * network delays in the common case.
  *
  * <p>Each memory holds a {@link Slot} per process: (minProposal, accepted proposal, value). Below,
  * ⊥ means no value, a nak is a memory's refusal, and "current" is the value that process p
  * proposes.
  *
  * <pre>
- * attempt at p:
- *   phase 1 (unless this is p1's very first attempt):
- *     ask every process agent to prepare;  at every memory agent in parallel:
- *       change the permission: sole writer p;  write slot[p] = (proposal, –, ⊥);  read every slot
- *     wait for a majority of all agents;  a rejection, a nak or a higher minProposal → give up
+ * process p makes an attempt with the number "proposal":
+ *   phase 1 (process 1 skips it in its very first attempt):
+ *     ask every process to prepare, and at every memory in parallel:
+ *       make p the sole writer;  write slot[p] = (proposal, –, ⊥);  read every slot
+ *     wait for a majority of all agents
+ *     on a rejection, a nak or a slot with a higher minProposal, give up
  *     current ← the value of the highest accepted proposal found, if there is one
  *   phase 2:
- *     ask every process agent to accept current;  at every memory agent that finished phase 1:
+ *     ask every process to accept current, and at every memory that finished phase 1:
  *       write slot[p] = (proposal, proposal, current)
- *     a rejection or a nak → give up;  a majority of all agents accepted: decide current
+ *     on a rejection or a nak, give up
+ *     when a majority of all agents has accepted, decide current
  * </pre>
  *
  * <p>Two majorities share an agent. If that agent is a process, its acceptor keeps the promise; if

@@ -8,7 +8,7 @@ package org.remora.crash;
  *     memories, or tolerates no crash of a memory
  * @param mixed whether one majority is counted over processes and memories together: n + m ≥ 2·f +
  *     1, if f of them crash
- * @param delays the delays of a decision in the common case
+ * @param delays how many network delays a decision takes in the common case
  */
 public record Bounds(int processFactor, int memoryFactor, boolean mixed, int delays) {
   /** Separate bounds for processes and memories. */

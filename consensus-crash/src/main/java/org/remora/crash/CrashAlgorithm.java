@@ -10,8 +10,8 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 
 /**
- * The consensus algorithms for crash faults, with their requirements and their installation on a
- * machine.
+ * The consensus algorithms for crash faults, with their requirements and the methods that install
+ * them on a backend.
  *
  * <p><b>Restarted processes</b> take part again under their old process number, although they have
  * lost their state. They learn the decision or reach it themselves, and never decide another value.
@@ -26,15 +26,15 @@ import org.remora.memory.Region;
  *       its promises, so it proposes and learns, but no longer votes: it counts as a crashed agent.
  * </ul>
  *
- * <p><b>Give each process of these two algorithms a {@link org.remora.memory.disk.StartFile}</b> if
- * it runs in its own JVM and may be restarted. Safety then never depends on timing. Without the
+ * <p><b>Give each process of Paxos or Aligned Paxos a {@link org.remora.memory.disk.StartFile}</b>
+ * if it runs in its own JVM and may be restarted. Safety then never depends on timing. Without the
  * file, {@code earlierRuns} is {@link EarlierRuns#UNKNOWN}, and a process asks the other agents
  * whether it has taken part before. It votes only when a majority, itself included, has answered,
- * and it waits up to 3 seconds for the rest. It misses its restart only if every agent that knew
- * the earlier run is silent for that long or has restarted too. Two values may then be decided. In
- * Paxos this needs a majority of the processes to be restarted or silent; in Aligned Paxos one
- * silent process can be enough. A process without a file cannot tell this case from a first start
- * with a minority down, where it must vote.
+ * and it waits up to 3 seconds for the rest. It fails to detect its restart only if every agent
+ * that knew it before the restart is silent for that long or has restarted too. Two values may then
+ * be decided. In Paxos this needs a majority of the processes to be restarted or silent; in Aligned
+ * Paxos one silent process can be enough. A process without a file cannot tell this case from a
+ * first start with a minority down, where it must vote.
  *
  * <p>A memory that restarts without its contents counts as crashed for good. A process that is
  * started afterwards cannot detect the loss, and must not join the instance. A host with an {@link

@@ -14,26 +14,28 @@ import org.remora.memory.Value;
 
 /**
  * Disk Paxos [GL03]: n ≥ f_P + 1 processes, m ≥ 2·f_M + 1 memories with static permissions, and a
- * decision after 4 delays in the common case. Up to f_P processes and f_M memories may crash.
+ * decision after 4 network delays in the common case. Up to f_P processes and f_M memories may
+ * crash.
  *
  * <p>Each memory holds one block per process, with three fields: mbal is the highest ballot number
- * that the process has begun, inp is its value, and bal is the ballot in which it chose that value.
+ * that the process has begun, inp is the process's value, and bal is the ballot in which the
+ * process chose that value. Only the process itself writes its block.
  *
  * <pre>
- * ballot at p; its block (mbal, bal, inp) is written only by p:
- *   phase 1 (unless this is p1's very first ballot):
- *     on every memory: write its own block with the new mbal, then read every block
- *     wait for a majority of memories; a block with a higher mbal → give up
+ * process p runs a ballot:
+ *   phase 1 (process 1 skips it in its very first ballot):
+ *     at every memory: write p's block with the new mbal, then read every block
+ *     wait for a majority of the memories;  if a block has a higher mbal, give up
  *     inp ← the inp of the block with the highest bal, if there is one;  bal ← mbal
  *   phase 2:
- *     on every memory: write its own block, then read every block
- *     wait for a majority of memories; a block with a higher mbal → give up
+ *     at every memory: write p's block, then read every block
+ *     wait for a majority of the memories;  if a block has a higher mbal, give up
  *     decide inp
  * </pre>
  *
- * <p>Any two ballots share a memory. There, each ballot writes its mbal before it reads, so at
- * least one ballot sees its rival: the lower ballot gives up, or the higher one adopts the value
- * found. Protected Memory Paxos replaces the read in phase 2 by a permission.
+ * <p>The majorities of any two ballots share a memory. There, each ballot writes its mbal before it
+ * reads, so at least one ballot sees its rival: the lower ballot gives up, or the higher one adopts
+ * the value found. Protected Memory Paxos replaces the read in phase 2 by a permission.
  */
 final class DiskPaxos extends SingleDecree {
   /** Its permissions never change. */

@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  * clock [Mu20].
  *
  * <p>In every period, each process increments its counter in every memory and reads the counters of
- * all processes. It keeps a score between 0 and a maximum per process. The score rises by one if
- * the counter moved since the last period, and falls by one if the counter stood still although
+ * all processes. For each process it keeps a score, between 0 and a maximum. The score rises by one
+ * if the counter moved since the last period, and falls by one if the counter stood still although
  * some memory answered. Two thresholds add hysteresis, so that a single late heartbeat changes
  * nothing: a suspected process counts as alive again at the upper threshold, and a live process is
  * suspected at the lower threshold. The leader is the live process with the lowest number.
@@ -31,10 +31,11 @@ import org.slf4j.LoggerFactory;
  * moved if it is lower than before at the same memory: a restarted process counts from the
  * beginning.
  *
- * <p>A process that abdicates or yields leadership ({@link #standBack}) sets a flag in its counter,
- * and every process that reads the flag suspects that process at once. After {@link #abdicate} a
- * process never names itself as the leader again. A process that no longer yields counts as alive
- * once its score has risen again. Its own detector waits for that, too.
+ * <p>A process can give up leadership for a while ({@link #standBack}) or for good ({@link
+ * #abdicate}). It then sets a flag in its counter, and every process that reads the flag suspects
+ * it at once. After {@link #abdicate} a process never names itself as the leader again. When a
+ * process clears the flag, all detectors, including its own, count it as alive only once its score
+ * has risen again.
  *
  * <p>With {@link Settings#calm} the detector adapts to the machine. Each process then has a timeout
  * of its own ({@link #patience}): it is suspected once its counter has been still for that many

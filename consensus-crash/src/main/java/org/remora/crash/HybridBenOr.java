@@ -27,13 +27,15 @@ import org.remora.memory.Value;
  * callers.
  *
  * <pre>
- * round k at p, estimate e:
+ * process p runs round k, with e as its estimate of the decision:
  *   for q in N[p]: r_q ← RVals[q,k].propose(e);  send (R, k, all (q, r_q)) to all
  *   wait for (R,k) votes on behalf of more than n/2 processes
  *   x ← v if the votes on behalf of more than n/2 processes are for v, else "?"
  *   for q in N[p]: s_q ← PVals[q,k].propose(x);  send (P, k, all (q, s_q)) to all
  *   wait for (P,k) votes on behalf of more than n/2 processes
- *   more than n/2 for one v ≠ ?: decide v;   else at least one for v ≠ ?: e ← v;   else e ← coin
+ *   if more than n/2 of these votes are for the same v ≠ "?", decide v
+ *   else if at least one vote is for some v ≠ "?", e ← v
+ *   else e ← the value that a coin picks
  * </pre>
  *
  * <p>Votes. Each pair (q, r_q) or (q, s_q) in a message is a vote on behalf of q. Several

@@ -14,7 +14,8 @@ import org.remora.memory.Value;
 
 /**
  * Manages this process's {@link Slot} at every memory. It preserves all values that the process
- * accepted in earlier runs, that is, before a restart. A slot is stored in two registers.
+ * accepted in earlier runs. A run lasts from one start of the process to its end. A slot is stored
+ * in two registers.
  *
  * <p>An earlier run may have decided a value without telling any other process. Then only this
  * process's own slots hold the value, at a majority of the memories. So a run that may not be the
@@ -25,9 +26,10 @@ import org.remora.memory.Value;
  * <ul>
  *   <li>The next write does not go to the register with the newest content: if the write were
  *       interrupted halfway, that content would be lost.
- *   <li>Each promise of this run repeats the value that earlier runs accepted at that memory. But
- *       this run may drop a value that it accepted itself in an abandoned attempt. Such a value was
- *       not decided, because only this run could have counted the acknowledgements.
+ *   <li>Each promise of the current run repeats the value that earlier runs accepted at that
+ *       memory. But the current run may drop a value that it accepted itself in an abandoned
+ *       attempt. Such a value was not decided, because only the current run could have counted the
+ *       acknowledgements.
  *   <li>The proposal numbers of earlier runs are not used again, see {@link SafetyRules#isUsed}.
  * </ul>
  */

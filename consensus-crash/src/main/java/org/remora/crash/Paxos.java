@@ -8,17 +8,18 @@ import org.remora.memory.Value;
 
 /**
  * Paxos over messages [Lamport 1998]: n ≥ 2·f_P + 1 processes tolerate f_P crashes, and no memories
- * are needed. A stable leader decides after 4 delays. Process 1 (p1) skips phase 1 in its very
- * first ballot, which takes only 2 delays. Below, "current" is the value that process p proposes.
+ * are needed. A stable leader decides after 4 network delays. Process 1 skips phase 1 in its very
+ * first ballot, so that ballot takes only 2 delays. Below, "current" is the value that process p
+ * proposes.
  *
  * <pre>
- * ballot at p:
- *   phase 1 (unless this is p1's very first ballot):
- *     ask all acceptors to prepare;  wait for a majority of promises;  a rejection → give up
+ * process p runs a ballot:
+ *   phase 1 (process 1 skips it in its very first ballot):
+ *     ask all acceptors to prepare;  wait for a majority of promises;  on a rejection, give up
  *     current ← the value of the highest accepted proposal in a promise, if there is one
  *   phase 2:
- *     ask all acceptors to accept current;  a rejection → give up
- *     wait for a majority to have accepted: decide current
+ *     ask all acceptors to accept current;  on a rejection, give up
+ *     when a majority has accepted, decide current
  * </pre>
  */
 final class Paxos extends SingleDecree {

@@ -10,32 +10,35 @@ import org.remora.memory.Value;
 
 /**
  * Protected Memory Paxos [ABGMZ19, section 5.1]: n ≥ f_P + 1 processes, m ≥ 2·f_M + 1 memories, and
- * a decision after 2 delays in the common case. Up to f_P processes and f_M memories may crash.
+ * a decision after 2 network delays in the common case. Up to f_P processes and f_M memories may
+ * crash.
  *
  * <p>Each memory holds a {@link Slot} per process: (minProposal, accepted proposal, value). Below,
  * ⊥ means no value, a nak is a memory's refusal, and "current" is the value that process p
- * proposes. The last write is phase 2; the steps before it are phase 1.
+ * proposes.
  *
  * <pre>
- * attempt at p:
- *   unless this is p1's very first attempt:
- *     on every memory in parallel:
- *       change the permission: sole writer p
- *       write slot[p] = (proposal, –, ⊥)                 nak → give up
- *       read slot[q] for every q
- *     wait until a majority finished all three steps
- *     a slot with minProposal > proposal                 → give up
+ * process p makes an attempt with the number "proposal":
+ *   phase 1 (process 1 skips it in its very first attempt):
+ *     at every memory in parallel:
+ *       change the permission, so that p is the sole writer
+ *       write slot[p] = (proposal, –, ⊥);  on a nak, give up
+ *       read slot[q] for every process q
+ *     wait until a majority of the memories has finished all three steps
+ *     if a slot has minProposal > proposal, give up
  *     current ← the value of the highest accepted proposal read, if there is one
- *   on every memory in parallel: write slot[p] = (proposal, proposal, current)   nak → give up
- *   wait for a majority of acks: decide current
+ *   phase 2:
+ *     at every memory in parallel: write slot[p] = (proposal, proposal, current)
+ *     on a nak, give up
+ *     when a majority of the memories has acknowledged the write, decide current
  * </pre>
  *
- * <p>The leader needs no read after its last write: a rival would have taken the permission, and
- * the write would get a nak. Proof: let a majority acknowledge p's write of v at proposal b, and
- * let q begin phase 1 with b' > b. The two majorities share a memory. There, p wrote before q
- * acquired the permission, or else p's write would have been rejected. Because q reads after it
- * acquired the permission, it finds (b, b, v) in p's slot, or a value accepted under a number
- * between b and b', which by induction is v too.
+ * <p>The leader needs no read after the write of phase 2: if a rival had taken the permission, that
+ * write would get a nak. Proof: let a majority acknowledge p's write of v at proposal b, and let q
+ * begin phase 1 with b' > b. The two majorities share a memory. There, p wrote before q acquired
+ * the permission, or else p's write would have been rejected. Because q reads after it acquired the
+ * permission, it finds (b, b, v) in p's slot, or a value accepted under a number between b and b',
+ * which by induction is v too.
  *
  * <p>Phase 2 runs at a memory only after phase 1 has ended there. This also holds for a memory that
  * finishes phase 1 later than the majority: a higher number read there ends the attempt, too.

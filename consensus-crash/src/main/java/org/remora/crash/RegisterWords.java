@@ -19,15 +19,16 @@ import org.remora.memory.Value;
  * whether that succeeded, through two arrays A and B with a register per member.
  *
  * <pre>
- * propose(v) at member i:
+ * member i proposes v:
  *   for turn 0, 1, …:
- *     conciliator:   for try 0, 1, …:  read C;  C ≠ ⊥: v ← C, go on
- *                                      with probability 2^try / m: write C = v
+ *     conciliator:   for try 0, 1, …:
+ *                      read C;  if C ≠ ⊥, set v ← C and leave this loop
+ *                      with probability 2^try / m, write C = v
  *     adopt-commit:  write A[i] = v;  read all of A
- *                    all values in A are v: write B[i] = (v, sure), else write B[i] = (v, unsure)
+ *                    if all values in A are v, write B[i] = (v, sure), else B[i] = (v, unsure)
  *                    read all of B
- *                    all values in B are sure: agree on their value
- *                    one of them is sure: v ← its value
+ *                    if all values in B are sure, return their value as agreed
+ *                    else if one of them is sure, v ← its value
  * </pre>
  *
  * <p>Agreement. (1) In one turn, only one value is ever sure. If two members write different values

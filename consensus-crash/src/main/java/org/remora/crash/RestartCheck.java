@@ -19,27 +19,33 @@ import org.slf4j.LoggerFactory;
  * Finds out whether an earlier run of this process took part in an instance of Paxos or Aligned
  * Paxos. It is used where the backend cannot tell whether there were earlier runs. A run lasts from
  * one start of a process to its end. The agents are the voters: the processes and, in Aligned
- * Paxos, the memories. A quorum is a majority of the agents.
+ * Paxos, the memories. A quorum is a majority of the agents. In Aligned Paxos each process has a
+ * slot at every memory, which it writes when it proposes.
  *
  * <pre>
- * join at p:
- *   send Hello(a random number) to the other processes;  read p's slot at every memory
- *   a process has received a different Hello from p, or a slot is not empty: never vote
- *   quorum − 1 other agents have answered, and the rest has answered or is overdue: vote from now on
+ * when process p joins the instance:
+ *   p sends Hello(a random number) to the other processes, and reads its slot at every memory
+ *   each process answers whether it has already received a Hello with another number from p
+ *   if a process has, or if one of p's slots is not empty, p ran before and never votes
+ *   otherwise p starts to vote when both conditions hold:
+ *     quorum − 1 other agents have answered
+ *     p has stopped waiting for the remaining agents, at the latest after WAIT_NANOS
  * </pre>
  *
  * <p>Safety. A vote of an earlier run matters only as a part of some proposer's quorum. A run
- * handles no message from a process until that process has answered the run's Hello. So if the
- * proposer was another process, that proposer knows the earlier run. If the earlier run was itself
- * the proposer, quorum − 1 other agents voted for it. Each of these agents is a process that knows
- * the run, or a memory in which the run wrote its slot. In both cases quorum − 1 agents had
- * answered the earlier run before it voted, and the processes among them know it. In Paxos, a
- * majority of the processes has therefore restarted or is silent whenever the check misses a run
- * that voted.
+ * handles no message from a process until that process has answered the run's Hello, and so knows
+ * the run. So if the proposer was another process, that proposer knows the earlier run. If the
+ * earlier run was itself the proposer, quorum − 1 other agents voted for it. Each of these agents
+ * is a process that knows the run, or a memory in which the run wrote its slot. In both cases
+ * quorum − 1 agents had answered the earlier run before it voted, and the processes among them know
+ * it. In Paxos all those agents are processes. The check misses the earlier run only if each of
+ * them has restarted or is silent. Together with p, which has restarted too, they are a quorum. So
+ * in Paxos the check misses a run that voted only if a majority of the processes has restarted or
+ * is silent.
  *
  * <p>Limit. The check misses an earlier run if all agents that know the run have restarted too, or
- * are silent for {@link #WAIT_NANOS} while quorum − 1 others answer. This run then sees exactly the
- * same as at a first start with a minority down, where its vote is needed. In Aligned Paxos a
+ * are silent for {@link #WAIT_NANOS} while quorum − 1 others answer. Process p cannot tell that
+ * case from its first start with a minority down, where its vote is needed. In Aligned Paxos a
  * single silent process can be enough, because a memory knows only the runs that wrote to it.
  */
 final class RestartCheck {

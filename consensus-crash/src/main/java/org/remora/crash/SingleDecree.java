@@ -18,10 +18,10 @@ import org.remora.memory.Value;
  * processes learn the decision. Ω is the leader detector ({@link Omega}).
  *
  * <pre>
- * propose(v) at p:
- *   loop:
- *     wait until Ω names p
- *     attempt with a number higher than any seen: decide and tell the others, or give up
+ * when process p proposes a value, it repeats until there is a decision:
+ *   wait until Ω names p as the leader
+ *   make an attempt, with a proposal number higher than any seen
+ *   if the attempt succeeds, decide and notify the other processes
  * </pre>
  *
  * <p>A process that is not the leader asks the leader for the decision, at once and then at growing

@@ -9,7 +9,7 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * An entry of the log.
+ * An entry of the Byzantine log.
  *
  * @param leader the leader that made the entry. Requests without a signature come from that leader
  *     itself

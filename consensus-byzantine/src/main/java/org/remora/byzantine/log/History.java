@@ -12,11 +12,14 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * The histories that a replica holds. A history is a prefix of the log. The histories form a tree,
- * which contains the decided entries and the entries that may still be decided. The history up to
- * entry i is identified by its hash, H(i) = SHA-256(H(i − 1), SHA-256(entry i)). A replica that
- * holds a history holds all entries of that history, except for old entries that the replica has
- * discarded.
+ * Stores the entries that a replica of the Byzantine log holds, decided or not, as a tree. The
+ * decided entries form one chain. After them the tree can branch, because different entries may be
+ * proposed for the same index. The sequence of entries from the start of the log to any node is
+ * called a history.
+ *
+ * <p>The history up to entry i is identified by its hash, H(i) = SHA-256(H(i − 1), SHA-256(entry
+ * i)). A replica that holds a history holds all entries of that history, except for old entries
+ * that the replica has discarded.
  */
 final class History {
   static final int HASH_BYTES = Statement.DIGEST_BYTES;

@@ -11,8 +11,8 @@ import org.remora.memory.ValueWriter;
 
 /**
  * The report that a process sends to the leader when it enters an epoch (a period with one leader).
- * It says what earlier epochs have left in the memories. The process reads them only after they
- * refuse all operations of those epochs.
+ * It says what earlier epochs have left in the memories. The process reads a memory only after that
+ * memory has begun to refuse all operations of those epochs.
  *
  * @param process the process that reports
  * @param certificate the highest certificate that the process found. A certificate has f + 1

@@ -8,8 +8,8 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * A message between replicas. All kinds have the same fields; fields that a kind does not use are 0
- * or empty.
+ * A message between replicas of the Byzantine log. All kinds have the same fields; fields that a
+ * kind does not use are 0 or empty.
  */
 record Message(Kind kind, long epoch, long index, Value hash, Value body, Value signature) {
   private static final Kind[] KINDS = Kind.values();

@@ -21,8 +21,9 @@ import org.remora.memory.Clock;
  * silent or ignore some requests, or another process may withhold its signature.
  *
  * <p>After half of the timeout the process tries to catch up by itself and sends its requests to
- * all others. After the whole timeout it votes to leave the epoch. The timeout doubles with every
- * cycle of epochs ({@link ActiveSets}) that passes without a decision.
+ * all others. After the whole timeout it votes to leave the epoch. The sets of signers repeat in a
+ * cycle of epochs ({@link ActiveSets}). The timeout doubles with every such cycle that passes
+ * without a decision.
  */
 final class Patience {
   private static final int DOUBLINGS_MAX = 10;

@@ -15,7 +15,7 @@ import org.remora.memory.ValueWriter;
 
 /**
  * Makes and checks the signatures and certificates of the Byzantine log. Every process can verify
- * them, regardless of the sender.
+ * them, even if another process has forwarded them.
  */
 final class Proofs {
   private final ByzantineLog log;

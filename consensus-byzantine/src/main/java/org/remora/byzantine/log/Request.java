@@ -13,8 +13,8 @@ import org.remora.memory.ValueWriter;
  *     client, the number of its session
  * @param number the request's number among the requests of the replica or session, starting at 1; 0
  *     for a client's query that is not ordered in the log
- * @param answered a request number. The sender has received the answers to all requests of this run
- *     up to that number, so those answers may be discarded
+ * @param answered a request number. The sender has received the answers to all requests with the
+ *     same {@code run} up to that number, so those answers may be discarded
  * @param command if the sender is a replica, its command, or ⊥ for a request that takes a place in
  *     the log but does nothing. If the sender is a client, an {@link Operation}
  * @param signature the sender's {@link RequestSignature} over the other fields. It is empty if the

@@ -11,8 +11,9 @@ import org.remora.memory.Value;
  * Collects signatures over a prefix of the log until they form a certificate. In each epoch (a
  * period with one leader), a fixed set of f + 1 processes signs, and a certificate needs all of
  * them. The signatures are verified only when the certificate is made. For each log index, only the
- * first signature from each process counts. Signatures for indexes far from the last {@linkplain
- * Epoch#settled settled} entry are dropped.
+ * first signature from each process counts. A signature is dropped if its index is far from the
+ * last entry that is decided, certified or part of the epoch's initial prefix ({@link
+ * Epoch#settled}).
  */
 final class Shares {
   private final Core core;

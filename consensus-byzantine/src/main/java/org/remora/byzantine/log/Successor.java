@@ -8,7 +8,7 @@ import org.remora.memory.ValueWriter;
  * The log that continues with the final state of another log that has ended.
  *
  * @param identity the successor's {@link ByzantineLog#identity}, which covers its replicas, their
- *     keys, f and the name of its run
+ *     keys, f and its unique name ({@link ByzantineLog#run})
  * @param note tells clients where to find the successor
  */
 record Successor(Value identity, Value note) {

@@ -27,20 +27,23 @@ import org.remora.memory.Value;
  * proof for a batch: instead, f + 1 processes must report that they accepted the batch.
  *
  * <p>A view is a period with one leader. Below, v is the number of a view, and k is the index of a
- * batch.
+ * batch. A quorum is more than (n + f) / 2 replicas.
  *
  * <pre>
- *   order:   leader: PRE_PREPARE(v, k, batch) to all
- *            others, if it is their first PRE_PREPARE for (v, k): PREPARE(v, k, digest) to all
- *            the PRE_PREPARE and quorum − 1 matching PREPAREs: the batch is prepared;
- *              COMMIT(v, k, digest) to all
- *            a quorum of matching COMMITs: the batch is committed;
- *              execute batches in order, answer the clients
- *   change:  a request waits too long, or f + 1 replicas want a higher view:
- *              VIEW_CHANGE(v, prepared batches, accepted batches) to all
- *            new leader: NEW_VIEW(v, the VIEW_CHANGE messages of a quorum)
- *            all: compute the initial batches of v from those messages
- *              ({@link ViewChange#beginning}), and order these batches again
+ * ordering:
+ *   the leader sends PRE_PREPARE(v, k, batch) to all
+ *   when another replica gets its first PRE_PREPARE for (v, k), it accepts the batch:
+ *     it sends PREPARE(v, k, digest) to all
+ *   when a replica has the PRE_PREPARE and quorum − 1 matching PREPAREs, the batch is prepared:
+ *     the replica sends COMMIT(v, k, digest) to all
+ *   when it also has a quorum of matching COMMITs, the batch is committed:
+ *     the replica executes committed batches in order, and answers the clients
+ * change to view v:
+ *   when a request has waited too long at a replica, or f + 1 replicas want a higher view:
+ *     the replica sends VIEW_CHANGE(v, prepared batches, accepted batches) to all
+ *   the new leader sends NEW_VIEW(v, the VIEW_CHANGE messages of a quorum)
+ *   every replica computes the initial batches of v from those messages
+ *     ({@link ViewChange#beginning}), and orders these batches again
  * </pre>
  */
 final class Agreement extends ViewProtocol {

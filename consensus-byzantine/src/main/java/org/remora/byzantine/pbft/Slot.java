@@ -4,7 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.remora.memory.Value;
 
-/** A replica's state for the batch of requests at one index of the log. */
+/** A PBFT replica's state for the batch of requests at one index of the log. */
 final class Slot {
   /** A process's latest PREPARE or COMMIT. Earlier views are over for it. */
   record Vote(long view, Value digest) {}

@@ -8,8 +8,8 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * A message between replicas. Each protocol defines its kinds; fields that a kind does not use are
- * 0 or empty.
+ * A message between replicas of a {@link ViewProtocol}, such as PBFT. Each protocol defines its
+ * kinds; fields that a kind does not use are 0 or empty.
  *
  * @param kind the kind, from 0 to 255
  * @param view the number of the view (a period with one leader)

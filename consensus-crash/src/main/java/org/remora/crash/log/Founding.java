@@ -11,27 +11,30 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Uses the replicas' own state to continue the log after a majority of the memories have lost their
- * contents. A memory that restarts empty is called a new incarnation.
+ * contents. A memory that restarts empty counts as a different memory, called a new incarnation.
+ * The log names the incarnations that may store its entries; below, these are its members.
  *
- * <p>After such a loss, the old members of the log can decide nothing more, and decided entries may
- * be in no memory. But a command is answered only by a replica that has applied it. So all replicas
- * together know every answered command, if none of them has lost its state. The replica that the
- * leader detector names, called the founder, collects that knowledge:
+ * <p>After such a loss, too few of the old members are left to decide anything, and decided entries
+ * may be in no memory. But a command is answered only by a replica that has applied it. So all
+ * replicas together know every answered command, if none of them has lost its state. The replica
+ * that the leader detector names, called the founder, collects that knowledge:
  *
  * <pre>
- * ask every other replica to join, under ballot b                                      (Gather)
- * a replica that is asked, if it sees the loss too and has not answered a higher number:
- *   end its own attempt, learn nothing more from the memories, report its last entry   (Gathered)
- * each replica that is behind fetches the missing entries, until all are at the same entry M
- * all have answered b at M, and each has kept its state: take over a majority of the memories'
- *   present incarnations, and propose as entry M + 1 that these are the members from then on
+ * 1. the founder asks every other replica to join its attempt, with proposal number b (Gather)
+ * 2. a replica joins if it sees the loss too and has not answered a higher proposal number:
+ *      it ends its own attempt, learns no more entries from the memories,
+ *      and reports its last entry (Gathered)
+ * 3. replicas that are behind fetch the missing entries, until all have the same last entry M
+ * 4. when all replicas have reported M for b, and none has lost its state:
+ *      the founder acquires the write permission at a majority of the present incarnations,
+ *      and proposes an entry M + 1 that makes the present incarnations the members
  * </pre>
  *
  * <p>Why this is safe. No answered command is after M: the old members decide nothing more, and a
  * replica that has joined learns only entries that another replica knows. Entries after M that the
  * memories still hold were never applied, so they may be left out.
  *
- * <p>Two replicas cannot continue the log differently at M + 1. Each needs the answer of the other,
+ * <p>Two founders cannot continue the log differently at M + 1. Each needs the answer of the other,
  * and a replica that answers ends its own attempt. It does not matter whether entries written by
  * that attempt are found later, because nobody has acted on them. If the founder crashes after
  * entry M + 1 was decided, the next leader need not ask anybody: a majority of the present
@@ -207,7 +210,7 @@ final class Founding {
           "replica {}: replicas were added to this group, so it must have had a log."
               + " But no memory or"
               + " replica reports that log. Start a replica that still has its store."
-              + " To begin an empty log: remora client"
+              + " To begin an empty log, run: remora client"
               + " accept-loss",
           core.process().self());
     }

@@ -15,8 +15,8 @@ import org.remora.memory.OwnSlot;
 import org.remora.memory.Region;
 
 /**
- * Starts a replica of a log: defines the regions, starts the failure detector, and joins. Made by
- * {@link ReplicatedLog#starter}. Not thread-safe.
+ * Starts a replica of a log: defines the log's regions at the memories, starts the leader detector,
+ * and joins the log. Made by {@link ReplicatedLog#starter}. Not thread-safe.
  */
 public final class ReplicaStarter {
   /** Matches a memory's description of the region that it has for a log. */
@@ -179,7 +179,7 @@ public final class ReplicaStarter {
     int entryBytes = Integer.parseInt(shape.group(2)) - Entry.HEADER_BYTES;
     return registers % 4 != 0
         ? ". The log began with a different number of replicas: in the group file, "
-            + "mark each replica that was added later with added: true"
+            + "mark each replica that was added later with \"added: true\""
         : ". The log has ring "
             + registers / 4
             + " and entry-bytes "

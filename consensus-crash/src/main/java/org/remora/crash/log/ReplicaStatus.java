@@ -27,10 +27,11 @@ import java.util.Objects;
  *     permission, or the memory does not answer now
  * @param ended the reason why this replica has stopped: it was closed, or has stopped by itself;
  *     empty while it runs
- * @param mayRestartNext whether the next memory or replica may be restarted: this replica leads,
- *     and in answer to this status request every member has shown that it has everything that was
- *     decided. Restart one member, wait until the leader says true again, then restart the next.
- *     While this is false, another restart could destroy copies that the log still needs
+ * @param mayRestartNext whether a rolling restart may go on with the next memory or replica. It is
+ *     true if this replica leads, and every member has confirmed, for this status request, that it
+ *     has all decided entries. Restart one member, wait until this is true again at the leader,
+ *     then restart the next. While this is false, another restart could destroy copies that the log
+ *     still needs
  * @param emptiedMemories the memories that have lost their contents, and have not yet become
  *     members again
  */

@@ -13,17 +13,18 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 
 /**
- * Starts the replicas of a log on a machine [Mu20]. To survive f_P crashes of processes and f_M
- * crashes of memories, a log needs n ≥ f_P + 1 processes and m ≥ 2·f_M + 1 memories.
+ * Starts the replicas of a log that tolerates crashes [Mu20]. To survive f_P crashes of processes
+ * and f_M crashes of memories, a log needs n ≥ f_P + 1 processes and m ≥ 2·f_M + 1 memories.
  *
  * <p>Safety depends neither on the leader detector nor on timing. The log makes progress while a
  * majority of the memories is alive and at least one live replica has not fallen too far behind to
  * catch up. A process may restart after a crash under its old number; the memories then refuse its
- * earlier run. Its state is lost unless it has an archive, which keeps the state on disk.
+ * operations from before the restart. The process's state is lost unless it has an archive, which
+ * keeps the state on disk.
  *
  * <p>A memory that restarts without its contents is a new incarnation. It becomes a member again if
- * the machine can tell incarnations apart ({@link org.remora.memory.Memory#incarnation}). On such a
- * machine a new log begins only when all of its memories have answered. An entry must then be large
+ * the backend can tell incarnations apart ({@link org.remora.memory.Memory#incarnation}). On such a
+ * backend a new log begins only when all of its memories have answered. An entry must then be large
  * enough to list their incarnations, at 8 bytes per memory.
  */
 public final class ReplicatedLog {

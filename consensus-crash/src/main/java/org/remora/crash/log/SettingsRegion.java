@@ -15,13 +15,14 @@ import org.remora.memory.RegionConflictException;
  * region. If a later replica has other settings, it defines the region with another name, and the
  * memory refuses that.
  *
- * <p>A log owns two region ids: one for its entries, and one for this region. All other ids belong
- * to logs and instances with other numbers.
+ * <p>A log begins with two region ids: one for its entries, and one for this region. The ids next
+ * to them belong to other logs and consensus instances.
  *
- * <p>The name holds the ring and the window. It also holds the limits on sessions, unless they are
- * the defaults. These limits decide whether a command is applied, so replicas with different limits
- * would diverge. Earlier builds recorded them in a separate region, with an id of another log. That
- * region is still compared where it exists, but created only on request.
+ * <p>The name holds the settings {@code ring} and {@code window}. It also holds the limits on
+ * client sessions, unless they are the defaults. These limits decide whether a command is applied,
+ * so replicas with different limits would diverge. Earlier builds recorded them in a separate
+ * region, with an id of another log. That region is still compared where it exists, but created
+ * only on request ({@link ReplicaStarter#addSessionLimits}).
  */
 final class SettingsRegion {
   /** A size of a register that every host refuses. */

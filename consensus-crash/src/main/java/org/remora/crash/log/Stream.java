@@ -16,25 +16,26 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * This process's writes to one memory: first a takeover, then the entries in the order of their
- * indices. At most W entries (the window) are in flight. A takeover acquires the write permission
- * and reads what earlier leaders have written.
+ * Writes the leader's log entries to one memory, in the order of their indices, after a takeover of
+ * that memory. At most W entries (the window) are in flight. A takeover acquires the write
+ * permission and reads what earlier leaders have written.
  *
  * <p>The memory holds a ring buffer of entries and a slot per process ({@link Layout}). A slot
  * holds a {@link Promise}: a proposal number and an index named "from". A nak is a memory's
- * refusal.
+ * refusal. Below, "here" means at this memory.
  *
  * <pre>
  * W = the window, S = the number of positions of the ring, D = S − W
- * take over in term b; c = the last entry that this process has learned:
- *   wait until all operations of its own earlier term have ended here
- *   change the permission: sole writer
- *   then read, in any order:
- *   the slots of all processes                           a promise of b or above → give up
- *   the positions of c + D to c + S                      an index above c + D → behind, give up
- *   the ring from c + 1 on, until W indices in a row are empty,
- *     counted from the highest "from" in the slots on    an entry of b or above → give up
- *   when all is read, write its own slot = (b, c + 1)    nak → give up
+ * b = the leader's proposal number, c = the last entry that the leader has learned
+ * to take over the memory, the leader:
+ *   waits until all operations of its own earlier term have ended here
+ *   changes the permission, so that it is the sole writer
+ *   reads, in any order:
+ *     the slots of all processes;  if a promise has number b or above, it gives up
+ *     the positions of c + D to c + S;  if an index is above c + D, it is behind and gives up
+ *     the ring from c + 1 on, until W indices in a row are empty (counted only from the
+ *       highest "from" in the slots on);  if an entry has number b or above, it gives up
+ *   when all is read, writes (b, c + 1) to its own slot;  on a nak, it gives up
  * </pre>
  *
  * <p>The slot is written last, for two reasons. First, its acknowledgement shows that nobody else
@@ -44,19 +45,21 @@ import org.remora.memory.Value;
  * finds this promise. If a rival with a higher number completed its takeover earlier, either this
  * process reads the rival's promise, or the write of the slot gets a nak.
  *
- * <p>Why the read finds every entry. Assume that a leader wrote entries here in a term with (b,
- * from) in its slot. It submitted entry i only when all of [from, i − W] were acknowledged here. So
- * below its highest entry here, no W entries in a row are missing, and the read above finds all its
- * entries unless they were overwritten.
+ * <p>Why the read finds every entry. Assume that an earlier leader wrote entries here, with the
+ * index "from" in its slot. It submitted entry i only when all of [from, i − W] were acknowledged
+ * here. So below its highest entry here, no W entries in a row are missing, and the read above
+ * finds all its entries unless they were overwritten.
  *
  * <p>Why the read notices overwritten entries. Assume that the reader misses an entry i > c because
  * it was overwritten, so i + S was submitted. Then all of [from, i + D] were acknowledged here.
  * Either c + 1 + D is among them, or "from" is above c + 1 + D, which shows that the reader is
  * behind. In the first case, look at the W + 1 positions of c + D to c + S. Interrupted writes can
- * have torn (left half-written) at most W of these positions in a row, from the lowest
- * unacknowledged index on. A position that is not torn holds an index above c + D. If it is the
- * position of c + D itself, it holds the entry acknowledged last, which is above c + D by at least
- * S. So the reader sees that it is behind.
+ * have torn (left half-written) at most W positions in a row, from the lowest unacknowledged index
+ * on. If the position of c + 1 + D is not torn, it holds an index above c + D. If it is torn, the
+ * leader was already overwriting it, so the positions up to c + S were written too. Any of them
+ * that is not torn then holds an index above c + D. If all W are torn, the position of c + D holds
+ * the entry acknowledged last, which is above c + D by at least S. In each case the reader sees
+ * that it is behind.
  *
  * <p>An operation with outcome UNKNOWN is submitted again. That is safe because the first attempt
  * has either taken effect already or never will, and this process has nothing else in flight for

@@ -10,33 +10,35 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
 /**
- * One term of this process as the leader, under one proposal number and one configuration.
+ * One term of this process as the leader, under one proposal number and one configuration. The
+ * leader first takes over the memories: it acquires their write permission, and reads what earlier
+ * leaders have written ({@link Stream}). Each log entry holds a batch of commands.
  *
  * <pre>
  * b = the proposal number, c = the last entry that this process knows to be decided
- * take over all memories in parallel ({@link Stream}), and wait for a majority of them
+ * the leader takes over all memories in parallel, and waits for a majority of them
  * for every index from c + 1 to the highest one found:
- *   adopt the batch of the highest proposal, or a no-op if there is none
- * then, in the order of the indices, at most a window of them undecided:
- *   entry i = the batch adopted for i, else queued commands
- *   write (i, b, c, entry i) to every memory that was taken over     nak → give up
- *   acknowledged by a majority: i is decided
+ *   it adopts the batch with the highest proposal number, or a no-op if it found none
+ * then for each index i in order, with at most LogSettings.window entries undecided:
+ *   entry i = the batch adopted for i, if there is one, else queued commands
+ *   it writes (i, b, c, entry i) to every memory taken over;  if one refuses, it gives up
+ *   when a majority of the memories has acknowledged the write, i is decided
  * </pre>
  *
  * <p>Why this is safe. Assume that a majority acknowledged batch v for index i under number b, and
- * that a leader with b' > b takes over. The two majorities share a memory. There b's write came
- * before b' acquired the permission, or else the write would have been refused. The takeover reads
- * after it has acquired the permission. So there are three cases, as {@link Stream} argues. The new
- * leader finds b's write. Or it finds an entry for i with a number between b and b', which by
- * induction holds v too. Or it sees that it is behind, and gives up. So only v is ever proposed for
- * i again, and never a no-op.
+ * that a leader with b' > b takes over. The two majorities share a memory. There the old leader
+ * wrote before the new leader acquired the permission, or else the write would have been refused.
+ * The takeover reads after it has acquired the permission. So there are three cases, as {@link
+ * Stream} argues. The new leader finds that write. Or it finds an entry for i with a number between
+ * b and b', which by induction holds v too. Or it sees that it is behind, and gives up. So only v
+ * is ever proposed for i again, and never a no-op.
  *
  * <p>A slow memory joins the term when its takeover ends, even if a majority has finished earlier.
  * The leader does not need that memory's content to decide, but needs it to choose which register
  * to write: the newest copy of an entry must never be overwritten.
  *
  * <p>In the steady state an entry costs one write at every memory, nothing else. A leader that
- * loses the permission of a memory gets a nak (a refusal) there, and ends the term. Its pending
+ * loses the permission of a memory gets a refusal there, and ends the term. Its pending
  * entries may or may not be decided; the next leader finds out.
  */
 final class Term {
