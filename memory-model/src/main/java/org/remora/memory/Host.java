@@ -3,8 +3,8 @@ package org.remora.memory;
 import java.util.Optional;
 
 /**
- * A running memory host, over any transport. An application uses it to control a memory that it
- * serves to a group, as it uses a {@link Node} to control a process. Thread-safe.
+ * A running memory host, over any transport. An application controls a memory through this
+ * interface, just as it controls a process through a {@link Node}. Thread-safe.
  */
 public interface Host extends AutoCloseable {
   /** The number of the memory, from 1. */

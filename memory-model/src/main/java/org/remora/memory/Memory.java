@@ -102,7 +102,7 @@ public interface Memory {
    */
   default void wish(Region region, long epoch, WordCompletion completion) {
     throw new UnsupportedOperationException(
-        "memory " + number() + " does not support regions with a fence");
+        "memory " + number() + " does not support regions with the policy LegalChange.Fenced");
   }
 
   /**
@@ -116,7 +116,7 @@ public interface Memory {
    */
   default Memory at(long epoch) {
     throw new UnsupportedOperationException(
-        "memory " + number() + " does not support regions with a fence");
+        "memory " + number() + " does not support regions with the policy LegalChange.Fenced");
   }
 
   /** Whether this memory offers {@link #wish} and {@link #at}. */

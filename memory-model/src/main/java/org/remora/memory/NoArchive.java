@@ -3,8 +3,8 @@ package org.remora.memory;
 import java.util.Iterator;
 
 /**
- * An {@link Archive} that stores nothing. It reports every record as stored, so that no caller
- * waits for a record to reach the disk.
+ * An {@link Archive} (a process's storage for recovery) that stores nothing. It reports every
+ * record as stored, so that no caller waits for a record to reach the disk.
  */
 final class NoArchive implements Archive {
   @Override

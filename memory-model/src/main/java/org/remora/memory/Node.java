@@ -4,8 +4,8 @@ import java.util.Optional;
 
 /**
  * One running process of a group, over any transport. A node is a {@link ProcessContext}, so an
- * algorithm can run on it. It is also a {@link Machine} that contains only this process, so it can
- * define the algorithm's regions. Thread-safe.
+ * algorithm can run on it. A node is also a {@link Machine} with only this process, so the
+ * algorithm's memory regions can be defined through it. Thread-safe.
  */
 public interface Node extends ProcessContext, Machine, AutoCloseable {
   /**

@@ -4,9 +4,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * One process's view of the machine. Its methods may be called from any thread, so that a program
- * can be set up before it runs. The objects that the methods return are used on the process's event
- * loop only. Every callback runs there, one at a time.
+ * Gives the algorithm on one process access to the memories, the message links, a clock and
+ * randomness. The methods may be called from any thread, so that a program can be set up before it
+ * runs. The objects that the methods return are used on the process's event loop only. Every
+ * callback runs there, one at a time.
  */
 public interface ProcessContext {
   /** This process's number, from 1. */

@@ -121,7 +121,7 @@ public record Region(
    */
   public void checkFenced() {
     if (!(legalChange instanceof LegalChange.Fenced)) {
-      throw new IllegalArgumentException("region " + name + " has no fence");
+      throw new IllegalArgumentException("region " + name + " does not have the policy LegalChange.Fenced");
     }
   }
 

@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
  * log's ring buffer would be a new array that lives long, and the garbage collector would stop the
  * host to copy the whole ring again and again.
  *
- * <p>Values must never change for those who hold them. So storage is reused only if this class has
- * allocated it, if {@link #get} has never returned its value, and while no value is lent.
+ * <p>A value must never change while a caller holds it. So storage is reused only if three
+ * conditions hold: this class has allocated the storage, {@link #get} has never returned its value,
+ * and no caller is still using values from {@link #lend}.
  */
 final class Registers {
   private static final int PAGE_SHIFT = 5;

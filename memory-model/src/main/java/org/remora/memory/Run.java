@@ -17,7 +17,7 @@ import java.util.Comparator;
  * connection to the process; a durable host records the run in its journal file. So no smaller run
  * can disturb what a run has done at a host, as long as the host keeps the memory's contents. A
  * host that has lost the contents has forgotten the run as well. But that host then reports a new
- * incarnation number, so no process mistakes it for the previous memory.
+ * incarnation number, which tells every process that the old contents are gone.
  *
  * <p><b>Choice of the epoch.</b> A process that starts takes the wall clock as its epoch. It sends
  * no operation and no message until more than half of the memories have admitted it, or {@link
@@ -28,13 +28,14 @@ import java.util.Comparator;
  * started. The refused run then ends.
  *
  * <ul>
- *   <li>Clock set back: more than half of the hosts knew the previous run, and more than half are
- *       asked, so at least one host reports the previous run's epoch. (If fewer hosts can be
- *       reached in time, the newer run may find out too late that it has the smaller epoch. Then
- *       the newer run ends, and can be started again. The two runs never both continue.)
- *   <li>Two runs started at once: each may choose a larger epoch than the other while neither has
- *       begun to send. The largest run that was ever chosen is refused by no host, and a process
- *       gives up a run only for a larger run. So exactly one of the two runs continues.
+ *   <li>Suppose that the clock was set back. More than half of the hosts knew the previous run, and
+ *       the new run asks more than half, so at least one host reports the previous run's epoch. (If
+ *       fewer hosts can be reached in time, the newer run may find out too late that it has the
+ *       smaller epoch. Then the newer run ends, and can be started again. The two runs never both
+ *       continue.)
+ *   <li>Suppose that two runs start at once. Each may choose a larger epoch than the other while
+ *       neither has begun to send. The largest run that was ever chosen is refused by no host, and
+ *       a process gives up a run only for a larger run. So exactly one of the two runs continues.
  *   <li>A host that the newer run has not reached yet still serves the older one. Algorithms rely
  *       on a majority of the memories, and every majority that has answered the newer run contains
  *       a host that refuses the older one.

@@ -4,8 +4,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * A machine that runs in real time, with all its processes in this JVM, and can be controlled from
- * outside. Thread-safe.
+ * A {@link Machine} whose processes all run in this JVM, in real time. The caller can crash its
+ * processes and memories, and read their costs. Thread-safe.
  */
 public interface RunningMachine extends Machine, AutoCloseable {
   /** Crashes process {@code number}: it takes no further step. */

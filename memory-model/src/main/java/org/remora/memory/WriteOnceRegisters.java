@@ -6,8 +6,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Registers that are each written once, by a process that may be Byzantine, and kept on a majority
- * of memories that may crash (m ≥ 2·f_M + 1) [ABGMZ19, section 4.1].
+ * Write-once registers that are replicated on a majority of the memories [ABGMZ19, section 4.1].
+ * The writer may be Byzantine. Up to f_M of the m memories may crash, where m ≥ 2·f_M + 1.
  *
  * <p>A Byzantine writer may put different values on different memories, or overwrite a value. A
  * read collects the answers of a majority of the memories. If the answers contain exactly one

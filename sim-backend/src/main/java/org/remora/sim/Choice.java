@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 /**
  * One scheduling decision of the simulator: which event happens next. The event is identified by
  * its endpoints, such as the sender and the receiver of a message. If several pending events have
- * the same endpoints, a rank selects one of them, in the order of their due times.
+ * the same endpoints, they are sorted by due time, and a rank selects one of them.
  *
  * <p>The text form, which {@link #parse} reads:
  *

@@ -1,6 +1,9 @@
 package org.remora.sim;
 
-/** A scheduled event: the arrival of a message, request or answer, a timer, a task or a fault. */
+/**
+ * An event that the simulator has scheduled: a timer, a task, a fault, or the arrival of a message,
+ * request or answer.
+ */
 abstract class Event {
   /** The time at which it is due, in nanoseconds of virtual time. */
   long time;

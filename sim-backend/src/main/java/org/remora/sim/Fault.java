@@ -3,9 +3,9 @@ package org.remora.sim;
 import org.remora.memory.ProcessSet;
 
 /**
- * A fault in a simulated world. Times are in nanoseconds of virtual time. While the simulator lets
- * an adversary choose the order of events, the adversary also chooses when a fault with a scheduled
- * time happens.
+ * A fault in a simulated world. Times are in nanoseconds of virtual time. The simulator can let an
+ * adversary order the events without regard to time. The adversary then also chooses when a fault
+ * happens, even if the fault has a scheduled time.
  *
  * <p>The text forms:
  *
@@ -21,7 +21,7 @@ import org.remora.memory.ProcessSet;
  *   <li>{@code slow:m1+900:0-5000}, {@code slow:p1>p2+900:0-5000}: a memory or a link is 900 ns
  *       slower from time 0 to 5000.
  *   <li>{@code cut:1.2:0-5000}: a partition separates processes 1 and 2 from the others.
- *   <li>{@code broken:20}: 20 of 1,000 operations end with an unknown outcome.
+ *   <li>{@code broken:20}: 20 of every 1,000 operations end with an unknown outcome.
  * </ul>
  */
 public sealed interface Fault {

@@ -6,7 +6,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.remora.memory.ProcessSet;
 
-/** Converts faults to and from their text form. */
+/** Converts the simulator's faults to and from their text form. */
 final class FaultText {
   private static final String NUMBER = "(\\d{1,18})";
   private static final String SMALL = "(\\d{1,9})";

@@ -10,7 +10,7 @@ import org.remora.memory.Value;
 
 /**
  * The disk of a simulated process. It writes records with a random delay, and a crash loses those
- * that it has not written yet. It keeps everything in memory. Not thread-safe.
+ * that it has not written yet. The simulated contents are kept on the heap. Not thread-safe.
  */
 public class SlowArchive implements Archive {
   private final IntUnaryOperator below;

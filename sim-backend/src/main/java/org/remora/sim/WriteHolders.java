@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The processes that may write to a region after a change of permission. A {@link SpaceTimeDiagram}
- * labels the change with them. They are parsed from the trace's text for that operation.
+ * labels the change with these processes. Their numbers are parsed from the trace's text for that
+ * operation.
  *
  * @param region the name of the region
  * @param processes the numbers of the processes, as text

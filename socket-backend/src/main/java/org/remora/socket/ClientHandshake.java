@@ -6,7 +6,10 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 
-/** The client's side of the handshake of one connection. */
+/**
+ * The client's side of the {@link Handshake} that authenticates a socket connection to a memory
+ * host or to another process.
+ */
 final class ClientHandshake {
   private final Connection connection;
   private final Security security;

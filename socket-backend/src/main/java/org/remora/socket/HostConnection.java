@@ -398,7 +398,7 @@ final class HostConnection extends Frames implements Runnable {
     if (host.settings.definers != null
         && !host.settings.definers.contains(process)
         && !host.memory.table.has(region.id(), 0)) { // an existing definition is only compared
-      refusal = "process " + process + " may not define regions here";
+      refusal = "process " + process + " is not allowed to define regions on this memory";
     } else {
       try {
         host.memory.define(region);

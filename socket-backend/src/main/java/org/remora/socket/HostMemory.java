@@ -26,10 +26,10 @@ import org.remora.memory.Value;
  * total size in bytes.
  *
  * <p>If all registers of a region fit into the free space, their space is reserved when the region
- * is defined. A larger region is accepted too, because few of its registers are expected to be
- * used. The space that such a region really uses is counted at each write. A write that exceeds the
- * free space is neither executed nor answered, so the memory appears crashed to the writing
- * process.
+ * is defined. A region that exceeds the free space is accepted too, because few of its registers
+ * are expected to be used. Nothing is reserved for such a region: its space is counted at each
+ * write. A write that exceeds the free space is neither executed nor answered, so the memory
+ * appears crashed to the writing process.
  *
  * <p>Thread-safe.
  */

@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The file records the boot id, which changes each time the operating system starts. If the boot
  * id has changed and not all records were forced, the file may lack acknowledged writes. The memory
- * then starts empty, because processes can detect an emptied memory but not outdated contents.
+ * then starts empty: processes can detect that a memory was emptied, but they could not detect that
+ * its contents are outdated.
  */
 final class Journal {
   private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);

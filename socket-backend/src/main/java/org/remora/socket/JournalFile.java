@@ -13,7 +13,7 @@ import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
 
 /**
- * One file of a {@link Journal}, mapped into memory.
+ * One file of the {@link Journal} in which a memory host records its writes, mapped into memory.
  *
  * <pre>
  *   offset  bytes  field
@@ -33,20 +33,20 @@ import org.remora.memory.remote.Authentication;
  * </pre>
  *
  * <p>The checksum covers the record's position in the file, its length and its content. Recovery
- * takes the records before the first wrong checksum, where writing was interrupted. When the file
- * grows, the new space is filled with zeros before it is mapped. So a full disk causes an error
- * while the zeros are written, and not in the middle of a record.
+ * reads the records up to the first wrong checksum, which marks the point where writing was
+ * interrupted. When the file grows, the new space is filled with zeros before it is mapped. So a
+ * full disk causes an error while the zeros are written, and not in the middle of a record.
  *
  * <p>The end offset in the header is updated after each record. So a killed process leaves at most
  * one incomplete record, and that record lies after the end offset.
  *
  * <p>Format 2 adds {@link Journal#RUN} records to format 1. Such a record says which run (start) of
  * a process the host has admitted. A file changes to format 2 with its first such record, so that
- * older releases refuse the file: they would forget which runs were replaced. Format 3 adds {@link
- * Journal#DEFINE_FENCED} and {@link Journal#WISH} records, for regions with the policy {@code
- * LegalChange.Fenced}.
+ * older releases refuse the file. Those releases would otherwise forget which runs were replaced.
+ * Format 3 adds {@link Journal#DEFINE_FENCED} and {@link Journal#WISH} records, for regions with
+ * the policy {@code LegalChange.Fenced}.
  *
- * <p>Used under its journal's lock.
+ * <p>Callers must hold the journal's lock.
  */
 final class JournalFile {
   static final int HEADER_BYTES = 64;

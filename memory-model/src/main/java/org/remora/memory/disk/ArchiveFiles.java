@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
 /**
- * The file formats of a {@link FileArchive}. Sizes in bytes are in parentheses. Numbers are
- * big-endian.
+ * The formats of the files in which a {@link FileArchive} keeps a replica's log records and
+ * snapshots. Sizes in bytes are in parentheses. Numbers are big-endian.
  *
  * <pre>
  *   header      magic (8) | format version (4) | kind (4) | N (8)
@@ -63,8 +63,8 @@ import org.remora.memory.Value;
  * can leave intact records after a lost record, and the restarted process reuses their numbers for
  * new records. The old records fail the checksum, because they have another mask. Second, a
  * client's command may contain bytes that look like a record with any number, but the client does
- * not know the mask. If the new header itself was lost, the N in the old header does not match the
- * file's name.
+ * not know the mask. If a power failure loses the new header itself, the leftover file is
+ * recognized too: the N in its old header does not match the file's name.
  */
 final class ArchiveFiles {
   static final int HEADER_BYTES = 24;

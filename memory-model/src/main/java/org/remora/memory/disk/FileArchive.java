@@ -12,8 +12,8 @@ import org.remora.memory.Archive;
 import org.remora.memory.Value;
 
 /**
- * An {@link Archive} in a directory of its own. No other process may use the directory while the
- * archive is open.
+ * An {@link Archive} that keeps a replica's log records and snapshots in a directory of its own. No
+ * other process may use the directory while the archive is open.
  *
  * <p>Records are written by one thread, snapshots by another, so that a large snapshot does not
  * delay records. If the disk is full or gone, writing is retried until it succeeds; {@link

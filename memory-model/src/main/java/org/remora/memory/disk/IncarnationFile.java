@@ -15,9 +15,9 @@ import java.util.regex.Pattern;
 /**
  * A file that lets a memory's host refuse to start after the memory has lost its contents. Each
  * such loss gives the memory a new <em>incarnation</em> number. The file records the first number,
- * and the host compares it at every start. Single decisions and the Byzantine log need this check.
- * A process of theirs that starts after the loss would otherwise take the emptied memory for one
- * that was never written.
+ * and the host compares it at every start. Single-decision consensus and the Byzantine log need
+ * this check. Without it, a process that starts after the loss would mistake the emptied memory for
+ * one that was never written.
  *
  * <p>The file has one line: {@code remora incarnation}, the format version, and the incarnation in
  * hexadecimal.

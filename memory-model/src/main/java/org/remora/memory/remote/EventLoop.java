@@ -17,9 +17,9 @@ import org.remora.memory.Clock;
  *
  * <p>One thread at a time <em>owns</em> the loop, and only the owner runs callbacks. Usually that
  * is the loop's own thread. If the loop is idle, a thread that calls {@link #execute} becomes the
- * owner and runs its task itself; it never waits for the ownership. Ownership passes through the
- * volatile field {@link #owner}, so everything that one owner did happens before what the next
- * owner does.
+ * owner and runs its task itself. Such a thread never waits to become the owner. Ownership passes
+ * through the volatile field {@link #owner}, so everything that one owner did happens before what
+ * the next owner does.
  *
  * <p>No submitted item is lost. A submitting thread first puts the item into the loop's inbox, and
  * then checks whether the loop is idle or its polling thread is asleep. The loop uses the reverse
@@ -27,9 +27,10 @@ import org.remora.memory.Clock;
  * is checked. So either the loop finds the item, or the submitting thread sees that it must run or
  * wake the loop.
  *
- * <p>One thread at a time, the <em>watcher</em>, polls for work. It is the loop's own thread or a
- * <em>helper</em>: an application thread that calls {@link #help}. Without work the watcher spins
- * briefly, then waits until an item is submitted or a timer is due.
+ * <p>Polling for work is a separate role from owning the loop. One thread at a time, the
+ * <em>watcher</em>, has this role. The watcher is the loop's own thread or a <em>helper</em>: an
+ * application thread that calls {@link #help}. Without work the watcher spins briefly, then waits
+ * until an item is submitted or a timer is due.
  *
  * <p>A stopped loop runs nothing after the current callback. A callback that throws stops the loop.
  */

@@ -3,8 +3,8 @@ package org.remora.memory.remote;
 /**
  * The rules that keep a process from using a region after a host has refused to define it. The host
  * may hold a different region under the same number, for example that of a log with a larger ring.
- * Operations name a region only by its number, so they would reach that other region. Tests break
- * the rules one by one, and must find a violation.
+ * Operations name a region only by its number, so they would reach that other region. Each method
+ * stands for one rule. Tests override the methods one by one, and must then find a violation.
  */
 class RefusalRules {
   /** No rule is broken. */

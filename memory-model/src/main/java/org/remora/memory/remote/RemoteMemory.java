@@ -33,8 +33,8 @@ import org.remora.memory.Value;
  * <p>If the host restarts as a new incarnation, this client treats the memory as crashed from then
  * on. Accepting the empty registers as answers would lose acknowledged writes. Algorithms that can
  * use an empty memory get a client of the new incarnation from {@link #successor}. A process may
- * thus have several clients of one memory, but at most one of them completes the handshake. The
- * host keeps only one connection per process, so the clients would otherwise evict each other.
+ * thus have several clients of one memory. The host keeps only one connection per process, so these
+ * clients could evict each other. To prevent that, at most one of them completes the handshake.
  */
 public final class RemoteMemory implements Memory {
   static final long RETRY_NANOS_MIN = 5_000_000;

@@ -3,7 +3,7 @@ package org.remora.coordination;
 import java.util.List;
 
 /**
- * One entry of a node's access list.
+ * One entry of the access list (ZooKeeper's ACL) of a node in the coordination service's tree.
  *
  * @param permissions the bitwise OR of constants in this class
  * @param who the identity that has these permissions

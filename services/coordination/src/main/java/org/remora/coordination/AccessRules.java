@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
 
-/** Checks the permissions of a client against the access list of a node. */
+/** Checks the permissions of a client against the access list (ZooKeeper's ACL) of a tree node. */
 final class AccessRules {
   /**
    * Schemes that authenticate a client. The scheme {@code ip} only tells where it connects from.

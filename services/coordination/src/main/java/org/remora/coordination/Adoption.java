@@ -7,9 +7,9 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 
 /**
- * Collects the state that is imported from a ZooKeeper server. The state arrives in pieces, as
- * commands of the log. Every replica collects the same pieces, and switches to the imported state
- * when it applies the last piece.
+ * Collects the state that the coordination service imports from a ZooKeeper server. The state
+ * arrives in pieces, as commands of the log. Every replica collects the same pieces, and switches
+ * to the imported state when it applies the last piece.
  */
 final class Adoption {
   private long series;

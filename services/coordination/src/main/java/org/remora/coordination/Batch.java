@@ -7,8 +7,8 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 
 /**
- * The requests that a server appends to the log together: all that have arrived since its previous
- * batch, in order.
+ * The requests that a coordination server appends to the replicated log together: all that have
+ * arrived since its previous batch, in order.
  *
  * @param run a random number that the server generates when it starts; the server recognizes its
  *     own batches by this number

@@ -17,9 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends client requests to the log in batches. The log may reorder commands that are in flight
- * together. So there is one batch in flight at a time, and requests that arrive meanwhile go into
- * the next one. Used on the event loop only.
+ * Appends the client requests of a coordination server to the replicated log in batches. The log
+ * may reorder commands that are in flight together. So there is one batch in flight at a time, and
+ * requests that arrive meanwhile go into the next one. Used on the event loop only.
  */
 final class Batches {
   private static final Logger LOG = LoggerFactory.getLogger(CoordinationServer.class);

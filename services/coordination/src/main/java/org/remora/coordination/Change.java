@@ -3,7 +3,7 @@ package org.remora.coordination;
 import java.util.List;
 
 /**
- * Records that one node of the tree was created, changed or deleted.
+ * Records that one node of the coordination service's tree was created, changed or deleted.
  *
  * @param path the path of the node
  * @param node the node after the change; if it was deleted, the node as it was before the deletion

@@ -15,12 +15,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client connection with its session. Used on the event loop only.
+ * A coordination server's state for one client connection and its session. Used on the event loop
+ * only.
  *
  * <p>Requests take effect and are answered in the order in which the client sent them. A write is
  * added at once to the next {@link Batch} that the server will append to the log. A read that
- * follows a write waits here, and runs while the batch is applied, right after that write. So a
- * read sees all earlier requests of its client and none of the later ones.
+ * follows a write waits in this object. The read runs while the batch is applied, right after that
+ * write. So a read sees all earlier requests of its client and none of the later ones.
  */
 final class Client {
   private static final Logger LOG = LoggerFactory.getLogger(CoordinationServer.class);

@@ -4,9 +4,9 @@ import java.util.List;
 import org.remora.memory.Value;
 
 /**
- * A request that a connection has received.
+ * A request that a coordination server has received from a ZooKeeper client.
  *
- * @param xid the client's number for it
+ * @param xid the number that the client gave the request
  * @param body the record after the header
  * @param identities the authenticated identities of the connection when the request arrived
  * @param since when its processing began: {@link System#nanoTime}

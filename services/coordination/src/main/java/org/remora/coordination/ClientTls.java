@@ -6,10 +6,10 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 
 /**
- * The address and the keys for clients that use TLS. Clients can still connect without TLS at the
- * server's main address. But if the TLS address equals the main address, all clients must use TLS.
- * In access lists, a client that has a certificate is written as {@code x509:} followed by the
- * certificate's subject.
+ * The address and the keys with which a coordination server accepts TLS clients. Clients can still
+ * connect without TLS at the server's main address. But if the TLS address equals the main address,
+ * all clients must use TLS. In access lists, a client that has a certificate is written as {@code
+ * x509:} followed by the certificate's subject.
  *
  * @param address the TLS address; with port 0 the system chooses a free port, which always differs
  *     from the main port

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All clients of this server. Passes the effects of applied log commands to the clients. Used on
- * the event loop only.
+ * All clients of one coordination server. Passes the effects of applied log commands to the
+ * clients. Used on the event loop only.
  */
 final class Clients implements StateObserver {
   private static final Logger LOG = LoggerFactory.getLogger(CoordinationServer.class);
@@ -122,9 +122,9 @@ final class Clients implements StateObserver {
   void cutOff(boolean now) {
     cutOff = now;
     if (now) {
-      close(client -> !client.isReadOnly(), "the log does not answer");
+      close(client -> !client.isReadOnly(), "this server is cut off from the replicated log");
     } else {
-      close(Client::isReadOnly, "the log answers again, so read-only mode ends");
+      close(Client::isReadOnly, "the replicated log is available again, so read-only mode ends");
     }
   }
 

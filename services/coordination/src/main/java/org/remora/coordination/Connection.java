@@ -17,10 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A client's socket. The event loop queues output, and writes small amounts to the socket directly.
- * The socket thread ({@link Door}) writes the remaining output, and does all reading. Both
- * directions are bounded: reading pauses while much input waits to be processed, and a client that
- * does not read its events is disconnected.
+ * A coordination server's socket to one client. The event loop queues output, and writes small
+ * amounts to the socket directly. The socket thread ({@link Door}) writes the remaining output, and
+ * does all reading. Both directions are bounded: reading pauses while much input waits to be
+ * processed, and a client that does not read its watch events is disconnected.
  */
 final class Connection {
   private static final Logger LOG = LoggerFactory.getLogger(CoordinationServer.class);
@@ -107,7 +107,7 @@ final class Connection {
   /** Sends an event. Closes the connection instead if too much output is unsent. */
   void sendEvent(ByteBuffer frame) {
     if (outBytes.get() > EVENT_BYTES_MAX) {
-      LOG.warn("closing the connection {}: the client does not read its events", this);
+      LOG.warn("closing the connection {}: the client does not read its watch events", this);
       out.clear();
       client.close();
     } else {

@@ -9,7 +9,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Settings for client connections. Immutable: each {@code with} method returns a changed copy. */
+/**
+ * The settings of a coordination server. Immutable: each {@code with} method returns a changed
+ * copy.
+ */
 public final class CoordinationSettings {
   /**
    * Ticks of 2 seconds, session time-outs of 2 to 20 ticks, at most 60 connections per client

@@ -21,8 +21,8 @@ import org.remora.memory.ValueWriter;
  * CoordinationServer}.
  *
  * <p>Commands carry requests, not their results. All checks are made here, against the state at the
- * command's position in the log. Nothing depends on a clock or on randomness: times and passwords
- * come with the command.
+ * command's position in the log. Nothing depends on a clock or on randomness: timestamps and the
+ * random passwords of sessions come with the command.
  */
 public final class CoordinationState implements StateMachine {
   /** If a batch is older than the current time by more than this, the current time was wrong. */

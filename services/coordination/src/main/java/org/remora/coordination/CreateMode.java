@@ -1,7 +1,7 @@
 package org.remora.coordination;
 
 /**
- * The kind of node that a request creates.
+ * The kind of tree node that a ZooKeeper client's create request asks for.
  *
  * @param sequential whether a number is appended to its name
  */

@@ -10,7 +10,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.remora.memory.Value;
 
-/** Checks the credentials that clients send in {@code auth} requests. */
+/** Checks the credentials that ZooKeeper clients send in {@code auth} requests. */
 final class Credentials {
   /** Every write carries the identities of its connection, so their number and size are limited. */
   private static final int IDENTITIES_MAX = 32;

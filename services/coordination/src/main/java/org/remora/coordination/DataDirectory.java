@@ -17,8 +17,8 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 
 /**
- * The data files of a ZooKeeper server. Reads the newest intact snapshot and every transaction
- * after it. Never changes the files.
+ * Reads the data files of a ZooKeeper server for an import: the newest intact snapshot and every
+ * transaction after it. Never changes the files.
  */
 final class DataDirectory {
   /** ZooKeeper's name for the directory of this format. */

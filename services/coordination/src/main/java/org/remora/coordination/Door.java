@@ -25,10 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Accepts client connections, and reads all their sockets on one thread. After each select, the
- * thread passes the complete frames to the event loop in a single task. The event loop writes a few
- * answers to the sockets itself, because waking the thread would take longer. It leaves many
- * answers to the thread, so that they do not delay the log.
+ * Accepts the client connections of a coordination server, and reads all their sockets on one
+ * thread, the socket thread. After each select, that thread passes the complete frames to the event
+ * loop in a single task. If only a few connections have answers to send, the event loop writes them
+ * itself, because waking the socket thread would take longer. Otherwise the socket thread writes
+ * them, so that the writing does not delay the replicated log.
  */
 final class Door {
   private static final Logger LOG = LoggerFactory.getLogger(CoordinationServer.class);

@@ -9,14 +9,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodic tasks: reports which clients are alive, expires the sessions of silent ones, and deletes
- * expired container and TTL nodes. Used on the event loop.
+ * Runs the periodic tasks of a coordination server: reports which clients are alive, expires the
+ * sessions of silent ones, and deletes expired container and TTL nodes. Used on the event loop.
  *
  * <p>Every server reports, through the log, which clients it has heard from. Only the leader's
  * server expires sessions. It counts a client's silence only while the log is committing commands,
- * because a client must not lose its session when the reports cannot get through. A new leader
- * counts each silence from zero. The command that expires a session ({@link Item.Expire}) has no
- * effect if a server has reported that client again in the meantime.
+ * because otherwise the reports cannot get through, and a live client would lose its session. A new
+ * leader counts each silence from zero. The command that expires a session ({@link Item.Expire})
+ * has no effect if a server has reported that client again in the meantime.
  */
 final class Keeper {
   private static final Logger LOG = LoggerFactory.getLogger(CoordinationServer.class);

@@ -5,8 +5,9 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 
 /**
- * A node of the tree with its subtree. Immutable: a change creates a new node, which shares the
- * unchanged parts. So the root is a snapshot of the whole tree.
+ * A node of the coordination service's tree (a ZooKeeper znode), with its subtree. Immutable: a
+ * change creates a new node, which shares the unchanged parts. So the root is a snapshot of the
+ * whole tree.
  *
  * @param birth the properties that never change
  * @param data the node's data; {@code Value.BOTTOM} if the client gave null

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;
 
 /**
- * Nodes sorted by name. Immutable: a change creates a new map, which shares almost all entries with
- * the old one. It is an AVL tree, so no sequence of names makes it slow or deep.
+ * The children of a node in the coordination service's tree, sorted by name. Immutable: a change
+ * creates a new map, which shares almost all entries with the old one. It is an AVL tree, so no
+ * sequence of names makes it slow or deep.
  */
 final class NodeMap {
   static final NodeMap EMPTY = new NodeMap(null);

@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Resources that a constructor has opened. If a later step fails, {@link #close} closes them in
- * reverse order.
+ * Collects the resources that a constructor has opened so far. If a later step of the constructor
+ * fails, {@link #close} closes them in reverse order.
  */
 final class Opened {
   private static final Logger LOG = LoggerFactory.getLogger(Opened.class);

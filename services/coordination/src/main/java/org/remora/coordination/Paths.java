@@ -1,8 +1,8 @@
 package org.remora.coordination;
 
 /**
- * Checks and splits the paths of nodes. A path begins with {@code /}, and slashes separate its
- * elements.
+ * Checks and splits the paths of nodes in the coordination service's tree. A path begins with
+ * {@code /}, and slashes separate its elements.
  */
 final class Paths {
   /** Nodes of the service itself, which must not be deleted. */

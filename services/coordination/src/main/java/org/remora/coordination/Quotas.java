@@ -8,11 +8,12 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
 /**
- * Limits the number of nodes in a subtree and the total size of their data. Clients write the
- * limits to the node {@code /zookeeper/quota/PATH/zookeeper_limits}. The service keeps the current
- * usage in the sibling node {@code zookeeper_stats}. If a node is in several subtrees with limits,
- * only the limits of the innermost subtree apply. As in ZooKeeper, an update of the usage does not
- * change the versions and times of {@code zookeeper_stats}, and triggers no watch.
+ * Implements ZooKeeper's quotas, which limit the number of nodes in a subtree and the total size of
+ * their data. Clients write the limits to the node {@code /zookeeper/quota/PATH/zookeeper_limits}.
+ * The service keeps the current usage in the sibling node {@code zookeeper_stats}. If a node is in
+ * several subtrees with limits, only the limits of the innermost subtree apply. As in ZooKeeper, an
+ * update of the usage does not change the versions and times of {@code zookeeper_stats}, and
+ * triggers no watch.
  */
 final class Quotas {
   private static final String LIMITS = "zookeeper_limits";

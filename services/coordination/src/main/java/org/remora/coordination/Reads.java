@@ -6,8 +6,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.ValueReader;
 
 /**
- * Answers requests that change nothing but the client's own watches, from the current state of this
- * replica. Runs on the event loop, so that a watch covers every change after the answer.
+ * Answers the read requests of ZooKeeper clients from the current state of this replica. Such a
+ * request changes nothing except the client's own watches. Reads run on the event loop, which also
+ * applies the changes. So a watch that a read sets sees every change after that read.
  */
 final class Reads {
   /**

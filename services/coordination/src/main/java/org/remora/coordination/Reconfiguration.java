@@ -34,10 +34,11 @@ import org.slf4j.LoggerFactory;
  * a ZooKeeper observer that has not been started yet. Used on the event loop.
  *
  * <p>A request takes several log entries, because the log changes one member at a time. {@link
- * Item.BeginReconfig} stores it in the replicated state, which admits one request at a time. The
- * client's server then makes the changes, and {@link Item.EndReconfig} lists the result. If that
- * server fails, the leader continues from the stored request. Both may work on it at once, since a
- * change has no effect the second time.
+ * Item.BeginReconfig} stores the request in the replicated state, which admits one request at a
+ * time. The client's server then makes the changes, and {@link Item.EndReconfig} writes the
+ * resulting members to the {@code ConfigNode}. If that server fails, the leader continues from the
+ * stored request. That server and the leader may work on the request at once, since repeating a
+ * change has no effect.
  */
 final class Reconfiguration {
   /** {@code server.5=HOST:PORT:PORT[:ROLE][;[HOST:]PORT]}. */

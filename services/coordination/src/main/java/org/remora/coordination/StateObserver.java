@@ -1,9 +1,9 @@
 package org.remora.coordination;
 
 /**
- * Is notified of the effects of log commands while they are applied, in order, on the event loop. A
- * client's watch therefore fires before any answer can show the change to that client.
- * Implementations must not throw.
+ * A listener for changes to the coordination service's replicated state. It is called on the event
+ * loop, in log order, while each command is applied. A client's watch therefore fires before any
+ * answer can show the change to that client. Implementations must not throw.
  */
 interface StateObserver {
   /** A node has changed. */

@@ -4,9 +4,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the activity of clients at the level TRACE. The commands {@code gtmk} and {@code stmk} get
- * and set a bit mask that selects which activities are logged. The bits mean the same as in
- * ZooKeeper. Used on the event loop only.
+ * Logs the activity of clients at the level TRACE. ZooKeeper's four-letter commands {@code gtmk}
+ * and {@code stmk} get and set a bit mask that selects which activities are logged. The bits mean
+ * the same as in ZooKeeper. Used on the event loop only.
  */
 final class Trace {
   private static final Logger LOG = LoggerFactory.getLogger(Trace.class);

@@ -3,8 +3,8 @@ package org.remora.coordination;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the frames of a client, or of all clients, and measures how long requests take. Used on
- * the event loop only.
+ * Counts the frames that a coordination server exchanges with one client, or with all clients, and
+ * measures how long requests take. Used on the event loop only.
  */
 final class Traffic {
   private static final double NANOS_PER_MILLI = 1e6;

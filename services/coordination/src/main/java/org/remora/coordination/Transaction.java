@@ -7,9 +7,10 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
 /**
- * Changes that take effect together or not at all, under one transaction id. Each change sees the
- * earlier ones. The state stays unchanged until {@link CoordinationState} adopts the root of the
- * changed tree, so a refused transaction needs no rollback.
+ * A set of changes to the coordination service's tree that take effect together or not at all,
+ * under one transaction id. Each change sees the earlier ones. The changes build a new tree, and
+ * the replicated state stays unchanged until {@link CoordinationState} switches to that tree. So a
+ * refused transaction needs no rollback.
  *
  * <p>The checks have the same order as in ZooKeeper, so a request with several errors gets the
  * error code that ZooKeeper would return.

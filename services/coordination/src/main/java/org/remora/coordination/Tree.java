@@ -6,7 +6,10 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
-/** Finds and replaces nodes below a root. Nothing here recurses: a client may nest nodes deeply. */
+/**
+ * Finds and replaces nodes in the coordination service's tree, by path. No method is recursive,
+ * because a client may nest nodes deeply.
+ */
 final class Tree {
   private Tree() {}
 

@@ -11,9 +11,9 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 
 /**
- * Encodes a snapshot of the node tree as a sequence of parts. The caller supplies the first parts.
- * The nodes follow, each after its children. With this order, the tree can be rebuilt with a stack
- * and without recursion, however deep it is.
+ * Encodes a snapshot of the node tree as a sequence of parts. The first parts come from the caller
+ * and hold the state outside the tree. The nodes follow, each after its children. With this order,
+ * the tree can be rebuilt with a stack and without recursion, however deep it is.
  */
 final class TreeParts implements Iterator<Value> {
   /** A part ends once it has this many bytes. */

@@ -1,8 +1,8 @@
 package org.remora.coordination;
 
 /**
- * The kinds of watches. They differ in whether they remain after their first event, and in which
- * changes they report.
+ * The kinds of ZooKeeper watches. They differ in whether they remain after their first event, and
+ * in which changes they report.
  */
 enum WatchKind {
   /** Removed by its first event. */

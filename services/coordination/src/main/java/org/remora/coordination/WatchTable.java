@@ -10,7 +10,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watchers of each path. Adding a watch again has no effect.
+ * Maps each path in the coordination service's tree to the clients that watch it. Adding a watch
+ * again has no effect.
  *
  * @param <W> the receiver of the events
  */

@@ -87,7 +87,7 @@ final class Words {
           + bytes(settings.memoryStore())
           + "\n";
     } catch (IOException | UncheckedIOException e) {
-      return "cannot read the stores: " + e + "\n";
+      return "cannot determine the size of the data on disk: " + e + "\n";
     }
   }
 

@@ -6,7 +6,8 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 
 /**
- * A request for one change, decoded. Fields that an operation does not have are empty.
+ * A ZooKeeper client's request for one change to the tree, decoded. Fields that an operation does
+ * not have are empty.
  *
  * @param op one of {@link Ops}
  * @param number for a create request, its flags; otherwise the version that the node is expected to

@@ -3,7 +3,7 @@ package org.remora.store;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Reads and changes the keys of a store. */
+/** A client that reads and changes the entries of Remora's replicated key-value store. */
 public interface KeyValueClient {
   /** The value of a key. */
   Optional<String> get(String key) throws StoreClient.NoAnswerException, InterruptedException;

@@ -13,16 +13,16 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The store: a sorted map from strings to bytes. A command returns whether it took effect, and the
- * previous value of the key. A query for a key returns its value, and a query without a key ({@link
- * Value#BOTTOM}) returns a {@link Summary}.
+ * The state machine of the replicated key-value store: a sorted map from strings to bytes. A
+ * command returns whether it took effect, and the previous value of the key. A query for a key
+ * returns its value, and a query without a key ({@link Value#BOTTOM}) returns a {@link Summary}.
  *
- * <p>An unused store can be restored from a backup, piece by piece ({@link RestoreCommand}). Like
- * all commands, the pieces go through the log. So the replicas agree on whether a client's command
- * or a piece of a backup came first. If several backups compete, the replicas also agree on which
- * backup is restored. From the first piece to the last, the store refuses everything else: no
- * client sees a part of the backup, or writes between two pieces. Repeated pieces have no effect,
- * so any server that has the backup may start over at any time.
+ * <p>A store that has never been changed can be restored from a backup, piece by piece ({@link
+ * RestoreCommand}). Like all commands, the pieces go through the log. So the replicas agree on
+ * whether a client's command or a piece of a backup came first. If several backups compete, the
+ * replicas also agree on which backup is restored. From the first piece to the last, the store
+ * refuses everything else: no client sees a part of the backup, or writes between two pieces.
+ * Repeated pieces have no effect, so any server that has the backup may start over at any time.
  */
 public final class KeyValueStore implements StateMachine {
   /** A part of a captured state ends once it has this many bytes. */

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Map;
 import org.remora.crash.log.LossReport;
 
-/** Writes a {@link LossReport} as a JSON object. */
+/**
+ * Writes a {@link LossReport} as a JSON object. The report says how much of the log each member
+ * still has after a data loss.
+ */
 public final class LossJson {
   private LossJson() {}
 

@@ -7,12 +7,12 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks whether a rolling restart may go on to the next member. It may go on if all member
- * replicas and memories are running and up to date.
+ * Checks whether an operator may restart the next server in a rolling restart of the key-value
+ * store. That is allowed if all replicas and memories of the group are running and up to date.
  *
- * <p>A status alone does not prove that: a memory that has just crashed still counts as up to date
- * until the next write. So the client first adds an entry to the log, by opening a session. A
- * member that has this entry was alive after the check began.
+ * <p>The status reports of the replicas alone do not prove that: a memory that has just crashed
+ * still counts as up to date until the next write. So the client first adds an entry to the log, by
+ * opening a session. A replica or memory that has this entry was alive after the check began.
  */
 final class Readiness {
   private final int asked;

@@ -17,9 +17,10 @@ import org.remora.memory.ValueWriter;
  *   content   a 4-byte length, then that many bytes
  * </pre>
  *
- * @param series a random number that identifies this restored log, as opposed to other logs
- *     restored from a backup. The store keeps the number from the first piece that it applies, and
- *     reports it in its {@link KeyValueStore.Summary}
+ * @param series a random number that becomes part of the store's session numbers, so that they
+ *     differ from those of the original store and of other restored stores. The store keeps the
+ *     number from the first piece that it applies, and reports it in its {@link
+ *     KeyValueStore.Summary}
  * @param backup identifies the backup, so that pieces of different backups are never mixed
  * @param last whether this is the last piece, which is sent after all other pieces were applied
  * @param content alternating keys and values; in the last piece, the {@link KeyValueStore.Summary}

@@ -37,9 +37,10 @@ import org.jspecify.annotations.Nullable;
  * store.set("colour", "red");
  * }</pre>
  *
- * <p>A change takes effect at most once, however often it is sent, because the client opens a
- * session with its first change. Reads are linearizable. Thread-safe; changes of one client are
- * made one after the other. There is nothing to close.
+ * <p>A change takes effect at most once, however often it is sent, because the replicas detect
+ * duplicates within a session. The client opens its session with its first change. Reads are
+ * linearizable. Thread-safe; changes of one client are made one after the other. There is nothing
+ * to close.
  *
  * <p>This class depends only on the JDK and on three other types of Remora: {@link StoreSecurity},
  * {@link KeyValueClient} and {@code Download}. Only {@link #awaitReady} also needs {@code

@@ -34,7 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The HTTP server of a replica for its clients.
+ * The HTTP server through which a replica serves the key-value store to clients.
  *
  * <pre>
  * POST   /sessions                       200 and the number of a new session
@@ -61,10 +61,12 @@ import org.slf4j.LoggerFactory;
  * <p>Clients authenticate as {@link StoreSecurity} describes. Unauthenticated requests are answered
  * with 401, and not processed further.
  *
- * <p>With the headers Remora-Session, Remora-Sequence and Remora-Answered-Below a change takes
- * effect once, whichever replicas it is sent to, and however often. Status 503 means that the
- * replica had no answer in time; the client should send the request again. Status 410 means that
- * the session has ended, so it is unknown whether its pending commands took effect.
+ * <p>A change takes effect only once, however often and to whichever replicas it is sent, if it has
+ * three headers. Remora-Session names the session, and Remora-Sequence numbers the change in that
+ * session. Remora-Answered-Below says that the client has the answers to all changes below that
+ * number. Status 503 means that the replica had no answer in time; the client should send the
+ * request again. Status 410 means that the session has ended, so it is unknown whether its pending
+ * commands took effect.
  */
 public final class StoreServer implements AutoCloseable {
   /** Said while the log does not answer. */
@@ -381,7 +383,7 @@ public final class StoreServer implements AutoCloseable {
     try {
       long number = Long.parseLong(session);
       if (number >> SERIES_SHIFT != series()) {
-        throw new BadRequest(410, "the session belongs to an earlier log and has ended");
+        throw new BadRequest(410, "the session has ended: it was opened before the store was restored or replaced");
       }
       return replica.append(
           number & (1L << SERIES_SHIFT) - 1,
@@ -389,7 +391,7 @@ public final class StoreServer implements AutoCloseable {
           number(exchange, "Remora-Answered-Below"),
           command);
     } catch (IllegalArgumentException e) {
-      throw new BadRequest(400, "invalid headers of the session: " + e.getMessage());
+      throw new BadRequest(400, "invalid session headers: " + e.getMessage());
     }
   }
 

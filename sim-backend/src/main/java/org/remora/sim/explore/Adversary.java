@@ -12,10 +12,10 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * The Byzantine processes of an explored world and their possible moves. A move is a write or a
- * change of permission. These processes can make any move at any memory, at any time, in any order
- * and any number of times. They cooperate perfectly. Memories check the permissions of Byzantine
- * and correct processes alike.
+ * The Byzantine processes in a system that the model checker ({@link Explorer}) explores, and their
+ * possible moves. A move is a write or a change of permission. These processes can make any move at
+ * any memory, at any time, in any order and any number of times. They cooperate perfectly. Memories
+ * check the permissions of Byzantine and correct processes alike.
  *
  * <p>A register that the adversary may write can hold any of the values that this object lists for
  * that register. It can also hold ⊥ (no value), which stands for a partly written register. The

@@ -14,11 +14,11 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes in which orders the explorer must deliver the pending answers and messages to one
- * process. It takes a state of the process (a <em>node</em>) and everything that can arrive in that
- * state (the <em>offers</em>). It returns the sequences of arrivals to try, called
- * <em>deliveries</em>. {@link LazyOrders} defines which deliveries are needed, and {@link
- * MajorityReads} omits further ones for reads from a majority of the memories.
+ * Computes in which orders the explorer (the model checker) must deliver the pending answers and
+ * messages to one process. It takes a state of the process (a <em>node</em>) and everything that
+ * can arrive in that state (the <em>offers</em>). It returns the sequences of arrivals to try,
+ * called <em>deliveries</em>. {@link LazyOrders} defines which deliveries are needed, and {@link
+ * MajorityReads} omits some of these for reads from a majority of the memories.
  */
 final class Arrivals {
   private static final int NONE = -1;

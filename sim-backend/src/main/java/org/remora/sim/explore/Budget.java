@@ -3,8 +3,8 @@ package org.remora.sim.explore;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Counts the bytes of heap that a search of the explorer uses, and checks them against a limit.
- * Thread-safe.
+ * Counts the bytes of heap that a search of the explorer (the model checker) uses, and checks them
+ * against a limit. Thread-safe.
  */
 final class Budget {
   private final long max;

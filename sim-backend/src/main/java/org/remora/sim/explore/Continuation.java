@@ -8,10 +8,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks liveness properties by continuing an execution under a fair schedule. In each round
- * everything in flight arrives and every timer expires. No process or memory crashes. Byzantine
- * processes are silent, so all their registers read as ⊥ (no value). If a state repeats, the
- * execution can repeat the same rounds for ever.
+ * Checks liveness properties for the explorer (the model checker) by continuing an execution under
+ * a fair schedule. In each round everything in flight arrives and every timer expires. No process
+ * or memory crashes. Byzantine processes are silent, so all their registers read as ⊥ (no value).
+ * The exception is {@link Property#leadsToWhatever}, for which they keep writing. If a state
+ * repeats before the property's goal is reached, the execution can repeat the same rounds for ever,
+ * so the property is violated.
  */
 final class Continuation {
   private static final int ROUNDS_MAX = 10_000;

@@ -4,9 +4,9 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches what a process can receive next in one of its states, so that the explorer computes that
- * only once. The cached value is either the possible sequences of answers and messages, or the
- * possible results of a read from a majority of the memories.
+ * Caches what a process can receive next in one of its states, so that the explorer (the model
+ * checker) computes that only once. The cached value is either the possible sequences of answers
+ * and messages, or the possible results of a read from a majority of the memories.
  *
  * <p>The cache key (named {@code offers} in the code) has two numbers for each request, answer or
  * message in flight. The first number identifies that item. If the item is a request, the second

@@ -1,6 +1,9 @@
 package org.remora.sim.explore;
 
-/** Events of an explored world, each packed into one int: the kind of event, and its payload. */
+/**
+ * Packs each event of the explorer (the model checker) into one int: the kind of event, and its
+ * payload.
+ */
 final class Events {
   /** A process starts. Payload: its number. */
   static final int START = 0;

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
 /**
- * Runs a given sequence of the explorer's events, for example to replay or shrink a counterexample.
- * An event is ignored if it cannot happen in the current state, or if a property has already been
- * violated.
+ * Runs a given sequence of events in the explorer (the model checker), for example to replay or
+ * shrink a counterexample. An event is ignored if it cannot happen in the current state, or if a
+ * property has already been violated.
  */
 final class Execution {
   private final World world;

@@ -9,10 +9,10 @@ import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 
 /**
- * Explores every execution of a small system of processes and memories (a world). It tries all
- * orders in which requests take effect at memories, answers and messages arrive, timers expire,
- * processes crash in the middle of a step, and memories crash. The world is asynchronous: every
- * event may be delayed for ever.
+ * A model checker that explores every execution of a small system of processes and memories (a
+ * world). It tries all orders in which requests take effect at memories, answers and messages
+ * arrive, timers expire, processes crash in the middle of a step, and memories crash. The world is
+ * asynchronous: every event may be delayed for ever.
  *
  * <p>The processes run the production code. If several executions differ only in the order of
  * events that commute, only one of these executions is explored. The comment of {@link World} says
@@ -24,10 +24,10 @@ import org.remora.memory.RegionTable;
  * The counts may vary, however. Two arrivals that commute are explored in the order in which a
  * worker first saw them, and in rare cases that changes the number of states. Use one worker for
  * counts that always repeat. If a bound on the depth cuts the search off, the number of transitions
- * differs from run to run. With {@link #readsMajorities}, the number of states then differs too, by
- * a few in a million: the shortest known path to a state depends a little on the order in which the
- * workers reach it. If there are several violations, the violation that is found first may vary,
- * unless there is only one worker.
+ * differs from run to run. If such a search also uses {@link #readsMajorities}, the number of
+ * states differs too, by a few in a million. The reason is that the shortest known path to a state
+ * depends a little on the order in which the workers reach that state. If there are several
+ * violations, the violation that is found first may vary, unless there is only one worker.
  *
  * <p>Not thread-safe. Each setter returns this object.
  */

@@ -32,7 +32,8 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * A digest of all objects that are reachable from given roots. It covers the fields of our own
+ * Computes a digest of all objects that are reachable from given roots, so that the explorer (the
+ * model checker) can compare the states of a process. The digest covers the fields of non-JDK
  * classes, the captured variables of closures, and the elements of collections. A collection is
  * supported only if its behaviour depends on nothing but its elements and their order.
  *

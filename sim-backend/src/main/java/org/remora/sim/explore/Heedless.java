@@ -10,9 +10,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Saves the explorer work by detecting pending reads whose result the process ignores, for example
- * because it has started another attempt. The process then continues in the same way whatever the
- * answer is. So the explorer need not try different times at which such a read takes effect.
+ * Reduces the work of the explorer (the model checker) by detecting pending reads whose result the
+ * process ignores. A process may ignore a read because it has started another attempt. The process
+ * then continues in the same way whatever the answer is. So the explorer need not try different
+ * times at which such a read takes effect.
  *
  * <p>A state of a process is called a node. A read counts as ignored at a node if every possible
  * answer has the same effect: the same next node, and the same requests and messages. The possible

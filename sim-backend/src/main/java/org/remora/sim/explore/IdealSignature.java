@@ -11,9 +11,10 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 
 /**
- * The signatures that the explorer uses. A signature is computed from the signer and the message by
- * a fixed function. The explored programs do not know that function, so they cannot forge a
- * signature. {@link Adversary} defines which signatures a Byzantine process may use, and when.
+ * The signatures that the explorer (the model checker) uses. A signature is computed from the
+ * signer and the message by a fixed function. The explored programs do not know that function, so
+ * they cannot forge a signature. {@link Adversary} defines which signatures a Byzantine process may
+ * use, and when.
  */
 public final class IdealSignature {
   private static final Map<Signed, Value> KNOWN = new ConcurrentHashMap<>();

@@ -3,7 +3,10 @@ package org.remora.sim.explore;
 import java.util.List;
 import org.remora.memory.Value;
 
-/** A request, answer or message in flight in the explorer. Equal objects are interchangeable. */
+/**
+ * A request, answer or message in flight in the explorer (the model checker). Equal objects are
+ * interchangeable.
+ */
 sealed interface InFlight {
   /** The offset between the slots of a process's successive runs. */
   int SLOTS_PER_RUN = 256;

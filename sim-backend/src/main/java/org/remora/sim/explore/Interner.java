@@ -5,8 +5,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Numbers objects from 0, so that the explorer can store a number in place of an object. Equal
- * objects get the same number. Thread-safe.
+ * Numbers objects from 0, so that the explorer (the model checker) can store a number in place of
+ * an object. Equal objects get the same number. Thread-safe.
  */
 final class Interner<T> {
   private final Map<T, Integer> numbers = new HashMap<>();

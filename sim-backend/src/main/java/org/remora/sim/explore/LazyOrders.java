@@ -5,21 +5,21 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A partial-order reduction: it lets the explorer skip orders of events that cannot change the
- * outcome. It generates the successors of a state only for executions in which every event happens
- * as late as possible.
+ * A partial-order reduction: it lets the explorer (the model checker) skip orders of events that
+ * cannot change the outcome. It generates the successors of a state only for executions in which
+ * every event happens as late as possible.
  *
  * <p>An <em>effect</em> is the execution of a request at a memory. An <em>arrival</em> is the
  * receipt of an answer or message by a process. An arrival is <em>silent</em> if the process sends
- * nothing and decides nothing in that step. All events except silent arrivals and effects of reads
- * are <em>anchors</em>: an effect that may change a memory, an arrival that is not silent, and the
- * expiry of a timer. Take any execution and move its events towards the end, each as long as it
- * commutes with the next event:
+ * nothing and decides nothing in that step. An <em>anchor</em> is any event other than a silent
+ * arrival or the effect of a read. So an anchor is an effect that may change a memory, an arrival
+ * that is not silent, or the expiry of a timer. Take any execution and move its events towards the
+ * end, each as long as it commutes with the next event:
  *
  * <ul>
- *   <li>A silent arrival moves until the next event belongs to the same process and a swap would
- *       make a difference: the arrival would no longer be silent, or the two events do not commute.
- *       A silent arrival commutes with all other events.
+ *   <li>A silent arrival commutes with all events outside its own process. It moves until the next
+ *       event belongs to the same process and a swap would make a difference: the arrival would no
+ *       longer be silent, or the two events do not commute.
  *   <li>The effect of a read moves until the next event is the arrival of its answer, or an effect
  *       at its memory that it does not commute with. The read itself changes nothing.
  *   <li>Any other effect moves likewise. Afterwards the arrival of its answer follows it at once,
@@ -48,10 +48,11 @@ import java.util.List;
  * An execution with another order of effects is found too, as an early effect followed by a
  * delivery.
  *
- * <p>The same argument yields the next step. So, by induction, the search finds every decision of
- * every execution. It also finds every content of a memory that anybody notices: through a
- * decision, through an answer that is not silent, or through a request to that memory whose result
- * would have been different with the earlier content.
+ * <p>The same argument applies to the rest of the execution after this step. So, by induction, the
+ * search finds every decision of every execution. It also finds every content of a memory that is
+ * noticed in one of three ways: through a decision, through an answer whose arrival is not silent,
+ * or through a request to that memory whose result would have been different with the earlier
+ * content.
  *
  * <p>With majority reads ({@link Explorer#readsMajorities}) no read has to take effect early,
  * because {@link PastAnswers} keeps the values that each read may have returned. {@link

@@ -13,9 +13,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reduces the explorer's work when a process reads from a majority of the memories. The explorer
- * tries each possible result of the read, instead of each order of the answers. This is valid only
- * for programs that obey the rules of {@link Explorer#readsMajorities}.
+ * Reduces the work of the explorer (the model checker) when a process reads from a majority of the
+ * memories. The explorer tries each possible result of the read, instead of each order of the
+ * answers. This is valid only for programs that obey the rules of {@link Explorer#readsMajorities}.
  *
  * <p>Such a majority read consists of <em>parts</em>: the read requests that are in flight to the
  * individual memories for the same range of registers.

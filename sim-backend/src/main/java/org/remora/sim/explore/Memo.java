@@ -5,9 +5,10 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches the results of a function of an int, so that the explorer computes each result at most
- * once. Look-ups take no lock. A thread that finds an entry also sees everything that was done
- * before the entry was added. A thread that finds none looks again under the lock.
+ * Caches the results of a function of an int, so that the explorer (the model checker) computes
+ * each result at most once. Look-ups take no lock. A thread that finds an entry also sees
+ * everything that was done before the entry was added. A thread that finds none looks again under
+ * the lock.
  */
 final class Memo<T> {
   private volatile AtomicReferenceArray<@Nullable Entry<T>> table = new AtomicReferenceArray<>(4);

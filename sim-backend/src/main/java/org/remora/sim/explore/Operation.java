@@ -10,7 +10,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 
-/** An operation on a memory, as an immutable value. */
+/** An operation on a memory, as an immutable value for the explorer (the model checker). */
 sealed interface Operation {
   /** The id of its region. */
   int region();

@@ -6,8 +6,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Lets the explorer answer a read with an earlier content of the memory. When a memory changes,
- * this class saves the results that the reads in flight would have had before the change.
+ * Lets the explorer (the model checker) answer a read with an earlier content of the memory. When a
+ * memory changes, this class saves the results that the reads in flight would have had before the
+ * change.
  *
  * <p>A read changes nothing, so the time at which it takes effect matters only for its answer. That
  * time may be anywhere between its submission and the arrival of the answer. So the explorer

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
 /**
- * Models a process as an automaton for the explorer. In each state (a node), an input leads to the
- * next node and emits requests and messages.
+ * Models a process as an automaton for the explorer (the model checker). In each state (a node), an
+ * input leads to the next node and emits requests and messages.
  *
  * <p>Each step is computed once. To compute a step, a fresh copy of the process replays all inputs
  * that led to the node, and then receives the new input.

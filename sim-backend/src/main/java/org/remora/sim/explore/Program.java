@@ -5,12 +5,12 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
- * The program that every process of an explored world runs.
+ * The program that every process runs in the explorer (the model checker).
  *
- * <p>The explorer runs it many times for the same process, in several threads at once. So it must
- * behave the same each time, and must not share mutable state with anything outside of one run.
- * Dependent actions of a {@link java.util.concurrent.CompletableFuture} must be added in {@link
- * #start}, not later.
+ * <p>The explorer runs the program many times for the same process, in several threads at once. So
+ * the program must behave the same each time, and must not share mutable state with anything
+ * outside of one run. Dependent actions (callbacks) of a {@link
+ * java.util.concurrent.CompletableFuture} must be added in {@link #start}, not later.
  */
 @FunctionalInterface
 public interface Program {

@@ -1,7 +1,7 @@
 package org.remora.sim.explore;
 
 /**
- * The progress of an exploration.
+ * The progress of a search by the explorer (the model checker).
  *
  * @param states the number of states seen so far
  * @param nanos the time since the start

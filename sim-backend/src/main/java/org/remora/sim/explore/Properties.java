@@ -9,8 +9,8 @@ import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 
 /**
- * Checks the explorer's states against a list of properties. It also records which of the
- * reachability properties have held in some state.
+ * Checks the states that the explorer (the model checker) visits against a list of properties. Some
+ * properties need to hold in only one state, and this class records which of those have held.
  */
 final class Properties {
   private final List<Property> properties;

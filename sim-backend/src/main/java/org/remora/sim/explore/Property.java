@@ -10,9 +10,11 @@ import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 
 /**
- * A property that the explorer checks. It must hold either in every state, or in at least one
- * state. The second kind shows that something happens in the explored system: a system that does
- * nothing would satisfy every safety property.
+ * A property that the explorer (the model checker) checks. A safety property must hold in every
+ * state. A liveness property ({@link #leadsTo(String, Predicate, Predicate)}) says that something
+ * must happen eventually. A reachability property must hold in at least one state. This last kind
+ * shows that something happens in the explored system: a system that does nothing would satisfy
+ * every safety property.
  */
 public final class Property {
   final String name;

@@ -26,9 +26,10 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 
 /**
- * The {@link ProcessContext} on which the explorer runs a program. It passes one input at a time to
- * the program, and records the requests and messages that the program sends. The clock stands still
- * and the coin always shows heads, so that the program's behaviour depends only on its inputs.
+ * The {@link ProcessContext} on which the explorer (the model checker) runs a program. It passes
+ * one input at a time to the program, and records the requests and messages that the program sends.
+ * The clock stands still and the source of randomness (the coin) always gives the same result, so
+ * that the program's behaviour depends only on its inputs.
  */
 final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.Fixture {
 

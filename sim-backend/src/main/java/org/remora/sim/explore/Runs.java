@@ -1,9 +1,9 @@
 package org.remora.sim.explore;
 
 /**
- * Lets the explorer model a restart in which the earlier run of a process is still active. Two runs
- * of the process then exist at once. The explorer treats each run as a separate process, but
- * programs and memories see the same process number for both.
+ * Lets the explorer (the model checker) simulate a restart in which the earlier run of a process is
+ * still active. Two runs of the process then exist at once. The explorer treats each run as a
+ * separate process, but programs and memories see the same process number for both.
  *
  * <p>The new run starts at the same time as all other processes. This covers a restart at any time,
  * because the requests and messages of the new run may be delayed for any length of time. It also
@@ -16,10 +16,13 @@ package org.remora.sim.explore;
  * nothing.
  *
  * <p><b>Links.</b> Messages to the process go to both runs. Once another process has received a
- * message of the new run, that process ignores the earlier run and stops sending to it.
+ * message of the new run, that receiver ignores the earlier run and stops sending to the earlier
+ * run.
  *
- * @param earlier the number of the process, and of its earlier run; 0 if no process is replaced
- * @param newer the number of the new run, higher than all process numbers; 0 if there is no new run
+ * @param earlier the number of the restarted process, which the explorer also uses for the earlier
+ *     run; 0 if no process restarts
+ * @param newer the number that the explorer uses for the new run, higher than all process numbers;
+ *     0 if there is no new run
  * @param fenced whether memories and processes refuse an earlier run as described above; this
  *     setting also applies to an earlier run that has crashed
  */

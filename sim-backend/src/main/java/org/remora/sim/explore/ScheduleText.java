@@ -8,7 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Converts the explorer's events to and from text. Each event is one token without spaces:
+ * Converts the events of the explorer (the model checker) to and from text. Each event is one token
+ * without spaces:
  *
  * <pre>
  *   p1        process 1 starts

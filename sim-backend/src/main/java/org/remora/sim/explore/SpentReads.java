@@ -9,20 +9,23 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Value;
 
 /**
- * Saves the explorer work by ending a read at once when the process no longer needs its answer.
+ * Reduces the work of the explorer (the model checker) by ending a read at once when the process no
+ * longer needs its answer.
  *
  * <p>A process that reads at a majority of memories continues when a majority has answered. The
  * other reads are then <em>spent</em>. The explorer need not try different times at which a spent
- * read ends, provided that the program obeys the rules of {@link Explorer#readsMajorities}. To see
- * this, take an execution in which a spent read A ends later, or never, and let A end at once
- * instead.
+ * read ends, provided that the program obeys the rules of {@link Explorer#readsMajorities}. One of
+ * these rules says that a spent read delays only the next read of the same registers at that
+ * memory. For the proof, take an execution in which a spent read A ends later, or never, and let A
+ * end at once instead.
  *
  * <ul>
- *   <li>The only operation that A delayed is B, the next read of the same registers at that memory.
- *       B is now submitted sooner, and takes effect at the same time as in the original execution.
- *   <li>In the original execution a third read C may have replaced B before B was submitted. In the
- *       changed execution B is then in flight. B is also spent, because C was started only when
- *       nobody waited for B any more. So let B end when A ended originally.
+ *   <li>Call that next read B. It is the only operation that A delayed. B is now submitted sooner,
+ *       and takes effect at the same time as in the original execution.
+ *   <li>In the original execution B may never have been submitted, because a third read C replaced
+ *       B while B waited for A. In the changed execution B is already in flight when C starts. B is
+ *       also spent, because C was started only when nobody waited for B any more. So let B end when
+ *       A ended originally.
  *   <li>In everything else the process continues as before. So do the other processes, because a
  *       read changes nothing.
  * </ul>

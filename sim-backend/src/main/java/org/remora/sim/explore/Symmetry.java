@@ -7,9 +7,9 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 
 /**
- * Saves the explorer work if all memories play the same role. Renumbering the memories in an
- * execution then gives another valid execution. So of several states that differ only in the
- * numbering of the memories, the explorer visits only one.
+ * Reduces the work of the explorer (the model checker) if all memories play the same role.
+ * Renumbering the memories in an execution then gives another valid execution. So of several states
+ * that differ only in the numbering of the memories, the explorer visits only one.
  *
  * <p>The explorer verifies that the roles are equal. A <em>node</em> is the state that a process
  * reaches after a sequence of inputs. Renumbering the memories in these inputs leads to a node that

@@ -3,9 +3,10 @@ package org.remora.sim.explore;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Caches the attributes of requests, answers and messages in flight, such as their process and
- * memory. The attributes of one item are packed into a {@code long}. They depend only on the item's
- * id, so two threads that compute them at the same time get the same result.
+ * Caches the attributes of the requests, answers and messages that are in flight in the explorer
+ * (the model checker), such as their process and memory. The attributes of one item are packed into
+ * a {@code long}. They depend only on the item's id, so two threads that compute them at the same
+ * time get the same result.
  */
 final class Traits {
   private static final int KNOWN = 1;

@@ -11,12 +11,13 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
 /**
- * The states of an explored world, and the transitions between them.
+ * The states of the system (the world) that the model checker explores, and the transitions between
+ * them.
  *
  * <p>A state is an array of numbers. It contains the local state (node) of each process, the
- * content of each memory, the process that stepped last, the number of switches between processes,
- * and the sorted ids of all requests, answers and messages in flight. The last process and the
- * number of switches are 0 unless the search limits the number of switches.
+ * content of each memory, the process that stepped last, how often the execution has switched from
+ * one process to another, and the sorted ids of all requests, answers and messages in flight. The
+ * last process and the number of switches are 0 unless the search limits the number of switches.
  *
  * <h2>Orders that need not be explored</h2>
  *
@@ -51,22 +52,23 @@ import org.remora.memory.Value;
  * <p><b>Crashes.</b> Take an execution with crashes and remove the crashes. A crashed process then
  * sends all requests and messages of its last step, and takes no further step. The requests and
  * answers of a crashed memory stay in flight for ever. All other processes receive the same inputs
- * as before, and every decision is still made. So a world without crash events, where nothing ever
- * has to arrive, contains every decision that is possible with crashes of any number of processes
- * and memories at any point. The same holds for the contents of memories.
+ * as before, and every decision is still made. Such an execution exists in a world without crash
+ * events, because nothing there ever has to arrive. So that world contains every decision that is
+ * possible with crashes of any number of processes and memories at any point. The same holds for
+ * the contents of memories.
  *
- * <p>Crash events exist for users who do not want to rely on this argument. With them a process
- * crashes within any step, between any two requests or messages that it sends. A crash between two
+ * <p>Crash events exist for users who do not want to rely on this argument. With them a process may
+ * crash within any step, between any two requests or messages that it sends. A crash between two
  * steps commutes with all events of other owners, so it may as well directly follow the previous
- * step. A memory crashes at any time.
+ * step. A memory may crash at any time.
  *
  * <p><b>Restarts.</b> Until its restart, a process behaves like any process that may crash, so the
- * argument above holds for its first run. From the restart on nobody waits for the answers to that
- * run. The operations of the first run may take effect at a memory until the first operation of the
- * new run does, and never afterwards. So an old operation is refused only because of an effect at
- * the same memory. Once refused, the operation may as well not have been submitted. The rest of the
- * argument about the order of effects is unchanged. {@link Runs} describes an earlier run that
- * stays active.
+ * argument above holds for its first run. From the restart on nobody waits for the answers to the
+ * first run's operations. The operations of the first run may take effect at a memory only until
+ * the first operation of the new run takes effect there. So whether a memory refuses an old
+ * operation depends only on the effects at that memory. Once refused, the operation may as well not
+ * have been submitted. The rest of the argument about the order of effects is unchanged. {@link
+ * Runs} describes an earlier run that stays active.
  */
 final class World {
   /** Receives each successor of a state with the events that lead there, or a broken property. */

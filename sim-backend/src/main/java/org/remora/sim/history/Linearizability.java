@@ -15,11 +15,12 @@ import java.util.TreeMap;
  * Decides whether a history is linearizable [Herlihy, Wing 1990]: whether each operation could have
  * taken effect at one moment between its call and its answer.
  *
- * <p>This is the search of [Wing, Gong 1993] with the memoization of [Lowe 2017]. It orders the
- * operations one by one. The next operation must have been called before any of the remaining
- * operations was answered. The search backtracks if it has already reached the same state with the
- * same set of ordered operations. A history is linearizable if and only if the operations on each
- * single object are linearizable, so each object is checked by itself.
+ * <p>This is the search of [Wing, Gong 1993] with the memoization of [Lowe 2017]. It builds a
+ * sequential order, one operation at a time. An operation may come next only if it was called
+ * before the earliest answer to the remaining operations. The search backtracks if it has already
+ * reached the same state with the same set of ordered operations. A history is linearizable if and
+ * only if the operations on each single object are linearizable, so each object is checked by
+ * itself.
  *
  * <p>The result is exact. The time is exponential in the number of concurrent operations, not in
  * the length of the history.

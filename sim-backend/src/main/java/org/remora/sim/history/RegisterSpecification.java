@@ -1,6 +1,9 @@
 package org.remora.sim.history;
 
-/** A register with a number, initially 0, that supports read, write and compare-and-swap. */
+/**
+ * The sequential specification of a register, for linearizability checks. The register holds a
+ * number, initially 0, and supports read, write and compare-and-swap.
+ */
 public record RegisterSpecification()
     implements Specification<Long, RegisterSpecification.Input, Long> {
   /** An operation on the register. */

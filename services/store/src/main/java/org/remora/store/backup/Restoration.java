@@ -32,7 +32,7 @@ import org.remora.store.StoreServer;
  * which backup is restored. Several servers may restore the same file at once. A server that stops
  * in the middle starts over after its restart, and no client can use the store before the
  * restoration is complete. The file is read part by part, and no replica needs a snapshot from
- * another replica. So only the replicas' memory limits the size of the backup.
+ * another replica. So only the replicas' heap limits the size of the backup.
  */
 public final class Restoration {
   /** The number of commands in flight. */
