@@ -4,8 +4,7 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 
 /**
- * The safety rules by which a {@link Journal} handles its files, each with its reason. Tests
- * disable them one by one, and must then find a violation.
+ * The safety rules by which a memory host's {@link Journal} handles its files, each with its reason. Tests disable one rule at a time, to show that a violation occurs without it.
  */
 class JournalRules {
   /** No rule is broken. */

@@ -10,7 +10,7 @@ import org.remora.memory.Value;
 import org.remora.memory.remote.Inbox;
 
 /**
- * Sends and receives one process's messages on one channel, over sockets. Only the event loop
+ * Sends and receives one process's messages on one numbered channel (an independent stream of messages between the processes), over sockets. Only the event loop
  * accesses the state of this object.
  */
 final class SocketLinks implements Links {

@@ -8,7 +8,7 @@ import org.remora.memory.Value;
 /**
  * Everything that the testing kit passes to the program of a Byzantine process ({@link Behaviour}).
  *
- * @param process the process itself: its memories, links, clock, coin and signer
+ * @param process the process itself: its memories, links, clock, coin (random source) and signer
  * @param program the algorithm that the correct processes run
  * @param regions the algorithm's regions
  * @param input the value that this process would propose if it were correct

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
  * Assault#process}.
  *
  * <p>A Byzantine process that throws counts as crashed. All random choices must come from the
- * process's coin, so that a run can be reproduced from its {@link Plan}.
+ * process's random source (its coin), so that a run can be reproduced from its {@link Plan}.
  */
 public interface Behaviour {
   /** The name in the text of a plan: lower-case letters, digits and dashes. */

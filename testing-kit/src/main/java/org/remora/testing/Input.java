@@ -4,7 +4,7 @@ import java.util.Objects;
 import org.remora.memory.Value;
 
 /**
- * What a process proposes, and when.
+ * The value that a process proposes in a simulated run, and the time of the proposal.
  *
  * @param value the value; ⊥ (no value) if the process proposes nothing and only learns the decision
  * @param nanos the time of the proposal, in nanoseconds after the process starts

@@ -8,7 +8,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.sim.Fault;
 
 /**
- * A pattern of faults that belong together, such as the restart of all processes. Faults that are
+ * A pattern of related faults in a simulated run, such as the restart of all processes. Faults that are
  * chosen independently hardly ever form such a pattern. {@link Worlds#outages} adds outages to
  * random plans. All times are in nanoseconds of virtual time.
  */
@@ -66,7 +66,7 @@ public final class Outage {
     checkPeriod(since, until);
     if (since < 12 * DELAY) {
       throw new IllegalArgumentException(
-          "this outage must begin at least 12 delays after the start, so that "
+          "this outage must begin at least 12 delays (of 1000 ns each) after the start, so that "
               + "memories can fall behind first; it begins at "
               + since
               + " ns");
@@ -118,7 +118,7 @@ public final class Outage {
   private static void checkPeriod(long since, long until) {
     if (since < 0 || until < since || until - since < DELAY) {
       throw new IllegalArgumentException(
-          "the period of an outage must begin at 0 or later and last at least one delay, but is"
+          "the period of an outage must begin at 0 or later and last at least one delay (1000 ns), but is"
               + " from "
               + since
               + " to "

@@ -9,7 +9,7 @@ import org.remora.memory.Value;
  * Everything that the testing kit passes to the algorithm at one process: the process, its input,
  * its leaders, and the callbacks for its result.
  *
- * @param process its memories, links, clock, coin and signer
+ * @param process its memories, links, clock, coin (random source) and signer
  * @param input what it proposes, and when
  * @param leaders the leader changes that the process sees; until the first change it sees process 1
  *     as the leader

@@ -314,7 +314,7 @@ public final class Worlds {
    * longer one.
    */
   public Worlds unstable(long nanos) {
-    require(nanos >= 6, "the unstable period must be at least 6 ns");
+    require(nanos >= 6, "the period of faults set by unstable() must be at least 6 ns");
     return with(other -> other.unstableNanos = nanos);
   }
 

@@ -13,7 +13,9 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 
-/** Submits operations from the test's thread to the event loops, and waits for each result. */
+/**
+ * Submits operations from a conformance test's thread to the event loops of the processes under test, and waits for each result.
+ */
 final class Driver {
   private final TestMachine test;
   private final UnaryOperator<Memory> tag;

@@ -1,7 +1,7 @@
 package org.remora.topology;
 
 /**
- * A proof that a graph tolerates a number of crashes.
+ * A proof that the consensus algorithm Hybrid Ben-Or tolerates a number of crashes on a graph of shared-memory links.
  *
  * @param kind the method of the proof
  * @param tolerance the number of crashes that Hybrid Ben-Or is proved to survive, no matter which

@@ -3,7 +3,7 @@ package org.remora.topology;
 import java.util.List;
 
 /**
- * Records how a graph was constructed. Some proofs of crash tolerance apply only to certain
+ * Records how the planner's graph of shared-memory links was constructed. Some proofs of crash tolerance apply only to certain
  * constructions.
  */
 public sealed interface Construction {

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the exact crash tolerance of Hybrid Ben-Or on a graph of up to 128 nodes, by branch and
+ * Computes exactly how many crashes the consensus algorithm Hybrid Ben-Or tolerates on a graph of up to 128 nodes, by branch and
  * bound.
  *
  * <p>Let n be the number of nodes, and N[S] a set S of nodes together with their neighbours. Hybrid

@@ -11,11 +11,11 @@ import javax.xml.stream.XMLStreamWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Draws a plan as SVG, and marks the smallest known set of crashes that stops consensus. The nodes
+ * Draws the graph of a {@link Plan} as SVG, and marks the smallest known set of crashes that stops consensus. The nodes
  * are placed on a circle, grouped by zone (such as a rack).
  *
  * <p>Squares are the surviving nodes; together with their neighbours they are not a majority. All
- * other nodes crash. If the plan has no zones, the groups are: survivors, crashed neighbours of
+ * other nodes crash. If the plan has no zones, the nodes are grouped by kind: survivors, crashed neighbours of
  * survivors, and other crashed nodes. These kinds of nodes differ in shape as well as in colour.
  * The colours (Okabe and Ito's palette) stay distinct for colour-blind readers and in greyscale.
  */
@@ -313,7 +313,7 @@ public final class GraphPicture {
         + n
         + " nodes may crash; "
         + t.refuted()
-        + " can be fatal";
+        + " crashes can stop consensus";
   }
 
   private void legend() throws XMLStreamException {

@@ -56,8 +56,8 @@ public record OutageReport(
     if (!isExact) {
       return (survived == 0 ? "" : "any 1 of " + devices + " may be lost; ")
           + tried
-          + (survived == 0 ? " losses of one device" : " losses of two devices")
-          + " were tried, not all, and none stops the service";
+          + (survived == 0 ? " cases of one lost device" : " cases of two lost devices")
+          + " were tried, and none stops the service; the other cases were not tried";
     }
     if (survived == 0) {
       return "the loss of " + fatal.get(0) + " alone stops the service";

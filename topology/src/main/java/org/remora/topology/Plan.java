@@ -96,7 +96,7 @@ public record Plan(
     }
     if (assessment.spectrum().method().equals(SpectrumBounds.DEGREE)) {
       notes.add(
-          "eigenvalues were left out: above "
+          "eigenvalues were left out: for more than "
               + Assessment.SPECTRUM_NODES
               + " nodes they take minutes to compute, and prove less than the seed "
               + "certificate");

@@ -9,7 +9,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds nodes to a plan and removes nodes, with few changes to the other links.
+ * Adds or removes nodes in the graph of a {@link Plan}, and changes few of the other links.
  *
  * <p>Some plans are unions of random permutations and matchings of the nodes, called layers. In
  * such a plan, a new node is inserted into each permutation after a uniformly random node. This

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * The changes that lead from one plan to another.
+ * The nodes and shared-memory links that differ between an earlier and a later {@link Plan}.
  *
  * @param nodesAdded names that only the later plan has
  * @param nodesRemoved names that only the earlier plan has

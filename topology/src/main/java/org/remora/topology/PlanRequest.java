@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parameters of a plan. Immutable; the {@code with} methods give changed copies.
+ * The parameters from which the {@link Planner} chooses a graph of shared-memory links. Immutable; the {@code with} methods give changed copies.
  *
  * @param labels the nodes' names, in order, all different
  * @param degree how many links a node may have
@@ -89,7 +89,7 @@ public record PlanRequest(
               + degree
               + " needs "
               + (long) degree * queuePairs.perLink()
-              + " queue pairs, but the budget is "
+              + " queue pairs per network card, but the budget is "
               + queuePairs.budget()
               + ": the degree can be at most "
               + queuePairs.degreeMax());

@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Checks every claim of a plan by recomputing it from the plan's edges. Nothing else in the plan is
+ * Checks every claim of a {@link Plan}, such as how many crashes its graph tolerates, by recomputing the claim from the graph's edges. Nothing else in the plan is
  * trusted.
  *
  * <p>If a proof relies on the graph being generated from a random seed, the verifier generates the
@@ -58,22 +58,22 @@ public final class PlanVerifier {
     check(
         tolerance.refuted() + " crashes can stop consensus",
         witness.refutes(graph) && witness.crashes(n) == tolerance.refuted(),
-        "a witness of " + witness.size() + " survivors");
+        "counterexample: a set of " + witness.size() + " survivors");
     Split split = plan.assessment().split();
     check(
-        "no algorithm survives any " + tolerance.impossible() + " crashes",
+        "no algorithm survives every set of " + tolerance.impossible() + " crashes",
         split.separates(graph) && split.crashes(n) == tolerance.impossible(),
-        "two groups of " + split.size() + " that share no memory");
+        "two groups of " + split.size() + " nodes that share no memory");
     int universal = UniversalBound.tolerance(n, graph.maxDegree());
     check(
-        "no graph of this degree tolerates more than " + tolerance.universal(),
+        "no graph of this degree tolerates more than " + tolerance.universal() + " crashes",
         universal == tolerance.universal(),
         "recomputed: " + universal);
     certificates();
     zones();
     if (plan.queuePairs().budget() > 0) {
       check(
-          "the links fit " + plan.queuePairs().budget() + " queue pairs",
+          "no network card needs more than " + plan.queuePairs().budget() + " queue pairs",
           plan.queuePairs().allows(graph),
           "the busiest card needs " + plan.queuePairs().needed(graph));
     }
@@ -186,11 +186,11 @@ public final class PlanVerifier {
     check(
         "zones: any "
             + claimed.lossesSurvived()
-            + " may be lost, "
+            + " may be lost, and "
             + claimed.innerEdges()
-            + " links within one",
+            + " links have both ends in the same zone",
         found.equals(claimed),
-        "recomputed: any " + found.lossesSurvived() + ", " + found.innerEdges() + " links");
+        "recomputed: any " + found.lossesSurvived() + " zones, " + found.innerEdges() + " links");
   }
 
   private void check(String claim, boolean confirmed, String finding) {

@@ -5,7 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Additional links that raise the number of crashes that a graph survives.
+ * Shared-memory links to add to a graph, so that consensus survives more crashes on it.
  *
  * @param links the links to add
  * @param tolerance how many crashes the graph with these links is proved to survive, no matter

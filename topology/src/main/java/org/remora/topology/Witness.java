@@ -3,7 +3,7 @@ package org.remora.topology;
 import java.util.Arrays;
 
 /**
- * A counterexample to a claimed crash tolerance: Hybrid Ben-Or does not terminate if only the
+ * A counterexample to a claimed crash tolerance: the consensus algorithm Hybrid Ben-Or does not terminate if only the
  * processes in this set survive.
  *
  * <p>Let S be the survivors among n processes, and N[S] the survivors together with their

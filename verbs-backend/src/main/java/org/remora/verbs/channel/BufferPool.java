@@ -7,7 +7,7 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The buffers of one selector, in direct memory. They are allocated in slabs on demand and kept
+ * A pool of direct buffers in which message channels send and receive. All channels of one {@link RdmaSelector} share one pool. The buffers are allocated on demand, in large blocks (slabs), and kept
  * until the selector is closed. Over RDMA, each slab is registered with the device. Guarded by the
  * selector's lock.
  */

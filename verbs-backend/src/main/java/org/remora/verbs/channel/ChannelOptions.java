@@ -1,7 +1,7 @@
 package org.remora.verbs.channel;
 
 /**
- * The limits of a selector and its channels. A channel holds at most {@code receiveBuffers +
+ * The limits of an {@link RdmaSelector} and the message channels that it serves. A channel holds at most {@code receiveBuffers +
  * sendBuffers + 7} buffers. Messages that are larger than a buffer take at most another {@code 2 *
  * messageBytesMax} bytes per channel.
  *

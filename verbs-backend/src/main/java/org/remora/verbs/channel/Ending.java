@@ -3,7 +3,7 @@ package org.remora.verbs.channel;
 import java.util.Objects;
 
 /**
- * Says why a channel delivers no more messages.
+ * The reason why an {@link RdmaChannel} delivers no more messages.
  *
  * @param cause the kind of ending
  * @param reason a description for people

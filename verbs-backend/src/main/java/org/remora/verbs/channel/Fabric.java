@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 
 /**
- * The interface between one selector and its network, RDMA or TCP. It has one event queue for all
+ * The interface through which an {@link RdmaSelector} uses the network, RDMA or TCP. It has one event queue for all
  * connections. The methods are called under the selector's lock unless stated otherwise.
  */
 interface Fabric extends BufferPool.Registrar {

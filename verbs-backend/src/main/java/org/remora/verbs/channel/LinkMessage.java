@@ -11,7 +11,7 @@ import org.remora.memory.ValueWriter;
 import org.remora.memory.remote.Authentication;
 
 /**
- * The messages between the links of two processes. Each end first sends HELLO, then PROOF, then
+ * The wire messages on a connection between two processes ({@link ChannelLinks}). Each end first sends HELLO, then PROOF, then
  * DATA and ACK. If the peer has been replaced by a later start of the same process, the peer is
  * sent REPLACED in place of PROOF.
  */

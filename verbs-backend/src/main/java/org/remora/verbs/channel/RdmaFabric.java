@@ -35,7 +35,9 @@ import org.slf4j.LoggerFactory;
  * destroyed and all that this left on the queue was taken off.
  */
 
-/** Connects the channels of one selector over RDMA, and carries their data with SEND and RECV. */
+/**
+ * Connects the message channels of an {@link RdmaSelector} over RDMA, and carries their data with SEND and RECV.
+ */
 final class RdmaFabric implements Fabric {
   private static final Logger LOG = LoggerFactory.getLogger(RdmaFabric.class);
 

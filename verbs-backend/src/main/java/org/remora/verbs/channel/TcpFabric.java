@@ -20,7 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the channels of one selector over TCP. The channels' events come from a Java NIO
+ * Connects the message channels of an {@link RdmaSelector} over TCP. The channels' events come from a Java NIO
  * selector that watches the sockets.
  */
 final class TcpFabric implements Fabric {

@@ -12,7 +12,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries frames back to back in a TCP stream. They are read straight into the posted buffers. If a
+ * Carries the frames of one {@link RdmaChannel} back to back in a TCP stream. They are read straight into the channel's receive buffers. If a
  * read also brings a part of the next frame, that part is copied to the next buffer.
  */
 final class TcpWire implements Wire {

@@ -7,7 +7,7 @@ import java.nio.ByteOrder;
 import org.remora.memory.Value;
 
 /**
- * An event of a connection.
+ * An event that the RDMA connection manager reports for a connection.
  *
  * @param type the kind of event
  * @param status the cause of a failure: a number whose meaning depends on the type

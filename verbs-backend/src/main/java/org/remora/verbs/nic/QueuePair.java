@@ -2,7 +2,9 @@ package org.remora.verbs.nic;
 
 import java.io.IOException;
 
-/** One end of a connection, to which work requests are posted. */
+/**
+ * An RDMA queue pair: one end of a connection, to which work requests are posted.
+ */
 public final class QueuePair extends Handle {
   /** Most reads and atomics in flight at once, in each direction, where the cards allow it. */
   static final int DEPTH = 16;
