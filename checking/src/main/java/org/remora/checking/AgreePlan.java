@@ -14,7 +14,7 @@ import org.remora.memory.Value;
  * The configuration of one run of consensus.
  *
  * @param algorithm the algorithm
- * @param backend where it runs
+ * @param backend where the algorithm runs
  * @param processes the number of processes
  * @param memories the number of memories
  * @param proposals the proposals of processes 1, 2, …; a process without an element in this list

@@ -25,9 +25,9 @@ import org.remora.sim.explore.IdealSignature;
 import org.remora.sim.explore.Property;
 
 /**
- * A small system (a world) in which the explorer tries all executions of the Byzantine broadcast.
- * In that broadcast, a process confirms the sender's message with a signature, called L1. A set of
- * n − f such signatures is a certificate, called L2.
+ * A small system (a world) in which the explorer, a model checker, tries all executions of the
+ * Byzantine broadcast. In that broadcast, a process confirms the sender's message with a signature,
+ * called L1. A set of n − f such signatures is a certificate, called L2.
  *
  * <p>The first f of the n processes are Byzantine, and process 1 has signed two different messages.
  * At any time, a Byzantine process may write any of these values to its registers at any memory:

@@ -28,10 +28,10 @@ import org.remora.sim.explore.IdealSignature;
 import org.remora.sim.explore.Property;
 
 /**
- * A small system (a world) in which the explorer tries all executions of Cheap Quorum. At most one
- * process is Byzantine: either a follower or the leader. A Byzantine leader signs two values, A and
- * B. At any time, the Byzantine process may write any of the following to its registers at any
- * memory:
+ * A small system (a world) in which the explorer, a model checker, tries all executions of Cheap
+ * Quorum. At most one process is Byzantine: either a follower or the leader. A Byzantine leader
+ * signs two values, A and B. At any time, the Byzantine process may write any of the following to
+ * its registers at any memory:
  *
  * <ul>
  *   <li>a value that the leader has signed, or its own copy of such a value;

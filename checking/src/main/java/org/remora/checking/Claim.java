@@ -11,7 +11,7 @@ import org.remora.crash.Bounds;
  * @param byzantine whether the faults of processes are Byzantine
  * @param processFactor k in n ≥ k·f + 1
  * @param memoryFactor k in m ≥ k·f + 1; 0 if no memory may crash
- * @param delays the number of delays until a decision in a run without faults
+ * @param delays the number of message delays until a decision in a run without faults
  */
 public record Claim(
     String algorithm, boolean byzantine, int processFactor, int memoryFactor, int delays) {

@@ -3,7 +3,7 @@ package org.remora.checking;
 import java.math.BigDecimal;
 import org.remora.memory.Value;
 
-/** Formats values and numbers for reports and traces. */
+/** Formats values and numbers for the reports and traces of consensus runs. */
 public final class Display {
   private static final int VALUE_CHARS_MAX = 32;
 

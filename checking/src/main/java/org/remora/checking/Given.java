@@ -22,7 +22,7 @@ import org.remora.testing.Flights;
  * @param proposals what processes 1, 2, … propose
  * @param priorities the priorities of these proposals
  * @param byzantine the Byzantine processes and their behaviours
- * @param processCrashes the crash times of processes, in thousandths of a delay
+ * @param processCrashes the crash times of processes, in thousandths of a message delay
  * @param memoryCrashes the crash times of memories, in the same unit
  * @param graph the graph along which processes share memory
  * @param objects how the consensus objects of Hybrid Ben-Or are implemented

@@ -20,10 +20,10 @@ import org.remora.sim.explore.IdealSignature;
 import org.remora.sim.explore.Property;
 
 /**
- * Small systems (worlds) of three processes in which the explorer tries all executions of trusted
- * links. Over a trusted link, a receiver accepts a message only if the protocol allows the sender
- * to send it. Process 1 is Byzantine and sends one message: either an honest message or a lie. At
- * any time it may write any of these values to its registers:
+ * Small systems (worlds) of three processes in which the explorer, a model checker, tries all
+ * executions of trusted links. Over a trusted link, a receiver accepts a message only if the
+ * protocol allows the sender to send it. Process 1 is Byzantine and sends one message: either an
+ * honest message or a lie. At any time it may write any of these values to its registers:
  *
  * <ul>
  *   <li>either of the two messages;

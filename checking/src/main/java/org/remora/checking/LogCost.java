@@ -23,8 +23,8 @@ import org.remora.sim.SimWorld;
  * @param log the name of the log
  * @param replicas the number of replicas
  * @param memories the number of memories
- * @param delays the number of delays from the request until f + 1 replicas have given the same
- *     answer
+ * @param delays the number of message delays from the request until f + 1 replicas have given the
+ *     same answer
  * @param messages the number of messages, both among the replicas and between replicas and the
  *     client
  * @param writes the number of writes to memories

@@ -25,7 +25,7 @@ import org.remora.testing.Worlds;
 /**
  * Generates random plans for simulated runs of the replicated log. In these plans the log's ring
  * buffer is tiny, so that it wraps around every few entries. Leaders change often, and several
- * replicas act as the leader at once.
+ * replicas may consider themselves the leader at once.
  */
 final class LogDraw {
   private static final long DELAY = Clock.DELAY_NANOS;

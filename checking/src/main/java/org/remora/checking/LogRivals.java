@@ -32,14 +32,15 @@ import org.remora.sim.explore.Program;
 import org.remora.sim.explore.Property;
 
 /**
- * Small systems (worlds) in which the explorer tries all executions of the replicated log. Each
- * replica considers itself the leader, either from the start or once a timer has expired. Permanent
- * rival leaders are the worst case that the leader detector (Ω) can cause.
+ * Small systems (worlds) in which the explorer, a model checker, tries all executions of the
+ * replicated log. Each replica considers itself the leader, either from the start or once a timer
+ * has expired. Permanent rival leaders are the worst case that the leader detector (Ω) can cause.
  *
  * <p>For the explorer, the "decision" of a process is a text that lists everything that its client
- * has seen so far. Some clients only open sessions, because that is the log's simplest command. It
- * returns the id of the new session. The log numbers its sessions 1, 2, …, so their ids all differ.
- * So two sessions with the same id prove that replicas disagree on the log, whatever the cause.
+ * has seen so far. Some clients only open sessions, because that is the log's simplest command.
+ * That command returns the id of the new session. A correct log numbers its sessions consecutively.
+ * Two sessions with the same id therefore prove that replicas disagree on the log, whatever the
+ * cause.
  *
  * @param memories the number of memories
  * @param ring the number of entries in the log's ring buffer; see {@link LogSettings}

@@ -21,9 +21,9 @@ import org.remora.sim.explore.Report;
  *     faults
  * @param both the runs in which the largest tolerated numbers of processes and of memories fail
  *     together; null if such a run failed, or if the algorithm has only one fault bound
- * @param forced a run in which processes disagree because the fault bound is exceeded and the
- *     algorithm's check of that bound is disabled; null if no such run was found, or if the
- *     algorithm has no such check
+ * @param forced a run with more faults than the bound allows, in which processes disagree. The
+ *     algorithm's check of that bound is disabled for this run; null if no such run was found, or
+ *     if the algorithm has no such check
  * @param common the runs without faults
  * @param explored the result of trying all executions of the smallest group; null if that is not
  *     done for this algorithm

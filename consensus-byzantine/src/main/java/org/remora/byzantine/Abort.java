@@ -4,8 +4,8 @@ import org.remora.memory.Value;
 
 /**
  * The value with which a process continues after it has given up on Cheap Quorum, the fast path.
- * The value is the process's input to Preferential Paxos. It comes with a priority, and with
- * evidence for that priority.
+ * The value is the process's input to Preferential Paxos, the backup algorithm. It comes with a
+ * priority, and with evidence for that priority.
  *
  * @param value the value
  * @param priority {@link #UNANIMOUS}, {@link #SIGNED} or {@link #BARE}

@@ -11,8 +11,8 @@ import org.remora.memory.ProcessContext;
  * {@link ByzantineAlgorithm}.
  *
  * @param bounds the faults that the algorithm tolerates
- * @param fast whether the algorithm can decide in two delays. If so, it needs the registers of
- *     Cheap Quorum
+ * @param fast whether the algorithm can decide in two message delays. If so, it needs the registers
+ *     of Cheap Quorum
  * @param decidesAlways whether all correct processes eventually decide. If so, the algorithm needs
  *     the registers of {@link Broadcast}
  * @param prefersPriority whether the algorithm decides one of the f + 1 inputs of highest priority

@@ -15,7 +15,8 @@ import org.remora.memory.WriteOnceRegisters;
 
 /**
  * Non-equivocating reliable broadcast [ABGMZ19, extended version, section 4.1]: a sender cannot
- * make correct processes deliver different messages under the same number.
+ * make correct processes deliver different messages under the same sequence number. At most f of
+ * the n processes are Byzantine.
  *
  * <p>For the k-th message of sender q, each process p writes three registers. Value[p][k][q] is p's
  * copy of the message. L1[p][k][q] holds a level-1 proof (an L1): p's signature, which confirms
@@ -25,21 +26,21 @@ import org.remora.memory.WriteOnceRegisters;
  * <pre>
  * broadcast(k, msg) at p:   write Value[p][k][p] = sign_p(k, msg)
  * tryDeliver(q) at p:
- *   copy  v ← Value[q][k][q], validly signed by q:  write Value[p][k][q] = v     (copy first ...)
- *   L1    read Value[i][k][q] of all i                                   (... then read)
- *         two different messages, both signed by q: never write an L1
- *         n − f processes hold the same message as p: write L1[p][k][q] = sign_p(v)
- *   L2    read L1[i][k][q] of all i; n − f of them sign v:
- *         write L2[p][k][q] = these signatures;  deliver(q, k, v)
+ *   copy  read v = Value[q][k][q]; if q has validly signed v: write Value[p][k][q] = v
+ *   L1    only after that write, read Value[i][k][q] of all i
+ *         if there are two different messages, both signed by q: never write an L1
+ *         else if n − f processes hold v: write L1[p][k][q] = sign_p(v)
+ *   L2    read L1[i][k][q] of all i
+ *         if n − f of them sign v: write L2[p][k][q] = these signatures; deliver(q, k, v)
  * at any step: if any process i has a valid L2[i][k][q], write it as L2[p][k][q] and deliver
  * </pre>
  *
  * <p><b>Non-equivocation.</b> Suppose two valid L2s for (q, k) name the messages v and v'. Each L2
  * holds n − f ≥ f + 1 L1s, so at least one of its L1s is from a correct process. Call that process
- * p for v, and p' for v'. A correct process makes one L1, over its own copy, so p ≠ p' or v = v'.
- * If p ≠ p', both wrote their copies to a majority of memories before they read the copies of all
- * processes. The process that read last found the other's copy, and made an L1 only if the messages
- * were the same.
+ * p for v, and p' for v'. A correct process makes one L1, over its own copy, so if p = p', then v =
+ * v'. If p ≠ p', both wrote their copies to a majority of memories before they read the copies of
+ * all processes. The process that read last found the other's copy, and made an L1 only if the
+ * messages were the same. So v = v' in this case too.
  *
  * <p><b>Totality.</b> A process delivers only after its L2 is on a majority of memories. Every
  * correct process finds that L2 there, verifies its signatures, and delivers too.

@@ -22,11 +22,12 @@ import org.remora.memory.Value;
  *   <li>{@code NONE}: this is the first run of the process, and it takes part at once.
  *   <li>{@code SOME}: the process has restarted, and takes part in no instance.
  *   <li>{@code UNKNOWN}, the default when processes run in separate JVMs: the process first reads
- *       its own registers, which takes 2 delays, and takes part if they are empty. A restarted
- *       process can therefore join new instances, but not an instance in which it has already
- *       decided. The read can miss an earlier run whose first write reached only a minority of the
- *       memories. The new run may then contradict that write, like a Byzantine process, and its
- *       decision may differ from the decision of the correct processes.
+ *       its own registers, which takes one round trip, and takes part if they are empty. A
+ *       restarted process can therefore join new instances, but not an instance in which it has
+ *       already decided. The read can miss a write from before the restart, if that was the first
+ *       write and reached only a minority of the memories. The restarted process may then
+ *       contradict that write, like a Byzantine process, and its decision may differ from the
+ *       decision of the correct processes.
  * </ul>
  *
  * <p>A memory that restarts without its contents counts as crashed for good. A process that is

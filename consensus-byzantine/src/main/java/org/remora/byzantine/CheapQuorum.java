@@ -16,22 +16,23 @@ import org.remora.memory.Value;
 import org.remora.memory.WriteOnceRegisters;
 
 /**
- * Cheap Quorum [ABGMZ19, section 4.2]: decides after 2 delays, with one signature, or aborts. A
- * process panics when it gives up on this algorithm. It then aborts with a value for the backup
- * algorithm.
+ * Cheap Quorum, the fast path of Byzantine agreement [ABGMZ19, section 4.2]. It decides after 2
+ * message delays, with one signature, or aborts. A process panics when it gives up on this
+ * algorithm. It then aborts with a value for the backup algorithm.
  *
  * <p>Below, p is the process that runs the step, and ⊥ is the content of an empty register. A write
  * ends with ack (accepted) or nak (refused). A proof of unanimity is a value with the signatures of
  * all n processes.
  *
  * <pre>
- * leader l:  write Value[l] = sign_l(v);  nak → panic;  ack → decide v, then act as a follower too
- * follower:  poll Value[l] until not ⊥; not validly signed by l → panic
+ * leader l:  write Value[l] = sign_l(v)
+ *            on nak: panic; on ack: decide v, then act as a follower too
+ * follower:  poll Value[l] until it is not ⊥; if it is not validly signed by l: panic
  *            write Value[p] = sign_p(Value[l])
  *            poll Value[q] of all q until all n hold p's value, validly signed
  *            write Proof[p] = the n signed copies
- *            poll Proof[q] of all q until all n are valid:  decide
- *            at every poll: timeout, or Panic[q] of any q → panic
+ *            poll Proof[q] of all q until all n are valid, then decide
+ *            at every poll: if the timeout has expired, or any q has written Panic[q]: panic
  * panic:     write Panic[p]
  *            on every memory: revoke the leader's right to write, then read Value[l]
  *            wait for a majority of memories
@@ -44,12 +45,14 @@ import org.remora.memory.WriteOnceRegisters;
  * panic reads each memory only after it has revoked the leader's permission there. The majority
  * that the process reads shares a memory with the majority that acknowledged v. There the process
  * reads v: if the revocation had come before the leader's write, the memory would have refused that
- * write. So every correct process aborts with v, signed by the leader. No process has the leader's
- * signature on another value, and therefore none has a proof of unanimity for another value.
+ * write. So every correct process that aborts does so with v, signed by the leader. No process has
+ * the leader's signature on another value, and therefore none has a proof of unanimity for another
+ * value.
  *
  * <p><b>If a correct follower decided v</b>, it has seen the proofs of all processes. So every
- * correct process has begun to write its proof of v, and aborts with that proof. A proof of another
- * value would need the signatures of the correct processes, and they sign only one value.
+ * correct process has begun to write its proof of v, and if it aborts, it does so with that proof.
+ * A proof of another value would need the signatures of the correct processes, and they sign only
+ * one value.
  *
  * <p><b>Revocation and read must happen at the same memory.</b> An acknowledged revocation at
  * memories 1 and 2 says nothing about memory 3: the leader may still write there after another

@@ -8,10 +8,11 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
- * Fast &amp; Robust [ABGMZ19, section 4.2]: 2 delays in the common case, n ≥ 2·f + 1. It runs
- * {@link CheapQuorum} first. A process that gives up on Cheap Quorum ("panics") continues with
- * Preferential Paxos. There, a value has the highest priority if all processes have signed it (a
- * proof of unanimity), and the second highest if only the leader's signature is shown.
+ * Fast &amp; Robust [ABGMZ19, section 4.2]: Byzantine agreement that decides in 2 message delays in
+ * the common case. It needs n ≥ 2·f + 1 processes. It runs {@link CheapQuorum} first. A process
+ * that gives up on Cheap Quorum ("panics") continues with Preferential Paxos. There, a value has
+ * the highest priority if it comes with the signatures of all processes (a proof of unanimity). It
+ * has the second highest if it comes with the leader's signature only.
  *
  * <pre>
  * propose(v):  run Cheap Quorum on v
@@ -35,7 +36,7 @@ import org.remora.memory.Value;
  * <p>A process that has decided still joins Preferential Paxos after a panic, with its value and
  * evidence. Otherwise the others could wait for n − f inputs forever.
  *
- * <p>This class also runs Cheap Quorum alone, without Preferential Paxos.
+ * <p>This class can also run Cheap Quorum alone, without Preferential Paxos.
  */
 final class FastAndRobust extends Part implements CheapQuorum.Listener {
   /** The fast path alone: it decides or aborts, whatever the other processes do. */

@@ -19,10 +19,10 @@ import org.remora.memory.Value;
  * in flight, so requests do not pile up at a memory that never answers. Starting a new read cancels
  * the previous read. The new read counts only answers to requests that were sent after its start.
  *
- * <p>A refusal does not count as an answer, and never as an empty register. It means that the
- * memory does not have the region yet, or that another member defined a different region there
- * first. The reader asks that memory again after a while. The read completes once a majority of
- * memories has answered.
+ * <p>A memory may refuse a read. The refusal counts neither as an answer nor as an empty register.
+ * It means that the memory does not have the region yet, or that another member defined a different
+ * region there first. The reader asks that memory again after a while. The read completes once a
+ * majority of memories has answered.
  *
  * <p>A Byzantine writer may have put different values on different memories. So the result for a
  * register lists all distinct values found; an empty register adds none. If a correct process wrote

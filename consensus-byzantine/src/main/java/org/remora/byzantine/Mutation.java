@@ -1,8 +1,8 @@
 package org.remora.byzantine;
 
 /**
- * A deliberately wrong variant of the algorithms, with one rule broken. Only for testing checkers:
- * a checker that does not notice a mutation is itself broken.
+ * A deliberately wrong variant of the Byzantine algorithms, with one rule broken. Only for testing
+ * checkers: a checker that does not notice a mutation is itself broken.
  */
 public enum Mutation {
   /** A process in panic reads the leader's value without revoking the leader's permission. */

@@ -4,8 +4,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 
 /**
- * Chooses how long to wait before registers are polled again. The wait is shortest after a poll has
- * found something new. It then doubles every few polls, up to a maximum.
+ * Chooses how long a process of the Byzantine algorithms waits before it polls registers again. The
+ * wait is shortest after a poll has found something new. It then doubles every few polls, up to a
+ * maximum.
  */
 final class Pace {
   private static final int LOOKS_PER_WAIT = 8;

@@ -19,10 +19,11 @@ import org.remora.memory.ValueReader;
  *   adopt the input of highest priority, and run Paxos on it
  * </pre>
  *
- * <p>The decision is one of the f + 1 inputs of highest priority. Every process adopts the best of
- * n − f inputs, and so misses at most f. A Byzantine process must follow this rule too: the others
- * replay the events that it reports, and so know which input it has to adopt. Inputs with invalid
- * evidence do not count; the n − f inputs of the correct processes always arrive.
+ * <p>The decision is one of the f + 1 inputs of highest priority. That is because every process
+ * adopts the best of n − f inputs, and so misses at most f inputs. A Byzantine process must follow
+ * this rule too: the other processes replay the events that it reports, and so know which input it
+ * has to adopt. Inputs with invalid evidence do not count; the n − f inputs of the correct
+ * processes always arrive.
  */
 final class PreferentialProtocol implements Protocol {
   /** The channel of the inputs; Paxos uses two others. */

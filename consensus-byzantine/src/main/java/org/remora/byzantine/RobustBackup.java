@@ -10,8 +10,8 @@ import org.remora.memory.Value;
 /**
  * Robust Backup [ABGMZ19, section 4.1]: Paxos whose messages travel over {@link TrustedLinks}. It
  * solves weak Byzantine agreement (see {@link ByzantineConsensus}) with n ≥ 2·f + 1 processes. Over
- * such links a Byzantine process can only behave like a crashed one, and Paxos tolerates a minority
- * of crashes.
+ * trusted links a Byzantine process can only behave like a crashed one, and Paxos tolerates a
+ * minority of crashes.
  */
 final class RobustBackup extends Part {
   /** Has no fast path. */

@@ -11,18 +11,20 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
- * Links over which a Byzantine process can do no more than crash, be slow, or choose its input and
- * its timing. The papers call their operations T-send and T-receive [CJKR12; ABGMZ19, section 4.1].
+ * Message links between processes, over which a Byzantine process can do no more than crash, be
+ * slow, or choose its input and its timing. The papers call their operations T-send and T-receive
+ * [CJKR12; ABGMZ19, section 4.1].
  *
- * <p>A process broadcasts the messages of its protocol together with the events since its last
- * broadcast. A receiver accepts the k-th broadcast of a sender q if
+ * <p>A process broadcasts the messages of its protocol together with a report of its events since
+ * its last broadcast, such as the messages that it received. A receiver accepts a broadcast of a
+ * sender q if both checks pass:
  *
  * <ol>
- *   <li>every message that q reports as received was accepted by the receiver too, contains
- *       something for q, and is reported in order. If such a message is missing, the receiver waits
- *       for it; if it can no longer arrive, q is Byzantine;
- *   <li>q's protocol, replayed by the receiver on the reported events, sends exactly the reported
- *       messages. Otherwise q is Byzantine.
+ *   <li>The receiver has itself accepted every message that q reports as received. Each of these
+ *       messages contains something for q, and q reports them in order. If such a message is
+ *       missing, the receiver waits for it. If it can no longer arrive, q is Byzantine.
+ *   <li>The receiver replays q's protocol on the reported events. The replay must send exactly the
+ *       reported messages. Otherwise q is Byzantine.
  * </ol>
  *
  * <p><b>All correct processes accept the same messages.</b> Both checks depend only on the messages

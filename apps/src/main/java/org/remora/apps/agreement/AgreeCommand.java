@@ -92,8 +92,8 @@ public final class AgreeCommand implements Callable<Integer> {
       names = "--transport",
       paramLabel = "NAME",
       description =
-          "tcp, unix or rdma, as for remora replica. tcp and unix (Unix-domain sockets) imply"
-              + " --backend socket; rdma implies --backend verbs.",
+          "The transport, as for 'remora replica': tcp, unix or rdma. tcp and unix (Unix-domain"
+              + " sockets) imply --backend socket; rdma implies --backend verbs.",
       converter = Transport.Converter.class)
   private @Nullable Transport transport;
 
@@ -101,8 +101,8 @@ public final class AgreeCommand implements Callable<Integer> {
       names = "--address",
       paramLabel = "ADDRESS",
       description =
-          "The IP address of the RDMA card, for --transport rdma or --backend "
-              + "verbs. remora devices lists the addresses.",
+          "The IP address of the RDMA card, for --transport rdma or --backend verbs. The command"
+              + " 'remora devices' lists the addresses.",
       converter = AddressConverter.class)
   private @Nullable InetAddress address;
 
@@ -247,7 +247,7 @@ public final class AgreeCommand implements Callable<Integer> {
     check(
         !verbs || address != null,
         (transport == null ? "--backend verbs" : "--transport rdma")
-            + " needs the --address of an RDMA card; see remora devices");
+            + " needs the --address of an RDMA card; see 'remora devices'");
     return address;
   }
 

@@ -39,7 +39,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     description = {
-      "Runs random executions of every algorithm for hours, in many sizes and with every"
+      "Runs random executions of every algorithm for hours, with many group sizes and every"
           + " adversary, and prints a summary. The campaign may be stopped at any time. With"
           + " --state, the next run continues where it stopped.",
       ""
@@ -101,8 +101,8 @@ public final class CampaignCommand implements Callable<Integer> {
       names = "--mutation",
       paramLabel = "NAME",
       description =
-          "Breaks a safety rule, to test that the campaign finds a violation; see remora check"
-              + " --help.")
+          "Breaks a safety rule, to test that the campaign finds a violation; see 'remora check"
+              + " --help'.")
   private @Nullable String mutation;
 
   @Option(

@@ -48,7 +48,7 @@ final class CampaignFile {
       throw new BadInputException(
           "--state: "
               + file
-              + " is not a state file of remora campaign: "
+              + " is not a state file of 'remora campaign': "
               + e.getOriginalMessage());
     } catch (IOException e) {
       throw new BadInputException("--state: " + file + " cannot be read: " + e.getMessage());

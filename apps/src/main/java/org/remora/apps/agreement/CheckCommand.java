@@ -30,9 +30,9 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     description = {
-      "Searches for an execution that violates a property of an algorithm: among random executions,"
-          + " one per seed, or with --exhaustive among all executions of a small world. Settings"
-          + " that are not given are chosen at random.",
+      "Searches for an execution that violates a property of an algorithm. Runs random"
+          + " executions, one per seed; with --exhaustive, tries all executions of a small"
+          + " system. Settings that are not given are chosen at random.",
       "The algorithm is one of those below, or log, the replicated log.",
       ""
     },
@@ -49,9 +49,9 @@ import picocli.CommandLine.Spec;
       "  Two Byzantine processes of five, one memory of three crashed:",
       "    remora check --algorithm fast-and-robust --processes 5 --faulty-processes 2 \\",
       "        --memories 3 --faulty-memories 1",
-      "  One Byzantine process of two, with the check of the bound disabled:",
+      "  One Byzantine process of two, with the check of n >= 2f+1 disabled:",
       "    remora check --algorithm robust-backup --processes 2 --mutation too-few-processes",
-      "  Every execution of a small world:",
+      "  Every execution of a small system:",
       "    remora check --algorithm protected-memory-paxos --exhaustive --memories 3",
       "  Every execution of the broadcast with a Byzantine sender:",
       "    remora check --algorithm robust-backup --exhaustive",
@@ -80,16 +80,16 @@ public final class CheckCommand implements Callable<Integer> {
   @Option(
       names = "--exhaustive",
       description = {
-        "Explores every execution of a small world: all orders of events, and all crashes. 1 to 4"
-            + " processes (default 2; 3 for robust-backup and preferential-paxos), 0 to 5 memories"
-            + " (default 1, for paxos 0). --crash-process P@0 excludes a process. What is"
-            + " explored:",
+        "Explores every execution of a small system: all orders of events, and all crashes. The"
+            + " system has 1 to 4 processes (default 2; 3 for robust-backup and"
+            + " preferential-paxos) and 0 to 5 memories (default 1, for paxos 0). --crash-process"
+            + " P@0 excludes a process. What is explored:",
         "  for crash faults    two processes propose",
         "  hybrid-ben-or       two rounds (one with 3 or 4 live processes),",
-        "                      with all results of the coins, over --graph",
+        "                      with all outcomes of the coin flips, on --graph",
         "  robust-backup       its broadcast, with process 1 Byzantine",
-        "  preferential-paxos  the adopted values, with process 1 Byzantine",
-        "  cheap-quorum        all of it, with --faulty-processes 0 or 1",
+        "  preferential-paxos  the choice among the inputs, with process 1 Byzantine",
+        "  cheap-quorum        the whole algorithm, with --faulty-processes 0 or 1",
         "  log                 two replicas lead, and a client of each appends an entry"
       })
   private boolean exhaustive;
@@ -119,7 +119,8 @@ public final class CheckCommand implements Callable<Integer> {
   @Option(
       names = "--memory-limit",
       paramLabel = "MIB",
-      description = "With --exhaustive: size limit of the table of states; 512 by default.",
+      description =
+          "With --exhaustive: size limit of the table of visited states; 512 by default.",
       converter = MebibytesConverter.class)
   private @Nullable Integer memoryLimit;
 

@@ -116,7 +116,7 @@ record Exploration(
           .neverSeen()
           .forEach(
               name ->
-                  out.println("no explored state has this property, although one should: " + name));
+                  out.println("expected in at least one state, but never seen: " + name));
     }
   }
 

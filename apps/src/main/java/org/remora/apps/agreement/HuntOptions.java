@@ -52,8 +52,8 @@ final class HuntOptions {
       names = "--adversarial",
       paramLabel = "E",
       description =
-          "An adversary chooses the order of the first E events. Later events "
-              + "happen in the order of their times. By default the seed determines the number.",
+          "An adversary chooses the order of the first E events. Later events happen in the order"
+              + " of their times. By default the seed determines E.",
       converter = AdversarialConverter.class)
   private @Nullable Integer adversarial;
 
@@ -70,17 +70,16 @@ final class HuntOptions {
       names = "--mutation",
       paramLabel = "NAME",
       description =
-          "Breaks a safety rule of the algorithm, to test that check finds a violation. Examples:"
-              + " skip-phase-1 for crash faults, panic-without-revoking for Byzantine faults. An"
-              + " unknown name prints the valid ones.")
+          "Breaks a safety rule of the algorithm, to test that 'remora check' finds a violation."
+              + " Examples: skip-phase-1 for crash faults, panic-without-revoking for Byzantine"
+              + " faults. An unknown name prints the valid ones.")
   private @Nullable String mutation;
 
   @Option(
       names = "--ignore-permissions",
       description =
-          "Lets memories ignore permissions, to show that the algorithms need them."
-              + " Shared registers without permissions cannot give a safe decision in two"
-              + " delays.")
+          "Lets memories ignore permissions, to show that the algorithms need them. Shared"
+              + " registers without permissions cannot give a safe decision in one round trip.")
   private boolean ignorePermissions;
 
   HuntOptions() {}

@@ -27,9 +27,9 @@ import picocli.CommandLine.Spec;
     versionProvider = Version.class,
     description = {
       "Measures every algorithm in the simulator: how many faults it survives, how many faults"
-          + " stop it, and how many delays it takes. Also compares the ways to share memory."
-          + " Every cell is measured. A bound such as n >= 2f+1 is fitted to the "
-          + "results of several group sizes.",
+          + " stop it, and how many message delays a decision takes. Also compares message"
+          + " passing, shared memory and RDMA. Every cell of the table is measured. A bound such"
+          + " as n >= 2f+1 is fitted to the results of several group sizes.",
       ""
     },
     sortOptions = false,
@@ -37,7 +37,8 @@ import picocli.CommandLine.Spec;
     usageHelpWidth = 100,
     footer = {
       "",
-      "Exit code: 0 if every algorithm meets its claim, 1 if not, 2 for bad usage.",
+      "Exit code: 0 if every algorithm has its claimed safety, fault tolerance and delays, 1 if"
+          + " not, 2 for bad usage.",
     })
 public final class TableCommand implements Callable<Integer> {
   private static final int RUNS_DEFAULT = 200;

@@ -76,7 +76,7 @@ final class WorldOptions {
             + " majority; no memory may crash",
         "For n >= 2f+1 processes of which f may be Byzantine, and m >= 2g+1 "
             + "memories of which g may crash:",
-        "  robust-backup           Paxos whose messages are checked by replay",
+        "  robust-backup           Paxos; receivers replay the sender to check its messages",
         "  preferential-paxos      the same; decides one of the f+1 inputs of highest priority",
         "  cheap-quorum            decides in one round trip, or aborts",
         "  fast-and-robust         decides in one round trip, or by preferential-paxos"
@@ -106,10 +106,10 @@ final class WorldOptions {
       names = "--graph",
       paramLabel = "FILE",
       description =
-          "For hybrid-ben-or: which processes share memory. A graph file as written by remora plan:"
-              + " CSV with the columns node_a,node_b, DOT, GraphML or JSON. Its nodes, in the order"
-              + " of the file, are processes 1, 2, .. By default every two processes share memory"
-              + " (check: a random graph).")
+          "For hybrid-ben-or: which processes share memory. A graph file as written by 'remora"
+              + " plan': CSV with the columns node_a,node_b, DOT, GraphML or JSON. Its nodes, in"
+              + " the order of the file, are processes 1, 2, .. By default every two processes"
+              + " share memory ('remora check' uses a random graph).")
   private @Nullable Path graph;
 
   @Option(
@@ -117,7 +117,7 @@ final class WorldOptions {
       paramLabel = "D",
       description =
           "For hybrid-ben-or: processes share memory along the edges of a graph of this degree,"
-              + " which remora plan generates for N processes. The graph is the same in every"
+              + " which 'remora plan' generates for N processes. The graph is the same in every"
               + " run.")
   private @Nullable Integer degree;
 
@@ -153,10 +153,10 @@ final class WorldOptions {
       names = "--crash-process",
       paramLabel = "P@TIME",
       description =
-          "Crashes process P at TIME, such as 2@1.5. TIME counts from the start: in delays in the"
-              + " simulator, in milliseconds on other backends. With time 0 the process never"
-              + " takes a step. May be given for several processes. In the simulator the next"
-              + " process leads 10 delays after the leader crashed.",
+          "Crashes process P at TIME, such as 2@1.5. TIME counts from the start: in message"
+              + " delays in the simulator, in milliseconds on other backends. With time 0 the"
+              + " process never takes a step. May be given for several processes. In the"
+              + " simulator, a crashed leader is replaced after 10 delays.",
       converter = Crash.Converter.class)
   private List<Crash> processCrashes = new ArrayList<>();
 
@@ -173,9 +173,10 @@ final class WorldOptions {
       paramLabel = "P:BEHAVIOUR",
       description =
           "Makes process P Byzantine, for the algorithms that tolerate it: silent, flood, replay,"
-              + " random, crash-late, equivocate, forge, panic-early, panic-late, false-unanimity,"
-              + " stale-replay, lie-in-history, betray or collude. May be given for several. With"
-              + " check, the algorithms that tolerate only crashes accept the behaviour liar.",
+              + " random, crash-late, equivocate, forge, panic-early, panic-late,"
+              + " false-unanimity, stale-replay, lie-in-history, betray or collude. May be given"
+              + " for several. With 'remora check', the algorithms that tolerate only crashes"
+              + " accept the behaviour liar.",
       converter = ByzantineConverter.class)
   private List<Byzantine> byzantine = new ArrayList<>();
 
@@ -191,8 +192,8 @@ final class WorldOptions {
       paramLabel = "S",
       description =
           "The seed of all random choices: in the simulator, the same seed gives the same run. By"
-              + " default a new one, which the report shows. check runs consecutive seeds, by"
-              + " default from 1.")
+              + " default a new seed is chosen, and the report shows it. 'remora check' runs"
+              + " consecutive seeds, by default from 1.")
   private @Nullable Long seed;
 
   @Option(

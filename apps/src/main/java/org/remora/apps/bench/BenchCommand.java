@@ -38,9 +38,10 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     description =
-        "Measures a replicated log of three replicas. log: latency and throughput, compared with"
-            + " other logs and with the lower limits of this machine, each in its own JVM."
-            + " failover: the time from the death of the leader until another replica appends.",
+        "Measures a replicated log of three replicas. The benchmark 'log' compares latency and"
+            + " throughput with other logs and with baselines (a thread hand-off, a socket echo),"
+            + " each in its own JVM. The benchmark 'failover' measures the time from the death of"
+            + " the leader until another replica appends.",
     sortOptions = false,
     sortSynopsis = false,
     usageHelpWidth = 100,
@@ -69,7 +70,8 @@ public final class BenchCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "PEER",
       description =
-          "Also measure microraft, jgroups-raft, aeron-cluster, sofajraft, ratis; or all of them.",
+          "Other logs to measure: microraft, jgroups-raft, aeron-cluster, sofajraft, ratis, or"
+              + " all.",
       converter = PeersConverter.class)
   private List<Peers> against = List.of();
 
@@ -87,9 +89,9 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--byzantine",
       description =
-          "log: Also measure logs that tolerate a Byzantine replica: ours and Hybster with"
-              + " three replicas, and PBFT with four. Hybster is measured twice: with its trusted"
-              + " counters in the replicas' JVM, and with each counter in its own JVM."
+          "log: Also measure logs that tolerate a Byzantine replica: Remora's log and Hybster"
+              + " with three replicas, and PBFT with four. Hybster is measured twice: with its"
+              + " trusted counters in the replicas' JVM, and with each counter in its own JVM."
               + " All use the transports of --over.")
   private boolean byzantine;
 
@@ -98,7 +100,7 @@ public final class BenchCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "NAME",
       description =
-          "log: Also measure our Byzantine log while its first leader lies in this way, for"
+          "log: Also measure Remora's Byzantine log while its first leader lies in this way, for"
               + " example silent, equivocates or floods.",
       converter = LiarConverter.class)
   private List<Liar> liars = List.of();
@@ -168,7 +170,7 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "N",
       defaultValue = "4",
       description =
-          "failover: number of silent periods after which a leader is replaced (default"
+          "failover: number of missed heartbeat periods after which a leader is replaced (default"
               + " ${DEFAULT-VALUE}).")
   private int misses;
 
@@ -180,8 +182,8 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--unrehearsed",
       description =
-          "failover: measures without a warm-up. By default, replicas warm up their"
-              + " takeover code when they start, as remora replica does.")
+          "failover: measures without a warm-up. By default, replicas warm up their takeover code"
+              + " when they start, as 'remora replica' does.")
   private boolean unrehearsed;
 
   @Option(names = "--json", description = "Prints one JSON object.")

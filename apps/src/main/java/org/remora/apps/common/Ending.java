@@ -8,7 +8,8 @@ import picocli.CommandLine.Model.CommandSpec;
 /**
  * Tells a long-running command when to stop: when the process gets a termination signal or,
  * optionally, when its standard input ends. A parent process can use that option to stop the
- * command. The JVM exits once the command has closed this object.
+ * command. After a signal, the JVM waits a limited time for the command to close this object, and
+ * then exits.
  */
 public final class Ending implements AutoCloseable {
   private static final long CLOSE_SECONDS_MAX = 10;

@@ -1,6 +1,6 @@
 package org.remora.apps.common;
 
-/** The exit codes of the command. */
+/** The exit codes of the {@code remora} command. */
 public final class ExitCode {
   /** Done, and all properties hold. */
   public static final int HOLDS = 0;

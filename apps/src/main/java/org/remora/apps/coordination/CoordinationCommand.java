@@ -72,8 +72,9 @@ public final class CoordinationCommand implements Callable<Integer> {
       names = "--fsync",
       paramLabel = "POLICY",
       description =
-          "When changes are forced to the disk: none, interval (10 ms) or each (the default). With"
-              + " --group, set it in the group file.",
+          "How often to force changes to the disk: none (left to the operating system), interval"
+              + " (every 10 ms) or each (before every answer; the default). With --group, set it"
+              + " in the group file.",
       converter = MemorySettings.PolicyConverter.class)
   private Durability.@Nullable Policy fsync;
 
@@ -92,8 +93,8 @@ public final class CoordinationCommand implements Callable<Integer> {
   @Option(
       names = "--with-memory",
       description =
-          "Also hosts the memory that has this replica's number, so that no "
-              + "separate remora memory is needed.")
+          "Also hosts the memory that has this replica's number, so you need not start 'remora"
+              + " memory' for it.")
   private boolean withMemory;
 
   @Option(
@@ -111,7 +112,8 @@ public final class CoordinationCommand implements Callable<Integer> {
 
   @Option(
       names = "--explain",
-      description = "Only reports how the settings in --config are handled, and exits.")
+      description =
+          "Reports how Remora handles each setting in --config, and exits without serving.")
   private boolean explain;
 
   @Option(

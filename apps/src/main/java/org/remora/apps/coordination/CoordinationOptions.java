@@ -37,8 +37,9 @@ final class CoordinationOptions {
       names = "--import",
       paramLabel = "DIR",
       description =
-          "Fills a new service with the data in this directory, a ZooKeeper "
-              + "server's dataDir. Does nothing if they were imported before. Fails if the service has other data.")
+          "Fills a new service with the data in this directory, a ZooKeeper server's dataDir."
+              + " Does nothing if that data was imported before. Fails if the service has other"
+              + " data.")
   private @Nullable Path importData;
 
   @Option(
@@ -104,8 +105,8 @@ final class CoordinationOptions {
       names = "--jaas",
       paramLabel = "FILE",
       description =
-          "Users who log in with SASL (DIGEST-MD5): the JAAS file of a ZooKeeper server, with a"
-              + " DigestLoginModule in its section Server.")
+          "The JAAS file of a ZooKeeper server, with the users who may log in with SASL"
+              + " (DIGEST-MD5). Its section 'Server' must have a DigestLoginModule.")
   private @Nullable Path jaas;
 
   @Option(

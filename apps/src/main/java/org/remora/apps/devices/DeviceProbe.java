@@ -78,8 +78,8 @@ final class DeviceProbe {
               + address
               + ": "
               + e.getMessage()
-              + "; make sure that remora devices --serve runs at that address, and"
-              + " check both machines with remora devices");
+              + "; make sure that 'remora devices --serve' runs at that address, and check both"
+              + " machines with 'remora devices'");
     }
     boolean holds = checks.stream().allMatch(CardProbe.Check::holds);
     out.println(

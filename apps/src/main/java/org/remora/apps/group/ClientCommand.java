@@ -324,7 +324,9 @@ public final class ClientCommand implements Runnable {
   @Command(
       name = "resize",
       description =
-          "Changes the ring, the window or the entry size of the running log. Leave the group file unchanged: it must keep the original settings.")
+          "Changes a size of the running log: its ring buffer, its window of undecided entries,"
+              + " or the size limit of an entry. Leave the group file unchanged: it must keep the"
+              + " original settings.")
   int resize(
       @Option(
               names = "--ring",
@@ -360,8 +362,8 @@ public final class ClientCommand implements Runnable {
   @Command(
       name = "backup",
       description =
-          "Writes a consistent snapshot of the whole store to a file. To fill a new group from it,"
-              + " use replica --restore.")
+          "Writes a consistent snapshot of the whole store to a file. To fill a new group from"
+              + " it, use 'remora replica --restore'.")
   int backup(
       @Parameters(paramLabel = "FILE") Path file,
       @Option(names = "--force", description = "Replaces a file that exists.") boolean force) {
@@ -438,7 +440,9 @@ public final class ClientCommand implements Runnable {
   int acceptLoss(
       @Option(
               names = "--yes",
-              description = "Accepts that loss, and lets the log continue from the newest state.")
+              description =
+                  "Accepts that changes may be lost, and lets the log continue from the newest"
+                      + " state.")
           boolean yes) {
     int count = group().clients().size();
     return ask(
@@ -521,8 +525,8 @@ public final class ClientCommand implements Runnable {
       @Option(
               names = "--wait-ready",
               description = {
-                "Waits until all members run and are up to date, so that the next one may be"
-                    + " restarted. Exit code 1 if that takes longer than --patience."
+                "Waits until all members run and are up to date, so that a rolling restart may go"
+                    + " on. Exit code 1 if that takes longer than --patience."
               })
           boolean waitReady) {
     int count = group().clients().size();

@@ -7,7 +7,7 @@ import org.remora.socket.Endpoint;
 /**
  * The address at which a memory listens: an {@link Endpoint} for sockets, or {@code HOST:PORT} of
  * an RDMA card. The address is kept as text until the transport is known, because another option or
- * file may set the transport.
+ * a file may set the transport.
  *
  * @param text the address as it was written
  */

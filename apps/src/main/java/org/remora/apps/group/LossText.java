@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.remora.crash.log.LossReport;
 
-/** Formats a {@link LossReport} as text for operators. */
+/**
+ * Formats a {@link LossReport} as text for {@code remora client accept-loss}. The text tells an
+ * operator what is left of a log whose memories have lost their contents.
+ */
 final class LossText {
   private LossText() {}
 
@@ -42,7 +45,8 @@ final class LossText {
         text.append("The log continues from replica " + report.source())
             .append(": everything acknowledged up to entry " + report.newest() + " is there.\n")
             .append(
-                "Later changes could be missing, if only replicas marked * had applied them.\n");
+                "A later change could be missing if no replica but those marked * has applied"
+                    + " it.\n");
         if (!report.silentReplicas().isEmpty()) {
           text.append("The log waits for " + replicas(report.silentReplicas()))
               .append(". Start each missing replica first, with its store if it has one.\n");

@@ -97,8 +97,8 @@ public final class ReplicaCommand implements Callable<Integer> {
       names = "--restore",
       paramLabel = "FILE",
       description = {
-        "Fills the store of a new group from a backup (see client backup). Does nothing if that was"
-            + " done before. Fails if the log has other data."
+        "Fills the store of a new group from a backup (see 'remora client backup'). Does nothing"
+            + " if that was done before. Fails if the log has other data."
       })
   private @Nullable Path restore;
 

@@ -31,8 +31,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "chart",
     description =
-        "Makes a plan for each of several degrees. For each plan, draws how many crashes it is proved to survive, and how "
-            + "many are known to stop it.",
+        "Makes a plan for each of several degrees (links per node). Draws how many crashes"
+            + " consensus is proved to survive with each plan, and how many are known to stop it.",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     sortOptions = false,

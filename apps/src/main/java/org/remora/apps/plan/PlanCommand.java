@@ -26,7 +26,8 @@ import picocli.CommandLine.Option;
 @Command(
     name = "plan",
     description = {
-      "Plans the links of shared memory for a cluster, and certifies how many crashes it survives.",
+      "Plans which nodes of a cluster share memory (the links), and proves how many crashes"
+          + " consensus then survives. Such a proof is called a certificate.",
       "With --graph, audits an existing graph. With --network, plans for the hosts of a network."
     },
     mixinStandardHelpOptions = true,

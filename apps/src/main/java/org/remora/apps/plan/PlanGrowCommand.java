@@ -15,7 +15,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code remora plan grow}: adds nodes to a plan, and changes only a few of the existing links. */
+/**
+ * {@code remora plan grow}: adds nodes to a plan (a graph of the nodes that share memory), and
+ * changes only a few of the existing links.
+ */
 @Command(
     name = "grow",
     description =

@@ -30,8 +30,8 @@ final class PlanNetwork implements PlanText.Extra {
       names = "--network",
       paramLabel = "FILE",
       description =
-          "A cabling file with hosts and switches: plans which hosts share memory, and tests which"
-              + " devices may be lost.")
+          "A cabling file with hosts and switches. The command plans which hosts share memory,"
+              + " and tests which device failures the plan survives.")
   private @Nullable Path file;
 
   @Option(
@@ -119,8 +119,8 @@ final class PlanNetwork implements PlanText.Extra {
     if (made.plan().degree() < allowed) {
       PlanText.line(
           out,
-          "           %d links per host, not %d: with %2$d, the loss of one device would"
-              + " stop the service",
+          "           the plan uses %d links per host: with the %d allowed, the loss of one"
+              + " device would stop the service",
           made.plan().degree(),
           allowed);
     }

@@ -24,8 +24,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * The options that all commands for making a plan share: computing time, random seed and output
- * files.
+ * The options that {@code remora plan} shares with its subcommands that make plans: computing time,
+ * random seed and output files.
  */
 final class PlanOutput {
   /** The command that has these options. */

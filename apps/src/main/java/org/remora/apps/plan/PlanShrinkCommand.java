@@ -15,7 +15,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code remora plan shrink}: removes nodes from a plan, and changes only a few of the other links.
+ * {@code remora plan shrink}: removes nodes from a plan (a graph of the nodes that share memory),
+ * and changes only a few of the other links.
  */
 @Command(
     name = "shrink",

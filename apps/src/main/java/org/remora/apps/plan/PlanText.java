@@ -16,7 +16,10 @@ import org.remora.topology.Spectrum;
 import org.remora.topology.Tolerance;
 import org.remora.topology.ZoneReport;
 
-/** Describes which crashes a plan survives, as text and as JSON. */
+/**
+ * Writes the report of {@code remora plan}, as text and as JSON. It says which crashes consensus
+ * survives if nodes share memory as planned.
+ */
 final class PlanText {
   /** The number of names that are printed. Further ones are only counted. */
   private static final int NAMES_MAX = 12;
@@ -51,7 +54,7 @@ final class PlanText {
     } else {
       line(
           out,
-          "survives   any %s (%.3f of all), by the certificate '%s'%s",
+          "survives   any %s (%.3f of all nodes), by the certificate '%s'%s",
           crashes(t.certified()),
           t.certified() / (double) n,
           t.certifiedBy().text(),
@@ -64,11 +67,11 @@ final class PlanText {
     if (t.impossible() < n) {
       line(
           out,
-          "impossible for any algorithm with %s or more: two groups of %d share no memory",
+          "impossible for any algorithm with %s or more: two groups of size %d share no memory",
           crashes(t.impossible()),
           n - t.impossible());
     }
-    line(out, "no graph of this degree survives more than %d", t.universal());
+    line(out, "no graph of this degree survives more than %d crashes", t.universal());
     List<String> all = new ArrayList<>();
     for (Certificate c : plan.assessment().certificates()) {
       all.add(c.kind().text() + ' ' + c.tolerance());
@@ -86,10 +89,10 @@ final class PlanText {
     if (zones != null) {
       line(
           out,
-          "zones      survives the loss of all processes in any %s%s; %s within a zone; at most %s"
-              + " in one other zone (even spread: %d)",
+          "zones      survives the loss of all processes in any %s%s; %s within a zone; a node"
+              + " has at most %s in any other zone (%d if spread evenly)",
           count(zones.lossesSurvived(), "zone"),
-          zones.lossesFatal() > 0 ? ", but not in some " + zones.lossesFatal() : "",
+          zones.lossesFatal() > 0 ? ", but not in every set of " + zones.lossesFatal() : "",
           count(zones.innerEdges(), "link"),
           count(zones.neighboursInOneZoneMax(), "neighbour"),
           zones.neighboursInOneZoneIdeal());
@@ -120,9 +123,10 @@ final class PlanText {
     }
     line(
         out,
-        "stopped by some %s: %s no majority, only %d of %d nodes",
+        "stopped by a certain set of %s: %s are only %d of %d nodes, not a majority",
         crashes(plan.tolerance().refuted()),
-        survivors.size() == 1 ? "1 survivor reaches" : survivors.size() + " survivors reach",
+        survivors.size() == 1 ? "1 survivor and its neighbours"
+            : survivors.size() + " survivors and their neighbours",
         reached(plan, stuck),
         n);
     line(out, "           stuck:   %s", some(survivors));
@@ -141,7 +145,7 @@ final class PlanText {
         links.size() == 1 ? "the link " : links.size() + " links: ",
         String.join(", ", links),
         reinforcement.certifiedBy().text(),
-        reinforcement.fewest() ? "fewer are not enough" : "fewer may be enough");
+        reinforcement.fewest() ? "fewer links are not enough" : "fewer links may be enough");
   }
 
   private static boolean[] stuck(Plan plan) {
@@ -247,7 +251,7 @@ final class PlanText {
   private static String chance(List<Certificate> certificates, Certificate.Kind kind) {
     for (Certificate c : certificates) {
       if (c.kind() == kind && c.failureLog2() != Double.NEGATIVE_INFINITY) {
-        return String.format(Locale.ROOT, ", wrong with a chance of 2^%.0f", c.failureLog2());
+        return String.format(Locale.ROOT, ", which is wrong with a probability of 2^%.0f", c.failureLog2());
       }
     }
     return "";

@@ -76,9 +76,9 @@ class AgreeErrorsTest {
           agree --algorithm paxos --timeout 5    | --timeout cannot be used with --backend sim, which runs in virtual time
           agree --algorithm paxos --timeout 0 --backend local | --timeout must be a number from 1 to 3,600, not 0
           agree --algorithm paxos --trace x.svg --backend local | --trace works only with --backend sim
-          agree --algorithm paxos --backend verbs | --backend verbs needs the --address of an RDMA card; see remora devices
+          agree --algorithm paxos --backend verbs | --backend verbs needs the --address of an RDMA card; see 'remora devices'
           agree --algorithm paxos --address 10.0.0.1 | --address works only with --backend verbs or --transport rdma
-          agree --algorithm paxos --transport rdma | --transport rdma needs the --address of an RDMA card; see remora devices
+          agree --algorithm paxos --transport rdma | --transport rdma needs the --address of an RDMA card; see 'remora devices'
           agree --algorithm paxos --transport pigeons | --transport: must be tcp, unix or rdma, not pigeons
           agree --algorithm paxos --transport unix --backend sim | --transport unix implies --backend socket, not sim; give only one of the two options
           agree --algorithm paxos --transport rdma --backend socket | --transport rdma implies --backend verbs, not socket; give only one of the two options

@@ -49,7 +49,7 @@ class LossTextTest {
             * replica 3: no answer
               memory 3: no answer
             The log continues from replica 1: everything acknowledged up to entry 812 is there.
-            Later changes could be missing, if only replicas marked * had applied them.
+            A later change could be missing if no replica but those marked * has applied it.
             The log waits for replica 3. Start each missing replica first, \
             with its store if it has one.
             """);

@@ -110,7 +110,7 @@ class PlanCommandTest {
     Files.writeString(folder.resolve("a.csv"), "node_a,node_b\na,b\nb,c\nc,d\nd,e\n");
     assertThat(remora("plan", "--graph", file("a.csv"), "--picture", file("a.svg"))).isZero();
     assertThat(out)
-        .contains("some 4 crashes: 1 survivor reaches no majority, only 2 of 5 nodes")
+        .contains("set of 4 crashes: 1 survivor and its neighbours are only 2 of 5 nodes")
         .contains("to survive any 4 crashes, add the link a - e: certified by 'exact'")
         .contains("note: 2 nodes have fewer than 2 links\n");
     assertThat(Files.readString(folder.resolve("a.svg"))).contains("add these links");

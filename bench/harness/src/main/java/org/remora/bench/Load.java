@@ -3,7 +3,7 @@ package org.remora.bench;
 import java.util.List;
 
 /**
- * The load that all systems are measured under.
+ * The load under which the benchmark measures every system.
  *
  * @param outstanding numbers of outstanding commands, each measured separately
  * @param bytes sizes of a command, each measured separately

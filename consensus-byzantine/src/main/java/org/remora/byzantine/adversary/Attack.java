@@ -18,8 +18,8 @@ import org.remora.memory.Value;
  * @param input the value that the process tries to get decided
  * @param other a second value, which the process uses to make conflicting statements
  * @param accomplices all Byzantine processes, including this one. They use each other's signers,
- *     and a signer may only be used on the event loop of its process. So on a machine with an event
- *     loop per process this list may only hold this process
+ *     and a signer may only be used on the event loop of its process. So if each process has its
+ *     own event loop, the list must contain only this process
  */
 public record Attack(
     ByzantineAlgorithm algorithm,

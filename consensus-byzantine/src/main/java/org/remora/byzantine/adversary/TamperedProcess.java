@@ -11,8 +11,9 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 
 /**
- * A process whose writes and signatures are tampered with. The program that runs on it is correct,
- * but the other processes see the tampered results. Used on the event loop only.
+ * Makes a process Byzantine for tests, by tampering with its writes and signatures. The program
+ * that runs on it is correct, but the other processes see the tampered results. Used on the event
+ * loop only.
  */
 public final class TamperedProcess extends ForwardingProcess {
   private final Tampering tampering;

@@ -29,8 +29,8 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The {@link Hybster} protocol at one replica. A quorum is more than half of the processes, so any
- * two quorums share a process. That process may be Byzantine, but it cannot hide a message that its
+ * The {@link Hybster} protocol at one replica. A quorum is more than half of the replicas, so any
+ * two quorums share a replica. That replica may be Byzantine, but it cannot hide a message that its
  * {@link TrustedCounter} has certified.
  *
  * <p>A view is a period with one leader. Below, v is the current view, w is the new view, and k is
@@ -38,17 +38,19 @@ import org.remora.memory.ValueWriter;
  * the message with the counter value (v, s).
  *
  * <pre>
- *   order:   leader: PREPARE(v, k, batch), certified by its counter at (v, k + 1)
- *            others, strictly in order: COMMIT(v, k, digest), certified at (v, k + 1)
- *            a quorum of matching messages, counting the PREPARE: the batch is committed;
- *              execute batches in order, answer the clients
- *   change:  a request waits too long, or f + 1 replicas want a higher view:
- *              VIEW_CHANGE(w, all batches that may be committed), certified at (w, 0)
- *            new leader: NEW_VIEW(w, the VIEW_CHANGE messages of a quorum)
- *            all: compute the initial batches of w from those messages;
- *              JOIN(w, digest of the initial batches), certified at (w, 1)
- *            a quorum of matching JOINs: w has begun;
- *              its leader proposes the initial batches again, then new batches
+ * ordering:
+ *   the leader sends PREPARE(v, k, batch), certified at (v, k + 1)
+ *   the others send COMMIT(v, k, digest), certified at (v, k + 1), strictly in the order of k
+ *   when a replica has a quorum of matching messages, counting the PREPARE, the batch is committed
+ *   each replica executes the committed batches in order, and answers the clients
+ * view change:
+ *   if a request waits too long, or f + 1 replicas want a higher view, a replica sends
+ *     VIEW_CHANGE(w, all batches that may have been committed), certified at (w, 0)
+ *   the new leader sends NEW_VIEW(w, the VIEW_CHANGE messages of a quorum)
+ *   each replica computes the initial batches of w from those messages, and sends
+ *     JOIN(w, digest of the initial batches), certified at (w, 1)
+ *   when a quorum has sent matching JOINs, w has begun
+ *   the leader of w proposes the initial batches again, then new batches
  * </pre>
  *
  * <p>JOIN is not in the Hybster paper. It keeps the messages of a view change small. The JOIN

@@ -18,9 +18,9 @@ import org.remora.memory.ValueWriter;
  * be compared with a {@link ByzantineLog}: state machines, clients and settings are the same.
  *
  * <p>A replica that restarts without its state fetches the state from the others. Its counter must
- * continue where it was. The replica counts as one of the f faulty replicas until a stable
- * checkpoint covers every batch of requests that its counter has certified. A stable checkpoint is
- * a state that a quorum of replicas has signed.
+ * keep its value across the restart. The replica counts as one of the f faulty replicas until a
+ * stable checkpoint covers every batch of requests that its counter has certified. A stable
+ * checkpoint is a state that a quorum of replicas has signed.
  *
  * @param log the settings, equal at all replicas and clients. {@link ByzantineLog#ring} is the
  *     number of batches that the leader orders at the same time. Further requests wait and share a

@@ -2,7 +2,7 @@ package org.remora.byzantine.hybster;
 
 /**
  * The rules that the safety of Hybster rests on, each with its reason. Safety also needs the {@link
- * TrustedCounter}. Tests break the rules one by one, and must find a violation.
+ * TrustedCounter}. Tests break the rules one by one, and must find a violation each time.
  */
 class Rules {
   /** No rule is broken. */

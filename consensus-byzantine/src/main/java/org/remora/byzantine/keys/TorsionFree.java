@@ -3,14 +3,14 @@ package org.remora.byzantine.keys;
 import java.util.Arrays;
 
 /**
- * Makes an Ed25519 implementation that verifies with the cofactor as strict as one that verifies
- * without it. All correct processes then accept the same signatures, whichever implementation they
- * use.
+ * Adds a check to Ed25519 verification, so that all correct processes accept the same signatures,
+ * whichever implementation they use. Some implementations verify with the cofactor. The check makes
+ * them as strict as those that verify without it.
  *
  * <p>RFC 8032 permits both kinds of verification. They differ on signatures whose curve point R
  * (the first half of a signature) has a component of small order. Only verification with the
- * cofactor accepts such a signature, and any signer can make such a signature. If correct processes
- * judged the same signature differently, one Byzantine member could split the group.
+ * cofactor accepts such a signature, and any signer can make one. If correct processes judged the
+ * same signature differently, one Byzantine member could split the group.
  *
  * <p>With public keys of prime order, as {@link Membership} requires, both kinds of verification
  * agree on every signature whose R has no such component. So this class rejects every signature

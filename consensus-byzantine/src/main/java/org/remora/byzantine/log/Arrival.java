@@ -10,9 +10,10 @@ import org.remora.byzantine.log.Message.Kind;
 import org.remora.memory.Value;
 
 /**
- * The first steps of a process in a new epoch (a period with one leader). The process reads what
- * earlier epochs left in the memories: certificates for prefixes of the log ({@link Mark}), and
- * entries in a leader's ring buffer. It reports the result to the new leader.
+ * The first steps of a process in a new epoch of the Byzantine log. An epoch is a period with one
+ * leader. The process reads what earlier epochs left in the memories: certificates for prefixes of
+ * the log ({@link Mark}), and entries in a leader's ring buffer. It reports the result to the new
+ * leader.
  *
  * <p>The process reads a majority of the memories, and these memories already refuse all operations
  * of earlier epochs. Every earlier decision was written to a majority too. Any two majorities share

@@ -162,7 +162,7 @@ class OperatorFaultsTest {
             replica 1: state up to entry %1$d
           * replica 2: state up to entry %1$d; it has restarted, and may have lost later entries
           The log continues from replica 1: everything acknowledged up to entry %1$d is there.
-          Later changes could be missing, if only replicas marked * had applied them.
+          A later change could be missing if no replica but those marked * has applied it.
           """
               .formatted(entry);
       assertThat(cluster.runClient(1, "accept-loss"))
