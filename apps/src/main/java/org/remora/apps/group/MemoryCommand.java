@@ -199,8 +199,8 @@ public final class MemoryCommand implements Callable<Integer> {
       names = "--fsync",
       paramLabel = "POLICY",
       description =
-          "When writes to --store are forced to the disk: none, interval (10 ms) or each (the"
-              + " default).",
+          "How often to force the --store file to the disk: none (left to the operating system),"
+              + " interval (every 10 ms) or each (before every answer; the default).",
       converter = MemorySettings.PolicyConverter.class)
   private Durability.@Nullable Policy fsync;
 
