@@ -121,7 +121,8 @@ public record Region(
    */
   public void checkFenced() {
     if (!(legalChange instanceof LegalChange.Fenced)) {
-      throw new IllegalArgumentException("region " + name + " does not have the policy LegalChange.Fenced");
+      throw new IllegalArgumentException(
+          "region " + name + " does not have the policy LegalChange.Fenced");
     }
   }
 

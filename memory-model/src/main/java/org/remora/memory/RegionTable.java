@@ -287,7 +287,8 @@ public final class RegionTable {
   public long epoch(int region) {
     State state = find(region, 0, 1);
     if (state == null || state.fence == null) {
-      throw new IllegalArgumentException("region " + region + " does not exist or does not have the policy LegalChange.Fenced");
+      throw new IllegalArgumentException(
+          "region " + region + " does not exist or does not have the policy LegalChange.Fenced");
     }
     synchronized (state) {
       return state.fence.epoch;

@@ -14,7 +14,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Locks a {@link Journal}, the file in which a memory host keeps its contents, so that only one host uses it.
+ * Locks a {@link Journal}, the file in which a memory host keeps its contents, so that only one
+ * host uses it.
  *
  * <p>On POSIX systems a process loses its lock on a file when it closes <em>any</em> descriptor of
  * that file. So a lock on the journal would be lost if somebody copied the journal within the

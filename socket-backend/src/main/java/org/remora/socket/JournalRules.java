@@ -4,7 +4,8 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 
 /**
- * The safety rules by which a memory host's {@link Journal} handles its files, each with its reason. Tests disable one rule at a time, to show that a violation occurs without it.
+ * The safety rules by which a memory host's {@link Journal} handles its files, each with its
+ * reason. Tests disable one rule at a time, to show that a violation occurs without it.
  */
 class JournalRules {
   /** No rule is broken. */

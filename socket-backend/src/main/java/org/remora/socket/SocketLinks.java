@@ -10,8 +10,9 @@ import org.remora.memory.Value;
 import org.remora.memory.remote.Inbox;
 
 /**
- * Sends and receives one process's messages on one numbered channel (an independent stream of messages between the processes), over sockets. Only the event loop
- * accesses the state of this object.
+ * Sends and receives one process's messages on one numbered channel (an independent stream of
+ * messages between the processes), over sockets. Only the event loop accesses the state of this
+ * object.
  */
 final class SocketLinks implements Links {
   /** The approximate size of a message in a queue besides its payload. */

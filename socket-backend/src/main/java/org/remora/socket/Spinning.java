@@ -3,7 +3,8 @@ package org.remora.socket;
 /**
  * Decides how often an event loop polls its sockets before it blocks. Polling saves a wake-up if
  * work arrives soon, and takes processor time from other threads if not. So the loop always polls
- * while it waits for a memory's answer. When no answer is due, the loop stops polling once polling finds no work, and tries polling again from time to time.
+ * while it waits for a memory's answer. When no answer is due, the loop stops polling once polling
+ * finds no work, and tries polling again from time to time.
  *
  * <p>The threads that run the loop use this class without a lock. A race only changes how long one
  * of them polls.

@@ -8,7 +8,8 @@ import org.remora.sim.SpaceTimeDiagram;
 import org.remora.sim.TraceEvent;
 
 /**
- * A failing test case of the testing kit: a {@link Plan} (the description of a simulated run) whose run breaks a requirement.
+ * A failing test case of the testing kit: a {@link Plan} (the description of a simulated run) whose
+ * run breaks a requirement.
  *
  * @param trial the trial (algorithm and requirements) in which the plan was run
  * @param plan the plan

@@ -8,8 +8,8 @@ import org.remora.memory.ProcessSet;
 import org.remora.sim.Fault;
 
 /**
- * A pattern of related faults in a simulated run, such as the restart of all processes. Faults that are
- * chosen independently hardly ever form such a pattern. {@link Worlds#outages} adds outages to
+ * A pattern of related faults in a simulated run, such as the restart of all processes. Faults that
+ * are chosen independently hardly ever form such a pattern. {@link Worlds#outages} adds outages to
  * random plans. All times are in nanoseconds of virtual time.
  */
 public final class Outage {

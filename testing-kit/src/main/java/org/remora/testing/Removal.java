@@ -11,8 +11,8 @@ import org.remora.sim.Choice;
 import org.remora.sim.Fault;
 
 /**
- * Removes one process or memory from the {@link Plan} of a simulated run, and renumbers the later processes or memories to close
- * the gap. This is one way to shrink a counterexample.
+ * Removes one process or memory from the {@link Plan} of a simulated run, and renumbers the later
+ * processes or memories to close the gap. This is one way to shrink a counterexample.
  */
 final class Removal {
   private static final Pattern PROCESS = Pattern.compile("p(\\d+)");

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
 /**
- * A property that every simulated run of the algorithm under test must have. One requirement always applies: no correct process throws.
+ * A property that every simulated run of the algorithm under test must have. One requirement always
+ * applies: no correct process throws.
  */
 public interface Requirement {
   /**

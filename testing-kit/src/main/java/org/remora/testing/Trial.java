@@ -184,7 +184,8 @@ public final class Trial {
 
   private static void require(boolean positive) {
     if (!positive) {
-      throw new IllegalArgumentException("a trial's limit on events, time or runs must be at least 1");
+      throw new IllegalArgumentException(
+          "a trial's limit on events, time or runs must be at least 1");
     }
   }
 

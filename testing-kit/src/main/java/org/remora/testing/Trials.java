@@ -9,7 +9,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a {@link Trial} (an algorithm, its faults and its requirements) in a JUnit test: over a range of seeds, or with one {@link Plan} from a system property.
+ * Runs a {@link Trial} (an algorithm, its faults and its requirements) in a JUnit test: over a
+ * range of seeds, or with one {@link Plan} from a system property.
  */
 public final class Trials {
   private final long from;

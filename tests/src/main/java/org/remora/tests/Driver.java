@@ -14,7 +14,8 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * Submits operations from a conformance test's thread to the event loops of the processes under test, and waits for each result.
+ * Submits operations from a conformance test's thread to the event loops of the processes under
+ * test, and waits for each result.
  */
 final class Driver {
   private final TestMachine test;

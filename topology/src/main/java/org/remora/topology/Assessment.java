@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * The known bounds on how many crashes consensus tolerates on a graph of shared-memory links. Certificates prove lower bounds;
- * witnesses (counterexamples) give upper bounds.
+ * The known bounds on how many crashes consensus tolerates on a graph of shared-memory links.
+ * Certificates prove lower bounds; witnesses (counterexamples) give upper bounds.
  *
  * @param tolerance the best bounds
  * @param certificates every certificate that was tried

@@ -1,7 +1,8 @@
 package org.remora.topology;
 
 /**
- * A proof that the consensus algorithm Hybrid Ben-Or tolerates a number of crashes on a graph of shared-memory links.
+ * A proof that the consensus algorithm Hybrid Ben-Or tolerates a number of crashes on a graph of
+ * shared-memory links.
  *
  * @param kind the method of the proof
  * @param tolerance the number of crashes that Hybrid Ben-Or is proved to survive, no matter which

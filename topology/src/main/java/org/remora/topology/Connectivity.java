@@ -6,7 +6,10 @@ import java.util.Arrays;
  * Derives a lower bound on a graph's crash tolerance from its vertex connectivity κ: the number of
  * nodes that must be removed to disconnect the graph.
  *
- * <p>Let the graph have n nodes. Consensus stops only if the survivors and their neighbours are not a majority. Then some set T of ⌈n/2⌉ nodes has neither a survivor nor a neighbour of a survivor, so T and all neighbours of T have crashed. T has at least κ neighbours outside T, unless all other nodes are its neighbours. So the graph tolerates min(n, ⌈n/2⌉ + κ) − 1 crashes.
+ * <p>Let the graph have n nodes. Consensus stops only if the survivors and their neighbours are not
+ * a majority. Then some set T of ⌈n/2⌉ nodes has neither a survivor nor a neighbour of a survivor,
+ * so T and all neighbours of T have crashed. T has at least κ neighbours outside T, unless all
+ * other nodes are its neighbours. So the graph tolerates min(n, ⌈n/2⌉ + κ) − 1 crashes.
  */
 final class Connectivity {
   private Connectivity() {}

@@ -3,8 +3,8 @@ package org.remora.topology;
 import java.util.List;
 
 /**
- * Records how the planner's graph of shared-memory links was constructed. Some proofs of crash tolerance apply only to certain
- * constructions.
+ * Records how the planner's graph of shared-memory links was constructed. Some proofs of crash
+ * tolerance apply only to certain constructions.
  */
 public sealed interface Construction {
 

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes exactly how many crashes the consensus algorithm Hybrid Ben-Or tolerates on a graph of up to 128 nodes, by branch and
- * bound.
+ * Computes exactly how many crashes the consensus algorithm Hybrid Ben-Or tolerates on a graph of
+ * up to 128 nodes, by branch and bound.
  *
  * <p>Let n be the number of nodes, and N[S] a set S of nodes together with their neighbours. Hybrid
  * Ben-Or survives any f crashes if and only if every set S of n − f processes has |N[S]| &gt; n/2

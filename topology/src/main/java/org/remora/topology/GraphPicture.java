@@ -11,13 +11,14 @@ import javax.xml.stream.XMLStreamWriter;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Draws the graph of a {@link Plan} as SVG, and marks the smallest known set of crashes that stops consensus. The nodes
- * are placed on a circle, grouped by zone (such as a rack).
+ * Draws the graph of a {@link Plan} as SVG, and marks the smallest known set of crashes that stops
+ * consensus. The nodes are placed on a circle, grouped by zone (such as a rack).
  *
  * <p>Squares are the surviving nodes; together with their neighbours they are not a majority. All
- * other nodes crash. If the plan has no zones, the nodes are grouped by kind: survivors, crashed neighbours of
- * survivors, and other crashed nodes. These kinds of nodes differ in shape as well as in colour.
- * The colours (Okabe and Ito's palette) stay distinct for colour-blind readers and in greyscale.
+ * other nodes crash. If the plan has no zones, the nodes are grouped by kind: survivors, crashed
+ * neighbours of survivors, and other crashed nodes. These kinds of nodes differ in shape as well as
+ * in colour. The colours (Okabe and Ito's palette) stay distinct for colour-blind readers and in
+ * greyscale.
  */
 public final class GraphPicture {
   /** The largest plan that makes a picture. */

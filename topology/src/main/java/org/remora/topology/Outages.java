@@ -10,13 +10,14 @@ import java.util.TreeMap;
  * Finds which devices of a network may fail without stopping consensus: switches, hosts, and racks
  * with all that is in them.
  *
- * <p>Unlike the crash of a process, the loss of a host or rack also takes away the memories of the lost hosts. The
- * loss of a switch cuts off the hosts that have no other switch. Hosts can still communicate if
- * their switches are in the same connected part of the network. Consensus survives only if the
- * hosts of a single part can continue on their own.
+ * <p>Unlike the crash of a process, the loss of a host or rack also takes away the memories of the
+ * lost hosts. The loss of a switch cuts off the hosts that have no other switch. Hosts can still
+ * communicate if their switches are in the same connected part of the network. Consensus survives
+ * only if the hosts of a single part can continue on their own.
  *
  * <p>If consensus survives the loss of some devices, it also survives the loss of any subset of
- * them. So for a device in a rack, the search tests only the loss of the whole rack. For a host with a single switch, it tests only the loss of that switch.
+ * them. So for a device in a rack, the search tests only the loss of the whole rack. For a host
+ * with a single switch, it tests only the loss of that switch.
  */
 final class Outages {
   /** The limit on the steps of all trials together: a few seconds. */

@@ -5,7 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parameters from which the {@link Planner} chooses a graph of shared-memory links. Immutable; the {@code with} methods give changed copies.
+ * The parameters from which the {@link Planner} chooses a graph of shared-memory links. Immutable;
+ * the {@code with} methods give changed copies.
  *
  * @param labels the nodes' names, in order, all different
  * @param degree how many links a node may have

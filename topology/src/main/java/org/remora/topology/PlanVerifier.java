@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Checks every claim of a {@link Plan}, such as how many crashes its graph tolerates, by recomputing the claim from the graph's edges. Nothing else in the plan is
- * trusted.
+ * Checks every claim of a {@link Plan}, such as how many crashes its graph tolerates, by
+ * recomputing the claim from the graph's edges. Nothing else in the plan is trusted.
  *
  * <p>If a proof relies on the graph being generated from a random seed, the verifier generates the
  * edges from that seed again and compares them with the plan. If a proof uses other random numbers,

@@ -12,9 +12,11 @@ import org.jspecify.annotations.Nullable;
  * tolerates.
  *
  * <p>If a node may be linked to at least half of the nodes, the planner takes a bipartite graph or
- * a ring. Where the degree permits, this graph tolerates the crash of all nodes but one. If fewer links are allowed and there are at most 64 nodes, the planner compares circulant, well-known and random graphs by their exact
- * tolerance. For more nodes it takes a polarity graph (built from a projective plane) or a union of
- * random permutations or matchings, whichever has the higher proved tolerance.
+ * a ring. Where the degree permits, this graph tolerates the crash of all nodes but one. If fewer
+ * links are allowed and there are at most 64 nodes, the planner compares circulant, well-known and
+ * random graphs by their exact tolerance. For more nodes it takes a polarity graph (built from a
+ * projective plane) or a union of random permutations or matchings, whichever has the higher proved
+ * tolerance.
  *
  * <p>If the nodes are in zones, such as racks, the planner compares two other graphs by their
  * proved tolerance. The first is a union of random permutations or matchings without edges inside a

@@ -8,7 +8,8 @@ import java.util.HexFormat;
 import java.util.Locale;
 
 /**
- * The seed for all random choices of the {@link Planner}. The same seed gives the same plan on every JDK.
+ * The seed for all random choices of the {@link Planner}. The same seed gives the same plan on
+ * every JDK.
  *
  * <p>One proof of crash tolerance, the seed certificate, relies on the graph being random. It
  * assumes that the seed was chosen uniformly at random, and was kept regardless of the resulting

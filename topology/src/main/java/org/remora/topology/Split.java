@@ -4,7 +4,8 @@ import java.util.Arrays;
 
 /**
  * Two equally large groups of processes, A and B, such that no memory is accessible to both groups.
- * Such a pair proves that no consensus algorithm survives n − |A| crashes on a given graph of shared-memory links between n processes.
+ * Such a pair proves that no consensus algorithm survives n − |A| crashes on a given graph of
+ * shared-memory links between n processes.
  *
  * <p>A process can access only its own memory and the memories of its neighbours. Suppose that all
  * processes outside A and B crash at the start, and that messages between the groups are delayed.

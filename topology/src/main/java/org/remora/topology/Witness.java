@@ -3,8 +3,8 @@ package org.remora.topology;
 import java.util.Arrays;
 
 /**
- * A counterexample to a claimed crash tolerance: the consensus algorithm Hybrid Ben-Or does not terminate if only the
- * processes in this set survive.
+ * A counterexample to a claimed crash tolerance: the consensus algorithm Hybrid Ben-Or does not
+ * terminate if only the processes in this set survive.
  *
  * <p>Let S be the survivors among n processes, and N[S] the survivors together with their
  * neighbours. Hybrid Ben-Or terminates if and only if N[S] is a majority: |N[S]| &gt; n/2

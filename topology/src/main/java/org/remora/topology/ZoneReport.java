@@ -5,7 +5,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * How a graph is spread over its zones (such as racks), and how many zones may fail without stopping the consensus algorithm Hybrid Ben-Or.
+ * How a graph is spread over its zones (such as racks), and how many zones may fail without
+ * stopping the consensus algorithm Hybrid Ben-Or.
  *
  * @param innerEdges edges with both ends in one zone
  * @param neighboursInOneZoneMax the most neighbours that one node has in a single zone other than

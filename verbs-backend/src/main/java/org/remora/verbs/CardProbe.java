@@ -28,7 +28,10 @@ import org.remora.memory.Value;
 import org.remora.verbs.channel.PeerAuthentication;
 
 /**
- * Tests the RDMA cards of two machines for properties that the algorithms need but no card's documentation guarantees: writes land in order, acknowledged writes are visible, 8-byte words are atomic, and no write lands after its permission was revoked. It also tests compare-and-swap, if the cards offer it.
+ * Tests the RDMA cards of two machines for properties that the algorithms need but no card's
+ * documentation guarantees: writes land in order, acknowledged writes are visible, 8-byte words are
+ * atomic, and no write lands after its permission was revoked. It also tests compare-and-swap, if
+ * the cards offer it.
  *
  * <p>One machine {@linkplain #serve hosts a memory}. The other {@linkplain #run runs} three
  * processes that use this memory through the cards for a while, and counts the violations that the
@@ -325,7 +328,8 @@ public final class CardProbe {
     String property = "compare-and-swap loses no update";
     for (int process = 1; process <= PROCESSES; process++) {
       if (!machine.verbs(process).memory(1).supportsCompareAndSwap()) {
-        return new Check(property, 0, 0, "the cards do not offer compare-and-swap; no algorithm needs it");
+        return new Check(
+            property, 0, 0, "the cards do not offer compare-and-swap; no algorithm needs it");
       }
     }
     long first = word(2, SWAPPED, 0);

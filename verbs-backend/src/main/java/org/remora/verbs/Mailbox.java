@@ -11,9 +11,9 @@ import org.remora.verbs.nic.RegisteredMemory;
 import org.remora.verbs.nic.SendList;
 
 /**
- * Sends and receives the control messages between a process and a memory's host, through registered buffers. While no receive
- * buffer is free here, the peer's messages wait in the peer's card. So the peer cannot make this
- * side hold more messages than it has buffers.
+ * Sends and receives the control messages between a process and a memory's host, through registered
+ * buffers. While no receive buffer is free here, the peer's messages wait in the peer's card. So
+ * the peer cannot make this side hold more messages than it has buffers.
  *
  * <p>A memory's host stops receiving from a process while its answers to that process cannot be
  * sent. A process never stops receiving: if it did, both ends could wait for each other for ever.

@@ -32,7 +32,9 @@ import org.slf4j.LoggerFactory;
  * The completion identifies the refused operation. Both ends then reconnect the queue pair, and:
  *
  * <ul>
- *   <li>the refused operation ends with the outcome NAK (no permission). There is one exception: if the host has registered the region again in the meantime, and the process has the necessary rights, the operation is posted again;
+ *   <li>the refused operation ends with the outcome NAK (no permission). There is one exception: if
+ *       the host has registered the region again in the meantime, and the process has the necessary
+ *       rights, the operation is posted again;
  *   <li>operations posted after the refused operation are posted again. The memory has executed
  *       none of them, except possibly non-atomic writes that followed a refused read ({@link
  *       PostedWork});

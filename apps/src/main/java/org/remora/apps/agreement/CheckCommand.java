@@ -119,8 +119,7 @@ public final class CheckCommand implements Callable<Integer> {
   @Option(
       names = "--memory-limit",
       paramLabel = "MIB",
-      description =
-          "With --exhaustive: size limit of the table of visited states; 512 by default.",
+      description = "With --exhaustive: size limit of the table of visited states; 512 by default.",
       converter = MebibytesConverter.class)
   private @Nullable Integer memoryLimit;
 

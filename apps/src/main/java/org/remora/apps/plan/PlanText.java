@@ -125,7 +125,8 @@ final class PlanText {
         out,
         "stopped by a certain set of %s: %s are only %d of %d nodes, not a majority",
         crashes(plan.tolerance().refuted()),
-        survivors.size() == 1 ? "1 survivor and its neighbours"
+        survivors.size() == 1
+            ? "1 survivor and its neighbours"
             : survivors.size() + " survivors and their neighbours",
         reached(plan, stuck),
         n);
@@ -251,7 +252,8 @@ final class PlanText {
   private static String chance(List<Certificate> certificates, Certificate.Kind kind) {
     for (Certificate c : certificates) {
       if (c.kind() == kind && c.failureLog2() != Double.NEGATIVE_INFINITY) {
-        return String.format(Locale.ROOT, ", which is wrong with a probability of 2^%.0f", c.failureLog2());
+        return String.format(
+            Locale.ROOT, ", which is wrong with a probability of 2^%.0f", c.failureLog2());
       }
     }
     return "";

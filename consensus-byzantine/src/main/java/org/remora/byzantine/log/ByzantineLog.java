@@ -36,9 +36,9 @@ import org.remora.memory.ValueWriter;
  *     #commandBytes}
  * @param patienceNanos the timeout for a decision, after which a replica asks for another leader.
  *     It doubles while nothing is decided. Only speed depends on it
- * @param run a unique name for the log. A log that starts anew with the same keys, on other
- *     or emptied memories, needs a name that was never used. Otherwise signatures from the earlier
- *     log would be valid again
+ * @param run a unique name for the log. A log that starts anew with the same keys, on other or
+ *     emptied memories, needs a name that was never used. Otherwise signatures from the earlier log
+ *     would be valid again
  * @param checkpointEvery the number of entries from one checkpoint to the next. At a checkpoint
  *     each replica signs a snapshot of its state machine. Once n − f replicas have signed the same
  *     snapshot, the checkpoint is stable, and entries before it may be discarded

@@ -38,8 +38,8 @@ import org.remora.memory.Value;
  * to write: the newest copy of an entry must never be overwritten.
  *
  * <p>In the steady state an entry costs one write at every memory, nothing else. A leader that
- * loses the permission of a memory gets a refusal there, and ends the term. Its pending
- * entries may or may not be decided; the next leader finds out.
+ * loses the permission of a memory gets a refusal there, and ends the term. Its pending entries may
+ * or may not be decided; the next leader finds out.
  */
 final class Term {
   /** The replica, as far as this part needs it. */

@@ -44,7 +44,8 @@ public final class CoordinationServer implements AutoCloseable {
     clients =
         new Clients(
             state, batches, settings, new Reconfiguration(replica, settings, state, batches));
-    batches.onLost(() -> clients.closeAll("it is unknown whether the clients' last requests took effect"));
+    batches.onLost(
+        () -> clients.closeAll("it is unknown whether the clients' last requests took effect"));
     keeper = new Keeper(process, replica, clients);
     batches.onRoom(
         () -> {

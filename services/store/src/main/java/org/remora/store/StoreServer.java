@@ -383,7 +383,8 @@ public final class StoreServer implements AutoCloseable {
     try {
       long number = Long.parseLong(session);
       if (number >> SERIES_SHIFT != series()) {
-        throw new BadRequest(410, "the session has ended: it was opened before the store was restored or replaced");
+        throw new BadRequest(
+            410, "the session has ended: it was opened before the store was restored or replaced");
       }
       return replica.append(
           number & (1L << SERIES_SHIFT) - 1,

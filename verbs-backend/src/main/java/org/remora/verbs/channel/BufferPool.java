@@ -7,9 +7,10 @@ import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A pool of direct buffers in which message channels send and receive. All channels of one {@link RdmaSelector} share one pool. The buffers are allocated on demand, in large blocks (slabs), and kept
- * until the selector is closed. Over RDMA, each slab is registered with the device. Guarded by the
- * selector's lock.
+ * A pool of direct buffers in which message channels send and receive. All channels of one {@link
+ * RdmaSelector} share one pool. The buffers are allocated on demand, in large blocks (slabs), and
+ * kept until the selector is closed. Over RDMA, each slab is registered with the device. Guarded by
+ * the selector's lock.
  */
 final class BufferPool {
   private static final int SLAB_BYTES = 1 << 20;

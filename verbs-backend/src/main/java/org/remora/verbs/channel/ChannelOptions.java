@@ -1,9 +1,9 @@
 package org.remora.verbs.channel;
 
 /**
- * The limits of an {@link RdmaSelector} and the message channels that it serves. A channel holds at most {@code receiveBuffers +
- * sendBuffers + 7} buffers. Messages that are larger than a buffer take at most another {@code 2 *
- * messageBytesMax} bytes per channel.
+ * The limits of an {@link RdmaSelector} and the message channels that it serves. A channel holds at
+ * most {@code receiveBuffers + sendBuffers + 7} buffers. Messages that are larger than a buffer
+ * take at most another {@code 2 * messageBytesMax} bytes per channel.
  *
  * @param bufferBytes the size of one buffer, including a header of 32 bytes; at least 128
  * @param receiveBuffers how many frames a peer may send before the first of them is read and

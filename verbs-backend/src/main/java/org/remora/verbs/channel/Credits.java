@@ -4,13 +4,14 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Credit-based flow control for the frames ({@link ChannelFrame}) of one channel. It guarantees that a receiver is never overrun, and that no sender waits for ever.
+ * Credit-based flow control for the frames ({@link ChannelFrame}) of one channel. It guarantees
+ * that a receiver is never overrun, and that no sender waits for ever.
  *
  * <p><b>No overrun.</b> Every frame needs a buffer posted at the other end. A sender may send a
  * DATA frame only if the receiver has granted it. The receiver grants one DATA frame for each
  * buffer that it posts for data. The grant is the total number of frames granted since the start.
- * Every frame carries the current grant. A CREDIT frame has no data, and is sent only to deliver the grant. So, at the
- * receiver,
+ * Every frame carries the current grant. A CREDIT frame has no data, and is sent only to deliver
+ * the grant. So, at the receiver,
  *
  * <pre>buffers posted >= grant - DATA frames received + buffers set aside,</pre>
  *
@@ -20,10 +21,11 @@ import org.jspecify.annotations.Nullable;
  * before it sends the acknowledgement.
  *
  * <p><b>No deadlock.</b> A grant travels with any frame that is sent. A separate CREDIT frame is
- * sent when the peer may send nothing more, or when at least half of the receive buffers are posted but not granted yet. Suppose that end A wants to grant more frames, but may not send a CREDIT frame because end B
- * has not acknowledged the last two CREDIT frames. Then B has at least the grant that those two
- * CREDIT frames carry. If B has nothing to send, it needs no further grant. Otherwise B sends a
- * DATA frame, which carries the acknowledgement that A waits for.
+ * sent when the peer may send nothing more, or when at least half of the receive buffers are posted
+ * but not granted yet. Suppose that end A wants to grant more frames, but may not send a CREDIT
+ * frame because end B has not acknowledged the last two CREDIT frames. Then B has at least the
+ * grant that those two CREDIT frames carry. If B has nothing to send, it needs no further grant.
+ * Otherwise B sends a DATA frame, which carries the acknowledgement that A waits for.
  */
 final class Credits {
   /** Buffers posted beyond the grant, for HELLO, END, CLOSE and two CREDIT frames. */

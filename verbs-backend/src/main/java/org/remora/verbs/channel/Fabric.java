@@ -4,8 +4,9 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 
 /**
- * The interface through which an {@link RdmaSelector} uses the network, RDMA or TCP. It has one event queue for all
- * connections. The methods are called under the selector's lock unless stated otherwise.
+ * The interface through which an {@link RdmaSelector} uses the network, RDMA or TCP. It has one
+ * event queue for all connections. The methods are called under the selector's lock unless stated
+ * otherwise.
  */
 interface Fabric extends BufferPool.Registrar {
   /**

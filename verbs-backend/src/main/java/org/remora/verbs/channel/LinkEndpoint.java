@@ -10,8 +10,9 @@ import org.remora.memory.Links;
 import org.remora.memory.Value;
 
 /**
- * Sends and receives one process's messages on one numbered stream of {@link ChannelLinks}; the streams share the connections between the processes. Its
- * state belongs to the process's event loop.
+ * Sends and receives one process's messages on one numbered stream of {@link ChannelLinks}; the
+ * streams share the connections between the processes. Its state belongs to the process's event
+ * loop.
  */
 final class LinkEndpoint implements Links {
   /**

@@ -11,9 +11,9 @@ import org.remora.memory.ValueWriter;
 import org.remora.memory.remote.Authentication;
 
 /**
- * The wire messages on a connection between two processes ({@link ChannelLinks}). Each end first sends HELLO, then PROOF, then
- * DATA and ACK. If the peer has been replaced by a later start of the same process, the peer is
- * sent REPLACED in place of PROOF.
+ * The wire messages on a connection between two processes ({@link ChannelLinks}). Each end first
+ * sends HELLO, then PROOF, then DATA and ACK. If the peer has been replaced by a later start of the
+ * same process, the peer is sent REPLACED in place of PROOF.
  */
 sealed interface LinkMessage {
   /** The length of a nonce. */

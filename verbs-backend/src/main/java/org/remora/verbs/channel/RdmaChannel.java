@@ -6,8 +6,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One end of a connection that carries messages both ways. An {@link RdmaSelector} can wait until the channel is
- * ready to connect, read or write. No method blocks.
+ * One end of a connection that carries messages both ways. An {@link RdmaSelector} can wait until
+ * the channel is ready to connect, read or write. No method blocks.
  */
 public non-sealed interface RdmaChannel extends RdmaSelectableChannel {
   /**

@@ -36,7 +36,8 @@ import org.slf4j.LoggerFactory;
  */
 
 /**
- * Connects the message channels of an {@link RdmaSelector} over RDMA, and carries their data with SEND and RECV.
+ * Connects the message channels of an {@link RdmaSelector} over RDMA, and carries their data with
+ * SEND and RECV.
  */
 final class RdmaFabric implements Fabric {
   private static final Logger LOG = LoggerFactory.getLogger(RdmaFabric.class);

@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.util.Set;
 
 /**
- * Lets one thread wait for many message channels at once, like a Java NIO selector. It also does their I/O: messages are received and sent only while a selection runs. A user that stops selecting therefore stalls all channels.
+ * Lets one thread wait for many message channels at once, like a Java NIO selector. It also does
+ * their I/O: messages are received and sent only while a selection runs. A user that stops
+ * selecting therefore stalls all channels.
  *
  * <p>A selection adds the keys that are ready for an operation of interest to {@link
  * #selectedKeys}; the user removes them from there. Readiness is level-triggered: a key that is

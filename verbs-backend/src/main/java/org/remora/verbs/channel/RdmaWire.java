@@ -16,7 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries the frames of one {@link RdmaChannel} over an RDMA queue pair: each frame is one SEND into one posted buffer.
+ * Carries the frames of one {@link RdmaChannel} over an RDMA queue pair: each frame is one SEND
+ * into one posted buffer.
  */
 final class RdmaWire implements Wire {
   private static final Logger LOG = LoggerFactory.getLogger(RdmaWire.class);

@@ -5,7 +5,8 @@ import java.net.InetAddress;
 import java.util.Objects;
 
 /**
- * The network that message channels ({@link RdmaChannel}) run over: TCP or RDMA. A program switches between them by changing only the line that creates the transport:
+ * The network that message channels ({@link RdmaChannel}) run over: TCP or RDMA. A program switches
+ * between them by changing only the line that creates the transport:
  *
  * <pre>{@code
  * Transport transport = Transport.tcp(); // or Transport.rdma("mlx5_0")

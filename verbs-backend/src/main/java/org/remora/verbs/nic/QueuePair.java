@@ -2,9 +2,7 @@ package org.remora.verbs.nic;
 
 import java.io.IOException;
 
-/**
- * An RDMA queue pair: one end of a connection, to which work requests are posted.
- */
+/** An RDMA queue pair: one end of a connection, to which work requests are posted. */
 public final class QueuePair extends Handle {
   /** Most reads and atomics in flight at once, in each direction, where the cards allow it. */
   static final int DEPTH = 16;

@@ -3,8 +3,9 @@ package org.remora.verbs.nic;
 import java.io.IOException;
 
 /**
- * Lets one thread block until an RDMA card has an event or another thread wakes it. {@link #wake} may be
- * called from any thread until {@link #close}; the other methods belong to the waiting thread.
+ * Lets one thread block until an RDMA card has an event or another thread wakes it. {@link #wake}
+ * may be called from any thread until {@link #close}; the other methods belong to the waiting
+ * thread.
  */
 public final class Wakeup implements AutoCloseable {
   private final int fd;
