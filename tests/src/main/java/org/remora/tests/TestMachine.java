@@ -4,8 +4,8 @@ import java.util.function.BooleanSupplier;
 import org.remora.memory.Machine;
 
 /**
- * The machine under test, as the conformance suites control it. Each backend adapts its machine to
- * this interface.
+ * A group of processes and memories on which the conformance suites run their tests. Each backend
+ * implements this interface, so that the same tests check all backends.
  */
 public interface TestMachine extends AutoCloseable {
   /** The machine under test. It is running, and has no regions until the test defines some. */

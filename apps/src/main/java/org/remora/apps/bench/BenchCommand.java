@@ -100,8 +100,8 @@ public final class BenchCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "NAME",
       description =
-          "log: Also measure Remora's Byzantine log while its first leader lies in this way, for"
-              + " example silent, equivocates or floods.",
+          "log: Also measure Remora's Byzantine log with a Byzantine first leader. NAME is that"
+              + " leader's behaviour, for example 'silent', 'equivocates' or 'floods'.",
       converter = LiarConverter.class)
   private List<Liar> liars = List.of();
 

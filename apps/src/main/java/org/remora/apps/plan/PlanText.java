@@ -54,7 +54,7 @@ final class PlanText {
     } else {
       line(
           out,
-          "survives   any %s (%.3f of all nodes), by the certificate '%s'%s",
+          "survives   any %s (%.3f of all nodes), as proved by the certificate '%s'%s",
           crashes(t.certified()),
           t.certified() / (double) n,
           t.certifiedBy().text(),

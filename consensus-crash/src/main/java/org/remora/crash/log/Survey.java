@@ -9,10 +9,10 @@ import org.remora.memory.Clock;
 import org.remora.memory.Outcome;
 
 /**
- * Asks every memory and every replica for a current status, while this replica leads. Earlier
- * acknowledgements are not enough, because a memory may have crashed after it sent them. A status
- * request that arrives during a round of questions waits for the next round. Only one round runs at
- * a time, which bounds the cost.
+ * Finds out which memories and replicas are alive and up to date, when a caller asks the leader for
+ * the log's status. The leader asks all of them anew, because a memory may have crashed since it
+ * acknowledged the last entry. Only one round of questions runs at a time, which bounds the cost. A
+ * caller that arrives during a round waits for the next one.
  *
  * <p>To learn a replica's last entry, the leader asks it for entries from an index far beyond the
  * end of the log. The answer names the last entry and repeats that index. Each round uses another

@@ -150,8 +150,8 @@ final class MemoryAutomaton {
       }
     }
     throw new IllegalStateException(
-        "cannot replay the request: none of its possible results matches the "
-            + "adversary's last writes");
+        "internal error of the explorer: while it replayed an execution, a memory operation"
+            + " could not get the result that it had during the search");
   }
 
   /**

@@ -23,9 +23,11 @@ import org.jspecify.annotations.Nullable;
  * <p><b>No deadlock.</b> A grant travels with any frame that is sent. A separate CREDIT frame is
  * sent when the peer may send nothing more, or when at least half of the receive buffers are posted
  * but not granted yet. Suppose that end A wants to grant more frames, but may not send a CREDIT
- * frame because end B has not acknowledged the last two CREDIT frames. Then B has at least the
- * grant that those two CREDIT frames carry. If B has nothing to send, it needs no further grant.
- * Otherwise B sends a DATA frame, which carries the acknowledgement that A waits for.
+ * frame because end B has not acknowledged the last two CREDIT frames. Every frame from B
+ * acknowledges all CREDIT frames that B has received. So B has not yet used the additional grant in
+ * those two frames, or its acknowledgement is already in flight. If B has nothing to send, it needs
+ * no further grant. Otherwise B uses that grant for a DATA frame, which carries the acknowledgement
+ * that A waits for.
  */
 final class Credits {
   /** Buffers posted beyond the grant, for HELLO, END, CLOSE and two CREDIT frames. */
