@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.memory.remote.Authentication;
 
 /** The client's side of the handshake of one connection. */
 final class ClientHandshake {
@@ -79,7 +80,7 @@ final class ClientHandshake {
     if (security instanceof PreSharedKeys keys) {
       byte @Nullable [] key = keys.key(self, peer);
       if (key == null
-          || !Handshake.matches(
+          || !Authentication.matches(
               Handshake.serverProof(key, hello, challenge.nonce(), challenge.incarnation()),
               challenge.proof())) {
         mistrusted = true;

@@ -1,8 +1,6 @@
 package org.remora.socket;
 
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.SecureRandom;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Run;
@@ -47,7 +45,6 @@ final class Handshake {
   private static final int MEMORY_KIND = 2;
   private static final byte[] CLIENT = "remora client".getBytes(StandardCharsets.UTF_8);
   private static final byte[] SERVER = "remora server".getBytes(StandardCharsets.UTF_8);
-  private static final SecureRandom RANDOM = new SecureRandom();
 
   private Handshake() {}
 
@@ -187,12 +184,6 @@ final class Handshake {
     return Authentication.nonce(new ValueWriter(Long.BYTES).putLong(FENCE_MAGIC).toValue());
   }
 
-  /** A number that is unique except with negligible probability; not 0. */
-  static long unique() {
-    long number = RANDOM.nextLong();
-    return number == 0 ? 1 : number;
-  }
-
   /** The wrong key or certificate of a member that proves nothing, as text for logs. */
   static String mismatch(Security security) {
     return security instanceof TlsSecurity
@@ -206,11 +197,6 @@ final class Handshake {
 
   static Value clientProof(byte[] key, Value hello, Value nonce, long incarnation) {
     return proof(CLIENT, key, hello, nonce, incarnation);
-  }
-
-  /** Compares in constant time, so that the time does not reveal where the values differ. */
-  static boolean matches(Value expected, Value shown) {
-    return MessageDigest.isEqual(expected.toBytes(), shown.toBytes());
   }
 
   private static Value proof(byte[] side, byte[] key, Value hello, Value nonce, long incarnation) {

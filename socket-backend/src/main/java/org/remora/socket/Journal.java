@@ -15,6 +15,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.memory.remote.Authentication;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -150,7 +151,7 @@ final class Journal {
       }
       Journal journal;
       if (channel == null) {
-        journal = new Journal(lock, durability, number, Handshake.unique(), snapshot, rules);
+        journal = new Journal(lock, durability, number, Authentication.unique(), snapshot, rules);
         journal.replace();
       } else {
         JournalLock.lock(channel, lock.file);
@@ -190,7 +191,7 @@ final class Journal {
             lock,
             durability,
             number,
-            lost ? Handshake.unique() : header.incarnation(),
+            lost ? Authentication.unique() : header.incarnation(),
             snapshot,
             rules);
     if (lost) {

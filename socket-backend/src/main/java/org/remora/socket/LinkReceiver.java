@@ -2,13 +2,11 @@ package org.remora.socket;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.LinkedHashSet;
 import java.util.Objects;
-import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.memory.remote.LinkInbox;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -22,12 +20,9 @@ final class LinkReceiver extends Connection {
    * This many unconfirmed messages, or bytes of them, are confirmed at once; fewer at the next
    * tick.
    */
-  private static final int UNTOLD_MAX = 256;
+  private static final int UNCONFIRMED_MAX = 256;
 
-  private static final int UNTOLD_BYTES_MAX = 256 * 1024;
-
-  /** A paused run of longer ago is not expected to return. */
-  private static final int REPLACED_MAX = 1024;
+  private static final int UNCONFIRMED_BYTES_MAX = 256 * 1024;
 
   private final SocketProcess process;
   private final ServerHandshake handshake;
@@ -36,50 +31,14 @@ final class LinkReceiver extends Connection {
   /** The state of the sender's messages; null until the sender is authenticated. */
   private @Nullable Peer peer;
 
-  private long told;
-  private long untoldBytes;
-
   /** The state of all messages from one other process, over all its connections. */
   static final class Peer {
     final int number;
-
-    /** The newest run of the sending process that was admitted. */
-    Run run = Run.UNNUMBERED;
-
-    /** The session of the sending process to which the message numbers belong. */
-    long session;
-
-    /** The number of the last message received. */
-    long received;
-
-    /**
-     * The sessions of its latest replaced runs. Messages for the present run must not reach them:
-     * an answer to the present run could pass for one to an earlier run.
-     */
-    private final Set<Long> replaced = new LinkedHashSet<>();
-
+    final LinkInbox inbox = new LinkInbox(UNCONFIRMED_MAX, UNCONFIRMED_BYTES_MAX);
     @Nullable LinkReceiver live;
-
-    /** The bytes of its messages that wait until a receiver is set, on all channels. */
-    long earlyBytes;
-
-    /** Whether messages beyond the limit have been dropped, which is logged once. */
-    boolean dropping;
 
     Peer(int number) {
       this.number = number;
-    }
-
-    private void replaces(long older) {
-      replaced.add(older);
-      if (replaced.size() > REPLACED_MAX) {
-        replaced.remove(replaced.iterator().next());
-      }
-    }
-
-    /** Whether a session is that of a run that a newer one has replaced. */
-    boolean isReplaced(long someSession) {
-      return replaced.contains(someSession);
     }
   }
 
@@ -124,7 +83,7 @@ final class LinkReceiver extends Connection {
     Peer from = peer;
     if (from != null && Objects.equals(from.live, this)) {
       from.live = null;
-      process.broken(from.number);
+      process.channels().broken(from.number);
     }
   }
 
@@ -140,14 +99,15 @@ final class LinkReceiver extends Connection {
     if (type != Wire.MESSAGE || to - from < HEADER_BYTES) {
       return false;
     }
-    if (in.getLong(from) != sender.received + 1) {
+    int bytes = to - from - HEADER_BYTES;
+    // READY says where to continue, so a correct sender repeats no message.
+    if (sender.inbox.arrived(in.getLong(from), bytes) != LinkInbox.Arrival.NEXT) {
       return false;
     }
     int channel = in.getInt(from + Long.BYTES);
-    Value message = Value.copyOf(in, from + HEADER_BYTES, to - from - HEADER_BYTES);
-    sender.received++;
-    untoldBytes += message.length();
-    process.arrived(channel, sender.number, message);
+    process
+        .channels()
+        .arrived(channel, sender.number, Value.copyOf(in, from + HEADER_BYTES, bytes));
     return true;
   }
 
@@ -184,31 +144,20 @@ final class LinkReceiver extends Connection {
       return false;
     }
     Peer sender = process.peer(number);
-    Run run = hello.run();
-    if (run.compareTo(sender.run) < 0) {
-      handshake.refuse(sender.run);
+    if (sender.inbox.refuses(hello.run())) {
+      handshake.refuse(sender.inbox.run());
       flush();
       close("a newer run of the sending process was admitted", null);
       return true;
     }
-    if (run.compareTo(sender.run) > 0 && sender.session != 0 && sender.session != hello.session()) {
-      sender.replaces(sender.session);
-    }
-    sender.run = run;
+    sender.inbox.admit(hello.run(), hello.session(), hello.first());
     LinkReceiver older = sender.live;
     sender.live = this;
     if (older != null) {
       older.close("a newer connection replaced this connection", null);
     }
-    if (sender.session != hello.session() || hello.first() > sender.received + 1) {
-      // A new run of the sender, or one that has dropped messages which this process never
-      // received.
-      sender.session = hello.session();
-      sender.received = hello.first() - 1;
-    }
     peer = sender;
-    told = sender.received;
-    begin(Wire.READY, 0, Long.BYTES).putLong(sender.received);
+    begin(Wire.READY, 0, Long.BYTES).putLong(sender.inbox.received());
     process.sender(number).meets(hello.session());
     return true;
   }
@@ -216,9 +165,8 @@ final class LinkReceiver extends Connection {
   @Override
   void taken() {
     Peer sender = peer;
-    if (sender != null
-        && (sender.received - told >= UNTOLD_MAX || untoldBytes >= UNTOLD_BYTES_MAX)) {
-      tell(sender);
+    if (sender != null && sender.inbox.isAcknowledgementDue()) {
+      confirm(sender);
     }
   }
 
@@ -228,14 +176,12 @@ final class LinkReceiver extends Connection {
       if (now - since > HANDSHAKE_NANOS_MAX) {
         close("no handshake in time", null);
       }
-    } else if (sender.received > told && !isClosed()) {
-      tell(sender);
+    } else if (sender.inbox.hasUnacknowledged() && !isClosed()) {
+      confirm(sender);
     }
   }
 
-  private void tell(Peer sender) {
-    told = sender.received;
-    untoldBytes = 0;
-    begin(Wire.RECEIVED, 0, Long.BYTES).putLong(told);
+  private void confirm(Peer sender) {
+    begin(Wire.RECEIVED, 0, Long.BYTES).putLong(sender.inbox.acknowledge());
   }
 }

@@ -7,16 +7,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
-import org.remora.memory.remote.Ring;
+import org.remora.memory.remote.Backoff;
+import org.remora.memory.remote.LinkOutbox;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends one process's messages to another. The messages are numbered, and kept until the receiver
- * has confirmed them. When the connection breaks, the unconfirmed messages are sent again over the
- * next connection, so that each message arrives exactly once. If a receiver does not confirm the
- * messages, only a bounded number of bytes is kept. Further messages are dropped, as on a link to a
- * crashed process.
+ * Sends the messages of one process's {@link LinkOutbox} to another process, over one socket after
+ * the other.
  */
 final class LinkSender implements Network.Ticking {
   private static final Logger LOG = LoggerFactory.getLogger(SocketProcess.class);
@@ -33,31 +31,21 @@ final class LinkSender implements Network.Ticking {
   private final SocketProcess process;
   private final int to;
   private final Endpoint endpoint;
-  private final Ring<Message> messages = new Ring<>(Message::new);
-
-  /** How many of the messages have been put into the connection. */
-  private int sent;
-
-  /** The number of the oldest message, or of the next if there is none. */
-  private long first = 1;
-
-  private long bytes;
-  private boolean overflowed;
+  private final LinkOutbox outbox;
+  private final Backoff backoff;
   private @Nullable LinkConnection connection;
-  private long retryNanos = RETRY_NANOS_MIN;
   private Clock.@Nullable Timer retry;
   private long heardAt;
 
   /** When the last open connection ended; before the first, the start of the process. */
   private long lostAt;
 
-  /** Whether the receiver reports that it knows a newer run of this process. */
-  private boolean replaced;
-
   LinkSender(SocketProcess process, int to, Endpoint endpoint) {
     this.process = process;
     this.to = to;
     this.endpoint = endpoint;
+    outbox = new LinkOutbox(process.self(), to, process.linkBytesMax(), LOG::warn);
+    backoff = new Backoff(RETRY_NANOS_MIN, RETRY_NANOS_MAX, process.network().jitter::nextLong);
   }
 
   void start() {
@@ -72,10 +60,6 @@ final class LinkSender implements Network.Ticking {
 
   long unreachableNanos() {
     return isConnected() ? 0 : process.loop().now() - lostAt;
-  }
-
-  boolean isReplaced() {
-    return replaced;
   }
 
   /**
@@ -93,24 +77,9 @@ final class LinkSender implements Network.Ticking {
   }
 
   void send(int channel, Value message) {
-    long size = message.length() + (long) SocketLinks.MESSAGE_BYTES;
-    if (size > process.linkBytesMax() - bytes) {
-      if (!overflowed) {
-        overflowed = true;
-        LOG.warn(
-            "process {} drops messages to process {}: over {} bytes of earlier messages are"
-                + " not confirmed yet",
-            process.self(),
-            to,
-            process.linkBytesMax());
-      }
-      return;
+    if (outbox.add(channel, message)) {
+      put();
     }
-    bytes += size;
-    Message slot = messages.addLast();
-    slot.channel = channel;
-    slot.value = message;
-    put();
   }
 
   private void put() {
@@ -118,37 +87,29 @@ final class LinkSender implements Network.Ticking {
     if (open == null || !open.open || open.isClosed()) {
       return;
     }
-    while (sent < messages.size() && open.unsentBytes() < UNSENT_BYTES_MAX) {
-      Message message = messages.get(sent);
-      if (sent == 0) {
+    while (open.unsentBytes() < UNSENT_BYTES_MAX) {
+      boolean idle = !outbox.awaitsAcknowledgement();
+      LinkOutbox.Message message = outbox.poll();
+      if (message == null) {
+        return;
+      }
+      if (idle) {
         heardAt = process.loop().now();
       }
-      message.value.putInto(
-          open.begin(Wire.MESSAGE, 0, MESSAGE_HEADER_BYTES + message.value.length())
-              .putLong(first + sent)
-              .putInt(message.channel));
-      sent++;
+      Value payload = message.payload();
+      payload.putInto(
+          open.begin(Wire.MESSAGE, 0, MESSAGE_HEADER_BYTES + payload.length())
+              .putLong(message.number())
+              .putInt(message.channel()));
     }
   }
 
-  /**
-   * Removes the messages up to {@code number}, which the receiver confirms; false if it cannot have
-   * them all.
-   */
-  private boolean received(long number) {
-    if (number < first - 1 || number >= first + messages.size()) {
-      return false;
-    }
+  /** Handles the receiver's acknowledgement; false if no correct receiver sends that number. */
+  private boolean received(long number, boolean resumes) {
     heardAt = process.loop().now();
-    while (first <= number) {
-      Message message = messages.removeFirst();
-      bytes -= message.value.length() + (long) SocketLinks.MESSAGE_BYTES;
-      message.value = Value.BOTTOM;
-      first++;
-      sent = Math.max(0, sent - 1);
-    }
-    overflowed &= bytes > process.linkBytesMax() / 2;
-    return true;
+    // HELLO names the first kept message, so not even a restarted receiver names an earlier one.
+    return number >= outbox.first() - 1
+        && (resumes ? outbox.resume(number) : outbox.acknowledged(number));
   }
 
   private void connect() {
@@ -173,9 +134,7 @@ final class LinkSender implements Network.Ticking {
 
   private void retry() {
     if (!process.loop().isStopped()) {
-      long wait = retryNanos / 2 + process.network().jitter.nextLong(retryNanos / 2 + 1);
-      retryNanos = Math.min(2 * retryNanos, RETRY_NANOS_MAX);
-      retry = process.loop().after(wait, this::connect);
+      retry = process.loop().after(backoff.next(), this::connect);
     }
   }
 
@@ -187,7 +146,7 @@ final class LinkSender implements Network.Ticking {
     Clock.Timer waiting = retry;
     if (waiting != null) {
       waiting.cancel();
-      retryNanos = RETRY_NANOS_MIN;
+      backoff.reset();
       connect();
     }
   }
@@ -197,16 +156,10 @@ final class LinkSender implements Network.Ticking {
     LinkConnection open = connection;
     if (open != null
         && (open.open
-            ? sent > 0 && now - heardAt > SILENCE_NANOS_MAX
+            ? outbox.awaitsAcknowledgement() && now - heardAt > SILENCE_NANOS_MAX
             : now - open.since > HANDSHAKE_NANOS_MAX)) {
       open.close("no answer in time", null);
     }
-  }
-
-  /** A message of the queue, in a slot that is reused. */
-  private static final class Message {
-    int channel;
-    Value value = Value.BOTTOM;
   }
 
   /** One connection to the receiver. */
@@ -224,7 +177,7 @@ final class LinkSender implements Network.Ticking {
 
     @Override
     void connected() {
-      handshake.greet(Handshake.LINK, process.run(), first);
+      handshake.greet(Handshake.LINK, process.run(), outbox.first());
     }
 
     @Override
@@ -250,7 +203,6 @@ final class LinkSender implements Network.Ticking {
           lostAt = process.loop().now();
         }
         connection = null;
-        sent = 0;
         retry();
       }
     }
@@ -262,7 +214,7 @@ final class LinkSender implements Network.Ticking {
       }
       int size = end - from;
       if (type == Wire.RECEIVED && open && size == Long.BYTES) {
-        return received(in.getLong(from));
+        return received(in.getLong(from), false);
       }
       if (open) {
         return false;
@@ -282,20 +234,19 @@ final class LinkSender implements Network.Ticking {
         return true;
       }
       if (type == Wire.READY && handshake.isChallenged() && size == Long.BYTES) {
-        if (process.peer(to).isReplaced(handshake.incarnation())) {
+        if (process.peer(to).inbox.isReplaced(handshake.incarnation())) {
           close(
               "the receiving process has restarted, and this connection leads to its"
                   + " older run",
               null);
           return true;
         }
-        sent = 0;
-        if (!received(in.getLong(from))) {
+        if (!received(in.getLong(from), true)) {
           return false;
         }
         open = true;
-        replaced = false;
-        retryNanos = RETRY_NANOS_MIN;
+        process.refusals().admittedBy(to);
+        backoff.reset();
         put();
         return true;
       }
@@ -305,8 +256,9 @@ final class LinkSender implements Network.Ticking {
     private void refused(int code) {
       Handshake.Refusal refusal = Handshake.refusal(code);
       if (refusal == Handshake.Refusal.REPLACED && handshake.isChallenged()) {
-        replaced = true;
-        process.refusedByProcess();
+        if (process.refusals().refusedBy(to)) {
+          process.replaced();
+        }
       } else if (refusal == Handshake.Refusal.NOT_PROVEN) {
         process.warnOfMismatch("process " + to + " at " + endpoint);
       } else if (process.complaints().isDue("refusal " + to)) {

@@ -27,6 +27,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.disk.IncarnationFile;
+import org.remora.memory.remote.Authentication;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -100,7 +101,8 @@ public final class MemoryHost implements Host {
     listener = settings.listen.listen();
     try {
       Durability durability = settings.durability;
-      incarnation = durability == null ? Handshake.unique() : memory.recover(durability, number);
+      incarnation =
+          durability == null ? Authentication.unique() : memory.recover(durability, number);
       // Before the first connection is served, so that no process can define one of them first.
       for (Region region : settings.regions) {
         keep(region);

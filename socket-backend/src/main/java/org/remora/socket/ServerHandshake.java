@@ -88,7 +88,9 @@ final class ServerHandshake {
       }
     }
     if (hello != null && type == Wire.PROOF) {
-      return Handshake.matches(proof, body) ? Step.PROVEN : refuse(Handshake.Refusal.NOT_PROVEN);
+      return Authentication.matches(proof, body)
+          ? Step.PROVEN
+          : refuse(Handshake.Refusal.NOT_PROVEN);
     }
     return Step.MALFORMED;
   }

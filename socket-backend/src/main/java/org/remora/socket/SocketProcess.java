@@ -4,12 +4,10 @@ import java.io.IOException;
 import java.nio.channels.ServerSocketChannel;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -30,9 +28,13 @@ import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.CountingSigner;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.Inbox;
+import org.remora.memory.remote.LinkChannels;
+import org.remora.memory.remote.LinkOwner;
+import org.remora.memory.remote.LinkRefusals;
 import org.remora.memory.remote.LocalCoin;
 import org.remora.memory.remote.RemoteMemories;
 import org.slf4j.Logger;
@@ -72,7 +74,8 @@ public final class SocketProcess implements Node {
   private final List<@Nullable LinkSender> senders = new ArrayList<>();
 
   private final List<LinkReceiver.Peer> peers = new ArrayList<>();
-  private final Map<Integer, SocketLinks> channels = new ConcurrentHashMap<>();
+  private final LinkChannels channels;
+  private final LinkRefusals refusals;
   private final Coin coin;
   private final @Nullable Signer signer;
   private final AtomicLong malformed = new AtomicLong();
@@ -94,10 +97,9 @@ public final class SocketProcess implements Node {
     transport = new SocketTransport(this);
     memories =
         new RemoteMemories(
-            transport,
-            group.memories().size(),
-            settings.memoryBytesMax,
-            new Run(Math.max(1, System.currentTimeMillis()), Handshake.unique()));
+            transport, group.memories().size(), settings.memoryBytesMax, Authentication.newRun());
+    channels = new Channels();
+    refusals = new LinkRefusals(group.processes().size());
     for (int process = 1; process <= group.processes().size(); process++) {
       peers.add(new LinkReceiver.Peer(process));
       senders.add(
@@ -178,7 +180,7 @@ public final class SocketProcess implements Node {
 
   @Override
   public Links links(int channel, Function<Value, String> notation) {
-    return channel(channel);
+    return channels.channel(channel);
   }
 
   @Override
@@ -382,16 +384,9 @@ public final class SocketProcess implements Node {
     }
   }
 
-  /**
-   * Called when another process says that it knows a newer run of this one. Processes may lie, but
-   * algorithms that tolerate lies assume that less than half of the processes lie. So a statement
-   * of more than half of the others is true.
-   */
-  void refusedByProcess() {
-    long saying = senders.stream().filter(s -> s != null && s.isReplaced()).count();
-    if (2 * saying > senders.size() - 1) {
-      replaced();
-    }
+  /** The processes that say that they know a newer run of this one. */
+  LinkRefusals refusals() {
+    return refusals;
   }
 
   /** Ends this process, because a newer run of it was admitted. */
@@ -433,40 +428,8 @@ public final class SocketProcess implements Node {
     return peers.get(number - 1);
   }
 
-  /**
-   * Delivers a message that has arrived. Messages that have no receiver yet are counted per sender
-   * and over all channels, because a flooding sender may name any number of channels. So a flood
-   * takes bounded memory, and only the flooding process loses messages.
-   */
-  void arrived(int channel, int from, Value message) {
-    if (loop.isStopped()) {
-      return;
-    }
-    SocketLinks known = channels.get(channel);
-    if (known == null || !known.receives()) {
-      LinkReceiver.Peer sender = peer(from);
-      long bytes = SocketLinks.earlyBytes(message);
-      if (bytes > settings.linkBytesMax - sender.earlyBytes) {
-        if (!sender.dropping) {
-          sender.dropping = true;
-          LOG.warn(
-              "process {} drops messages from process {}: no receiver is registered for channel {}",
-              self,
-              from,
-              channel);
-        }
-        return;
-      }
-      sender.earlyBytes += bytes;
-    }
-    channel(channel).arrived(from, message);
-  }
-
-  /** Called when the connection from another process has ended and no other has replaced it. */
-  void broken(int from) {
-    if (!loop.isStopped()) {
-      channels.values().forEach(links -> links.broken(from));
-    }
+  LinkChannels channels() {
+    return channels;
   }
 
   void countMalformed() {
@@ -486,11 +449,6 @@ public final class SocketProcess implements Node {
     return true;
   }
 
-  private SocketLinks channel(int channel) {
-    // Created by its first message, if that arrives before the receiver is set.
-    return channels.computeIfAbsent(channel, c -> new SocketLinks(this, c));
-  }
-
   private void begin() {
     network.add(transport);
     memories.start();
@@ -500,6 +458,28 @@ public final class SocketProcess implements Node {
   private void failed(Throwable bug) {
     failure = bug;
     LOG.error("process {} stops as if crashed: its program threw an exception", self, bug);
+  }
+
+  private final class Channels extends LinkChannels {
+    Channels() {
+      super(
+          self,
+          processes(),
+          LinkOwner.of(loop, costs),
+          settings.messageBytesMax,
+          settings.linkBytesMax,
+          LOG::warn);
+    }
+
+    @Override
+    protected void transmit(int to, int channel, Value message) {
+      sender(to).send(channel, message);
+    }
+
+    @Override
+    protected long unreachableNanos(int to) {
+      return sender(to).unreachableNanos();
+    }
   }
 
   /** The settings of a process. Not thread-safe. */

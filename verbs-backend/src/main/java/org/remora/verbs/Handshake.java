@@ -59,7 +59,7 @@ final class Handshake {
   static final byte REPLACED = 11;
 
   /** Limit on the length of a proof. */
-  static final int PROOF_BYTES_MAX = 1024;
+  static final int PROOF_BYTES_MAX = Authentication.PROOF_BYTES_MAX;
 
   static final int NONCE_BYTES = Authentication.NONCE_BYTES;
   private static final int HELLO_MAGIC = 0x524d5232;
@@ -184,19 +184,6 @@ final class Handshake {
         .putBytes(Value.of(challenge.encode()))
         .putInt(processPair)
         .putInt(hostPair)
-        .toValue();
-  }
-
-  /**
-   * The transcript that the host proves its identity over when it refuses a run.
-   *
-   * @param transcript the transcript of the host's end
-   * @param epoch that of the newer run
-   */
-  static Value refusal(Value transcript, long epoch) {
-    return new ValueWriter(transcript.length() + Long.BYTES)
-        .putBytes(transcript)
-        .putLong(epoch)
         .toValue();
   }
 

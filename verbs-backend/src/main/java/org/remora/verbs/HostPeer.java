@@ -144,7 +144,7 @@ final class HostPeer implements AutoCloseable {
    * limit does: the process could miss the message if the host ended it now.
    *
    * @param epoch that of the newer run
-   * @param proof the host's proof over {@link Handshake#refusal}
+   * @param proof the host's proof over {@link Authentication#refusal}
    */
   void refuse(long epoch, Value proof) throws IOException {
     refused = true;

@@ -27,6 +27,7 @@ import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.disk.IncarnationFile;
+import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.EventLoop;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.Card;
@@ -81,7 +82,7 @@ public final class MemoryHost implements Host {
    * Identifies this run of the host. A process that reconnects compares it, and so never mistakes
    * the empty registers of a restarted host for those it knew.
    */
-  private final long incarnation = new SecureRandom().nextLong() | 1;
+  private final long incarnation = Authentication.unique();
 
   private final Connections connections = Connections.open();
   private final long listening;
@@ -586,7 +587,7 @@ public final class MemoryHost implements Host {
           "memory {} refuses process {}: a newer run of that process has already connected",
           number,
           peer.process);
-      Value refusal = Handshake.refusal(peer.transcript(false), newest.epoch());
+      Value refusal = Authentication.refusal(peer.transcript(false), newest.epoch());
       peer.refuse(newest.epoch(), authentication.prove(refusal));
       return;
     }

@@ -66,6 +66,7 @@ public final class VerbsMachine implements RunningMachine {
       SplittableRandom random =
           settings.seed == null ? new SplittableRandom() : new SplittableRandom(settings.seed);
       for (int process = 1; process <= settings.processes; process++) {
+        int self = process;
         processes.add(
             new VerbsProcess(
                 process,
@@ -73,7 +74,7 @@ public final class VerbsMachine implements RunningMachine {
                 settings.earlierRuns(),
                 settings.address,
                 addresses,
-                (own, channel) -> links.channel(own.self(), channel),
+                channel -> links.channel(self, channel),
                 authentication.apply(process),
                 random.split(),
                 settings.signers == null ? null : settings.signers.apply(process),

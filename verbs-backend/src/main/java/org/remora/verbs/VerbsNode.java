@@ -11,7 +11,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Coin;
@@ -25,6 +24,7 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.remote.LinkOwner;
 import org.remora.verbs.channel.ChannelLinks;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.channel.Transport;
@@ -87,7 +87,7 @@ public final class VerbsNode implements Node {
               group.processes().size(),
               listening,
               settings.authentication(),
-              process::execute,
+              LinkOwner.of(process.loop(), process.costs),
               ChannelLinks.Settings.DEFAULT);
     } catch (IOException | RuntimeException e) {
       process.abandon();
@@ -369,50 +369,7 @@ public final class VerbsNode implements Node {
     links.close();
   }
 
-  /** A channel that counts the messages sent, and sends nothing once the process has stopped. */
-  private Links channel(VerbsProcess owner, int number) {
-    Links channel = links.links(number);
-    return new Links() {
-      @Override
-      public void send(int to, Value message) {
-        owner.loop().check();
-        if (owner.loop().isStopped()) {
-          return;
-        }
-        if (to != owner.self()) {
-          owner.costs.messages(1, message.length());
-        }
-        channel.send(to, message);
-      }
-
-      @Override
-      public long unreachableNanos(int to) {
-        return channel.unreachableNanos(to);
-      }
-
-      @Override
-      public int messageBytesMax() {
-        return channel.messageBytesMax();
-      }
-
-      @Override
-      public void broadcast(Value message) {
-        for (int to = 1; to <= owner.processes(); to++) {
-          send(to, message);
-        }
-      }
-
-      @Override
-      public void onReceive(Receiver receiver) {
-        owner.loop().check();
-        channel.onReceive(receiver);
-      }
-
-      @Override
-      public void onBreak(IntConsumer listener) {
-        owner.loop().check();
-        channel.onBreak(listener);
-      }
-    };
+  private Links channel(int number) {
+    return links.links(number);
   }
 }

@@ -7,17 +7,16 @@ import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Coin;
@@ -30,6 +29,7 @@ import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.CountingSigner;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LocalCoin;
@@ -64,19 +64,15 @@ final class VerbsProcess implements ProcessContext {
   /** How many bytes of operations on one memory may wait for its connection. */
   private static final long WAITING_BYTES_MAX = 64L << 20;
 
-  /** Provides the message channels of a process. */
-  @FunctionalInterface
-  interface Post {
-    /** Creates a channel of the process; called once per channel. */
-    Links channel(VerbsProcess process, int channel);
-  }
-
   final CostCounter costs = new CostCounter();
   private final int self;
   private final int processes;
   private final EarlierRuns earlierRuns;
   private final InetAddress address;
-  private final Post post;
+
+  /** Returns the process's channel of a number, always the same object. */
+  private final IntFunction<Links> channels;
+
   private final PeerAuthentication authentication;
   private final Coin coin;
   private final @Nullable Signer signer;
@@ -94,7 +90,6 @@ final class VerbsProcess implements ProcessContext {
 
   private final List<InetSocketAddress> hosts;
 
-  private final Map<Integer, Links> channels = new ConcurrentHashMap<>();
   private final CardWaiter waiter;
   private final EventLoop loop;
 
@@ -116,7 +111,7 @@ final class VerbsProcess implements ProcessContext {
       EarlierRuns earlierRuns,
       InetAddress address,
       List<InetSocketAddress> hosts,
-      Post post,
+      IntFunction<Links> channels,
       PeerAuthentication authentication,
       SplittableRandom random,
       @Nullable Signer signer,
@@ -126,7 +121,7 @@ final class VerbsProcess implements ProcessContext {
     this.processes = processes;
     this.earlierRuns = earlierRuns;
     this.address = address;
-    this.post = post;
+    this.channels = channels;
     this.authentication = authentication;
     this.hosts = List.copyOf(hosts);
     Card card = connections.cardAt(address);
@@ -140,11 +135,7 @@ final class VerbsProcess implements ProcessContext {
     this.signer = signer == null ? null : new CountingSigner(signer, costs, loop);
     transport = new VerbsTransport(this, hosts.size());
     memories =
-        new RemoteMemories(
-            transport,
-            hosts.size(),
-            WAITING_BYTES_MAX,
-            new Run(Math.max(1, System.currentTimeMillis()), SEQUENCES.nextLong()));
+        new RemoteMemories(transport, hosts.size(), WAITING_BYTES_MAX, Authentication.newRun());
     for (int memory = 1; memory <= hosts.size(); memory++) {
       firstClients.add(memories.first(memory));
     }
@@ -339,7 +330,7 @@ final class VerbsProcess implements ProcessContext {
 
   @Override
   public Links links(int channel, Function<Value, String> notation) {
-    return channels.computeIfAbsent(channel, c -> post.channel(this, c));
+    return channels.apply(channel);
   }
 
   @Override

@@ -7,6 +7,7 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.memory.remote.Authentication;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.CompletionQueue;
 import org.remora.verbs.nic.ConnectionEvent;
@@ -170,7 +171,7 @@ final class WayConnection {
     Value transcript = transcript(false);
     if (step != Step.PROOF
         || !authentication.verify(
-            member, refused ? Handshake.refusal(transcript, epoch) : transcript, proof)) {
+            member, refused ? Authentication.refusal(transcript, epoch) : transcript, proof)) {
       throw new IOException("the host failed to authenticate as memory " + hello.memory());
     }
     if (refused) {

@@ -60,8 +60,8 @@ class HandshakeTest {
             Handshake.transcript(true, hello, challenge, 16, 18),
             Handshake.transcript(true, hello, challenge, 17, 16),
             Handshake.transcript(true, hello, challenge, 18, 17),
-            Handshake.refusal(said, 1),
-            Handshake.refusal(said, 2));
+            Authentication.refusal(said, 1),
+            Authentication.refusal(said, 2));
     Set<Value> all = new HashSet<>(others);
     all.add(said);
     assertThat(all).hasSize(others.size() + 1);

@@ -1,6 +1,7 @@
 package org.remora.memory.remote;
 
 import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
 import java.security.SecureRandom;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
@@ -9,13 +10,19 @@ import java.util.Collection;
 import java.util.List;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
-/** The parts that all handshakes share: nonces, HMACs and the names in certificates. */
+/**
+ * The parts that all handshakes share: runs, nonces, HMACs, refusals and the names in certificates.
+ */
 public final class Authentication {
   /** The length of a nonce. */
   public static final int NONCE_BYTES = 32;
+
+  /** The longest proof of identity that a handshake over RDMA or channels carries. */
+  public static final int PROOF_BYTES_MAX = 1024;
 
   private static final String HMAC = "HmacSHA256";
 
@@ -25,6 +32,19 @@ public final class Authentication {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   private Authentication() {}
+
+  /**
+   * A number for a session or an incarnation: not 0, and unique except with negligible probability.
+   */
+  public static long unique() {
+    long number = RANDOM.nextLong();
+    return number == 0 ? 1 : number;
+  }
+
+  /** The run of a process that starts now. */
+  public static Run newRun() {
+    return new Run(Math.max(1, System.currentTimeMillis()), unique());
+  }
 
   /** A new nonce that begins with these parts, if any. Its other bytes are unpredictable. */
   public static Value nonce(Value... prefix) {
@@ -51,6 +71,24 @@ public final class Authentication {
     } catch (GeneralSecurityException e) {
       throw new IllegalStateException("this Java runtime lacks HMAC-SHA256", e);
     }
+  }
+
+  /** Compares in constant time, so that the time does not reveal where the values differ. */
+  public static boolean matches(Value expected, Value shown) {
+    return MessageDigest.isEqual(expected.toBytes(), shown.toBytes());
+  }
+
+  /**
+   * The transcript that an end proves its identity over when it refuses the run of the other end.
+   *
+   * @param transcript the transcript of the refusing end
+   * @param epoch that of the newer run
+   */
+  public static Value refusal(Value transcript, long epoch) {
+    return new ValueWriter(transcript.length() + Long.BYTES)
+        .putBytes(transcript)
+        .putLong(epoch)
+        .toValue();
   }
 
   /** The URIs among the subject alternative names of a certificate, in their order. */

@@ -1,13 +1,7 @@
 package org.remora.memory.remote;
 
-import java.util.ArrayDeque;
-import java.util.Map;
-import java.util.Objects;
-import java.util.Queue;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.remora.memory.CostCounter;
 import org.remora.memory.Links;
 import org.remora.memory.Value;
@@ -21,9 +15,6 @@ import org.remora.memory.Value;
  * process loses messages.
  */
 public final class LocalLinks {
-  /** The approximate size of a message in an inbox besides its payload. */
-  private static final int MESSAGE_BYTES = 64;
-
   private final Member[] members;
   private final long waitingBytesMax;
   private final Consumer<String> warnings;
@@ -50,11 +41,9 @@ public final class LocalLinks {
     return members[process - 1].channel(channel);
   }
 
-  private final class Member {
+  private final class Member extends LinkChannels {
     final int self;
     final EventLoop loop;
-    final CostCounter costs;
-    final Map<Integer, Channel> channels = new ConcurrentHashMap<>();
 
     /** The bytes that this process has sent to each process so far. */
     final long[] sent = new long[members.length + 1];
@@ -66,19 +55,23 @@ public final class LocalLinks {
     final AtomicLongArray taken = new AtomicLongArray(members.length + 1);
 
     Member(int self, EventLoop loop, CostCounter costs) {
+      // Early messages need no limit of their own: they count as waiting until they are delivered.
+      super(
+          self,
+          members.length,
+          LinkOwner.of(loop, costs),
+          Integer.MAX_VALUE,
+          Long.MAX_VALUE,
+          warnings);
       this.self = self;
       this.loop = loop;
-      this.costs = costs;
     }
 
-    Channel channel(int number) {
-      // Created by its first message, if that arrives before the receiver is set.
-      return channels.computeIfAbsent(number, n -> new Channel(this, n));
-    }
-
-    void send(Member to, int channel, Value message) {
+    @Override
+    protected void transmit(int number, int channel, Value message) {
+      Member to = members[number - 1];
       if (sent[to.self] - to.taken.get(self) <= waitingBytesMax) {
-        sent[to.self] += message.length() + MESSAGE_BYTES;
+        sent[to.self] += LinkOutbox.sizeOf(message);
         to.loop.put(new Message(to, channel, self, message));
       } else if (!dropped[to.self] && !to.loop.isStopped()) {
         dropped[to.self] = true;
@@ -88,70 +81,19 @@ public final class LocalLinks {
       }
     }
 
-    void took(int from, Value message) {
-      taken.lazySet(from, taken.getPlain(from) + message.length() + MESSAGE_BYTES);
-    }
-  }
-
-  /** One channel of one process. Its state belongs to the event loop. */
-  private final class Channel implements Links {
-    private final Member process;
-    private final int channel;
-    private final Queue<Message> early = new ArrayDeque<>();
-    private @Nullable Receiver receiver;
-
-    Channel(Member process, int channel) {
-      this.process = process;
-      this.channel = channel;
+    @Override
+    protected void transmitToSelf(int channel, Value message) {
+      transmit(self, channel, message);
     }
 
     @Override
-    public void send(int to, Value message) {
-      process.loop.check();
-      Member receiving = members[Objects.checkIndex(to - 1, members.length)];
-      Objects.requireNonNull(message);
-      if (!process.loop.isStopped()) {
-        if (to != process.self) {
-          process.costs.messages(1, message.length());
-        }
-        process.send(receiving, channel, message);
-      }
+    protected long unreachableNanos(int to) {
+      return 0;
     }
 
     @Override
-    public void broadcast(Value message) {
-      for (int to = 1; to <= members.length; to++) {
-        send(to, message);
-      }
-    }
-
-    @Override
-    public void onReceive(Receiver newReceiver) {
-      process.loop.check();
-      receiver = Objects.requireNonNull(newReceiver);
-      if (!early.isEmpty()) {
-        process.loop.put(this::deliverEarly);
-      }
-    }
-
-    private void deliverEarly() {
-      // Only those that are there now: the receiver may send to its own process, or be replaced.
-      for (int left = early.size(); left > 0 && !process.loop.isStopped(); left--) {
-        deliver(early.remove());
-      }
-    }
-
-    private void arrived(Message message) {
-      if (receiver == null) {
-        early.add(message);
-      } else {
-        deliver(message);
-      }
-    }
-
-    private void deliver(Message message) {
-      process.took(message.from, message.value);
-      Objects.requireNonNull(receiver).received(message.from, message.value);
+    protected void delivering(int from, Value message) {
+      taken.lazySet(from, taken.getPlain(from) + LinkOutbox.sizeOf(message));
     }
   }
 
@@ -171,7 +113,7 @@ public final class LocalLinks {
 
     @Override
     public void run() {
-      to.channel(channel).arrived(this);
+      to.arrived(channel, from, value);
     }
   }
 }

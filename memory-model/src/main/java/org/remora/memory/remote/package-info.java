@@ -1,6 +1,6 @@
 /**
  * The parts that the backends with real threads share: the event loop, the client of a remote
- * memory, the encoding of regions, the parts of handshakes, and the links within one JVM. For
+ * memory, the encoding of regions, the parts of handshakes, and the links between processes. For
  * Remora's own modules; applications do not use it.
  */
 @NullMarked

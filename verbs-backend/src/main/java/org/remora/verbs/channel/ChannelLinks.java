@@ -4,15 +4,12 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.CancelledKeyException;
 import java.nio.channels.ClosedSelectorException;
-import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -21,6 +18,13 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Links;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.Backoff;
+import org.remora.memory.remote.LinkChannels;
+import org.remora.memory.remote.LinkInbox;
+import org.remora.memory.remote.LinkOutbox;
+import org.remora.memory.remote.LinkOwner;
+import org.remora.memory.remote.LinkRefusals;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,8 +57,8 @@ public final class ChannelLinks implements AutoCloseable {
    * @param bytesMax the most bytes of unacknowledged messages to one peer, and of messages from one
    *     sender that wait here for a receiver
    * @param greetingMillis the time limit for two processes to authenticate each other
-   * @param retryMillis the wait before the first attempt to reconnect; doubled each time, up to 64
-   *     times as much
+   * @param retryMillis the longest wait before the first attempt to reconnect; doubled each time,
+   *     up to 64 times as much
    */
   public record Settings(
       ChannelOptions channels, long bytesMax, int greetingMillis, int retryMillis) {
@@ -73,10 +77,10 @@ public final class ChannelLinks implements AutoCloseable {
                     ? "greetingMillis must be at least 1, not " + greetingMillis
                     : "retryMillis must be at least 1, not " + retryMillis);
       }
-      if (channels.messageBytesMax() < LinkMessage.PROOF_BYTES_MAX + 64) {
+      if (channels.messageBytesMax() < Authentication.PROOF_BYTES_MAX + 64) {
         throw new IllegalArgumentException(
             "messageBytesMax is too small for the handshake: the minimum is "
-                + (LinkMessage.PROOF_BYTES_MAX + 64));
+                + (Authentication.PROOF_BYTES_MAX + 64));
       }
     }
   }
@@ -103,23 +107,9 @@ public final class ChannelLinks implements AutoCloseable {
   /** The state kept for one other process. */
   private static final class Peer {
     final LinkOutbox outbox;
+    final LinkInbox inbox;
+    final Backoff backoff;
     @Nullable LinkConnection connection;
-
-    /** The newest run of the process that was admitted. */
-    Run run = Run.UNNUMBERED;
-
-    long incarnation;
-    long received;
-    long acknowledged;
-
-    /** The bytes of the messages received since the last ACK to the peer. */
-    long unacknowledgedBytes;
-
-    /** Whether messages were dropped, which is logged once until half of the room is free. */
-    boolean dropping;
-
-    /** Whether the process has refused this run, because it knows a newer one. */
-    boolean refusing;
 
     /** The connection attempt in progress, if this end makes the connection. */
     @Nullable LinkConnection attempt;
@@ -127,11 +117,16 @@ public final class ChannelLinks implements AutoCloseable {
     /** When the last connection ended; before the first, when the links were opened. */
     long lostAt = System.nanoTime();
 
-    long retryNanos;
-    int retries;
+    /** The earliest time of the next connection attempt. */
+    long retryAt = lostAt;
 
-    Peer(long bytesMax) {
-      outbox = new LinkOutbox(bytesMax);
+    Peer(int self, int number, Settings settings) {
+      outbox = new LinkOutbox(self, number, settings.bytesMax(), LOG::warn);
+      inbox = new LinkInbox(ACKNOWLEDGE_EVERY, settings.bytesMax() / ACKNOWLEDGED_PART + 1);
+      long retryNanos = TimeUnit.MILLISECONDS.toNanos(settings.retryMillis());
+      backoff =
+          new Backoff(
+              retryNanos, retryNanos << RETRY_DOUBLINGS_MAX, new SplittableRandom()::nextLong);
     }
   }
 
@@ -145,19 +140,7 @@ public final class ChannelLinks implements AutoCloseable {
   private final RdmaSelector selector;
   private final RdmaServerChannel server;
   private final Thread thread;
-  private final Map<Integer, LinkEndpoint> endpoints = new ConcurrentHashMap<>();
-
-  /**
-   * Bytes of the messages that wait for a receiver, on all channels, by sender. Belongs to the
-   * event loop.
-   */
-  private final long[] earlyBytes;
-
-  /**
-   * Senders whose waiting messages have overflowed, so that this is logged once each. Belongs to
-   * the event loop.
-   */
-  private final boolean[] unheard;
+  private final LinkChannels channels;
 
   /**
    * Guards the fields below. Lock order: a holder may take the selector's lock, but not the other
@@ -166,6 +149,7 @@ public final class ChannelLinks implements AutoCloseable {
   private final ReentrantLock lock = new ReentrantLock();
 
   private final Peer[] peers;
+  private final LinkRefusals refusals;
   private final Set<LinkConnection> strangers = new LinkedHashSet<>();
   private List<InetSocketAddress> addresses = List.of();
 
@@ -198,11 +182,11 @@ public final class ChannelLinks implements AutoCloseable {
     this.authentication = Objects.requireNonNull(authentication);
     this.process = Objects.requireNonNull(process);
     this.settings = settings;
-    earlyBytes = new long[processes + 1];
-    unheard = new boolean[processes + 1];
+    channels = new Channels();
+    refusals = new LinkRefusals(processes);
     peers = new Peer[processes + 1];
     for (int p = 0; p <= processes; p++) {
-      peers[p] = new Peer(settings.bytesMax());
+      peers[p] = new Peer(self, p, settings);
     }
     selector = transport.openSelector(settings.channels());
     try {
@@ -249,7 +233,7 @@ public final class ChannelLinks implements AutoCloseable {
   public void start(List<InetSocketAddress> all) {
     start(
         all,
-        new Run(Math.max(1, System.currentTimeMillis()), new SecureRandom().nextLong()),
+        Authentication.newRun(),
         () ->
             LOG.error(
                 "process {} was started again, so this older run closes its connections"
@@ -295,11 +279,7 @@ public final class ChannelLinks implements AutoCloseable {
    * loop.
    */
   public Links links(int channel) {
-    return endpoint(channel);
-  }
-
-  private LinkEndpoint endpoint(int channel) {
-    return endpoints.computeIfAbsent(channel, c -> new LinkEndpoint(this, c, process));
+    return channels.channel(channel);
   }
 
   /** The number of connected and authenticated peers. */
@@ -330,7 +310,7 @@ public final class ChannelLinks implements AutoCloseable {
     }
   }
 
-  // Called by endpoints and connections.
+  // Called by connections.
 
   int self() {
     return self;
@@ -348,20 +328,13 @@ public final class ChannelLinks implements AutoCloseable {
     return run;
   }
 
-  /** The newest run of a peer that was admitted. */
-  Run newestOf(int peer) {
-    return peers[peer].run;
+  LinkInbox inboxOf(int peer) {
+    return peers[peer].inbox;
   }
 
-  /**
-   * Called when a peer proves that it knows a newer run of this process. Processes may lie, but
-   * algorithms that tolerate lies assume that less than half of the processes lie. So a statement
-   * of more than half of the others is true.
-   */
+  /** Called when a peer proves that it knows a newer run of this process. */
   void refusedBy(int peer) {
-    peers[peer].refusing = true;
-    long refusing = Arrays.stream(peers).filter(p -> p.refusing).count();
-    if (2 * refusing > processes - 1 && !closed) {
+    if (refusals.refusedBy(peer) && !closed) {
       closed = true;
       replaced.run();
     }
@@ -375,88 +348,42 @@ public final class ChannelLinks implements AutoCloseable {
     return authentication.verify(peer, transcript, proof);
   }
 
-  /**
-   * Handles a received message; on the event loop.
-   *
-   * <p>Messages without a receiver are limited per sender, over all channels together, because a
-   * flooding sender may name any number of channels. So a flood takes bounded memory, and only the
-   * flooder loses messages.
-   */
-  void arrived(int channel, int from, Value message) {
-    LinkEndpoint known = endpoints.get(channel);
-    if (known == null || !known.receives()) {
-      long bytes = LinkEndpoint.earlyBytes(message);
-      if (bytes > settings.bytesMax() - earlyBytes[from]) {
-        if (!unheard[from]) {
-          unheard[from] = true;
-          LOG.warn(
-              "this process drops messages from process {}: no receiver is"
-                  + " registered for channel {}",
-              from,
-              channel);
-        }
-        return;
-      }
-      earlyBytes[from] += bytes;
-    }
-    endpoint(channel).arrived(from, message);
-  }
-
-  /** Called when a waiting message gets its receiver; on the event loop. */
-  void delivered(int from, long bytes) {
-    earlyBytes[from] -= bytes;
-  }
-
-  /** The number of messages received from this incarnation of a peer. */
-  long receivedFrom(int peer, long peerIncarnation) {
-    return peers[peer].incarnation == peerIncarnation ? peers[peer].received : 0;
-  }
-
   long nextTo(int peer) {
-    return peers[peer].outbox.next();
+    return peers[peer].outbox.first();
   }
 
-  long unreachableNanos(int to) {
-    lock.lock();
-    try {
-      return to == self || peers[to].connection != null ? 0 : System.nanoTime() - peers[to].lostAt;
-    } finally {
-      lock.unlock();
+  /** The process's side of the links; called on the event loop. */
+  private final class Channels extends LinkChannels {
+    Channels() {
+      super(
+          self,
+          processes,
+          LinkOwner.of(process),
+          settings.channels().messageBytesMax() - LinkMessage.DATA_HEADER_BYTES,
+          settings.bytesMax(),
+          LOG::warn);
     }
-  }
 
-  int messageBytesMax() {
-    return settings.channels().messageBytesMax() - LinkMessage.DATA_HEADER_BYTES;
-  }
-
-  /** Sends a message; called on the event loop. */
-  void send(int to, int channel, Value message) {
-    if (to < 1 || to > processes) {
-      throw new IndexOutOfBoundsException("process " + to + " is not in 1.." + processes);
-    }
-    if (message.length() > messageBytesMax()) {
-      throw new IllegalArgumentException(
-          "a message of "
-              + message.length()
-              + " bytes is too long; the limit between processes is "
-              + messageBytesMax()
-              + " bytes");
-    }
-    lock.lock();
-    try {
-      Peer peer = peers[to];
-      if (peer.outbox.add(channel, message)) {
-        flush(peer);
-      } else if (!peer.dropping) {
-        peer.dropping = true;
-        LOG.warn(
-            "process {} drops messages to process {}: too many earlier messages"
-                + " are not acknowledged yet",
-            self,
-            to);
+    @Override
+    protected void transmit(int to, int channel, Value message) {
+      lock.lock();
+      try {
+        if (peers[to].outbox.add(channel, message)) {
+          flush(peers[to]);
+        }
+      } finally {
+        lock.unlock();
       }
-    } finally {
-      lock.unlock();
+    }
+
+    @Override
+    protected long unreachableNanos(int to) {
+      lock.lock();
+      try {
+        return peers[to].connection != null ? 0 : System.nanoTime() - peers[to].lostAt;
+      } finally {
+        lock.unlock();
+      }
     }
   }
 
@@ -469,13 +396,9 @@ public final class ChannelLinks implements AutoCloseable {
       return;
     }
     try {
-      boolean all = connection.flush(peer.outbox, peer.received);
-      if (all
-          && (peer.received - peer.acknowledged >= ACKNOWLEDGE_EVERY
-              || peer.unacknowledgedBytes > settings.bytesMax() / ACKNOWLEDGED_PART)) {
-        all = connection.acknowledge(peer.received);
-        peer.acknowledged = peer.received;
-        peer.unacknowledgedBytes = 0;
+      boolean all = connection.flush(peer.outbox, peer.inbox.received());
+      if (all && peer.inbox.isAcknowledgementDue()) {
+        all = connection.acknowledge(peer.inbox.acknowledge());
       }
       await(connection, all);
     } catch (IOException | CancelledKeyException broken) {
@@ -510,20 +433,12 @@ public final class ChannelLinks implements AutoCloseable {
     if (before != null) {
       before.channel.close();
     }
-    peer.run = connection.run();
-    peer.refusing = false;
-    if (peer.incarnation != connection.incarnation()) {
-      peer.incarnation = connection.incarnation();
-      peer.received = 0;
-    }
-    // The peer does not resend what a previous run of this process had acknowledged.
-    peer.received = Math.max(peer.received, Math.max(proof.next(), 1) - 1);
-    peer.acknowledged = peer.received;
-    peer.unacknowledgedBytes = 0;
+    refusals.admittedBy(connection.peer);
+    peer.inbox.admit(connection.run(), connection.incarnation(), proof.next());
     peer.connection = connection;
     peer.attempt = null;
-    peer.retries = 1;
-    peer.retryNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(settings.retryMillis());
+    peer.backoff.reset();
+    peer.retryAt = System.nanoTime() + peer.backoff.next();
     flush(peer);
     return true;
   }
@@ -568,7 +483,7 @@ public final class ChannelLinks implements AutoCloseable {
       for (int to = 1; to <= processes; to++) {
         Peer peer = peers[to];
         if (to != self && peer.connection == null && peer.attempt == null) {
-          long wait = peer.retries == 0 ? 0 : peer.retryNanos - now;
+          long wait = peer.retryAt - now;
           if (wait <= 0) {
             connect(to, peer, now);
             wait = TimeUnit.MILLISECONDS.toNanos(settings.retryMillis());
@@ -583,11 +498,7 @@ public final class ChannelLinks implements AutoCloseable {
   }
 
   private void connect(int to, Peer peer, long now) throws IOException {
-    long wait =
-        TimeUnit.MILLISECONDS.toNanos(settings.retryMillis())
-            << Math.min(peer.retries, RETRY_DOUBLINGS_MAX);
-    peer.retries++;
-    peer.retryNanos = now + wait;
+    peer.retryAt = now + peer.backoff.next();
     if (to > self) {
       leaveToPeer(peer, now);
     }
@@ -607,8 +518,7 @@ public final class ChannelLinks implements AutoCloseable {
 
   /** Gives a peer with a higher number the time to make the connection itself. */
   private void leaveToPeer(Peer peer, long now) {
-    peer.retries = 1;
-    peer.retryNanos = deadline(now);
+    peer.retryAt = deadline(now);
   }
 
   private long deadline(long now) {
@@ -642,10 +552,9 @@ public final class ChannelLinks implements AutoCloseable {
     for (Delivery delivery : deliveries) {
       process.execute(
           () -> {
-            arrived(delivery.data.channel(), delivery.from, delivery.data.payload());
-            delivery.lent
-                .close(); // Releasing it only now limits what the peer can send ahead of the event
-            // loop.
+            channels.arrived(delivery.data.channel(), delivery.from, delivery.data.payload());
+            // Releasing it only now limits what the peer can send ahead of the event loop.
+            delivery.lent.close();
           });
     }
   }
@@ -695,13 +604,14 @@ public final class ChannelLinks implements AutoCloseable {
         Peer peer = peers[connection.peer];
         if (!peer.outbox.acknowledged(data.received())) {
           problem = "the peer acknowledged messages that were never sent";
-        } else if (data.sequence() == peer.received + 1) {
-          peer.received++;
-          peer.unacknowledgedBytes += data.payload().length();
-          deliveries.add(new Delivery(data, connection.peer, next));
-          keeps = true;
-        } else if (data.sequence() > peer.received) {
-          problem = "the peer skipped sequence numbers";
+        } else {
+          LinkInbox.Arrival arrival = peer.inbox.arrived(data.sequence(), data.payload().length());
+          if (arrival == LinkInbox.Arrival.NEXT) {
+            deliveries.add(new Delivery(data, connection.peer, next));
+            keeps = true;
+          } else if (arrival == LinkInbox.Arrival.GAP) {
+            problem = "the peer skipped sequence numbers";
+          }
         }
       } else if (!(message instanceof LinkMessage.Ack ack)
           || !peers[connection.peer].outbox.acknowledged(ack.received())) {
@@ -719,9 +629,7 @@ public final class ChannelLinks implements AutoCloseable {
       return ending.reason();
     }
     if (connection.isProved()) {
-      Peer peer = peers[connection.peer];
-      peer.dropping &= peer.outbox.isHalfFull();
-      flush(peer);
+      flush(peers[connection.peer]);
     } else {
       await(connection, connection.flushSmall());
     }
@@ -750,7 +658,7 @@ public final class ChannelLinks implements AutoCloseable {
   /** Outside the lock, because the executor is foreign code. */
   private void reportBreaks() {
     for (int peer : broken) {
-      process.execute(() -> endpoints.values().forEach(endpoint -> endpoint.broken(peer)));
+      process.execute(() -> channels.broken(peer));
     }
     broken.clear();
   }

@@ -8,6 +8,9 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.LinkInbox;
+import org.remora.memory.remote.LinkOutbox;
 
 /**
  * One end of a connection between two processes. The connection carries a handshake first, and then
@@ -88,18 +91,19 @@ final class LinkConnection {
 
   private void sayProof() throws IOException {
     Value proof = links.prove(transcript(connecting));
-    long received = links.receivedFrom(peer, incarnation());
+    long received = links.inboxOf(peer).receivedOf(incarnation());
     put(new LinkMessage.Proof(proof, received, links.nextTo(peer)).encode());
   }
 
   /** Refuses the run of the peer if a newer one was admitted; returns whether it did. */
   private boolean refuses() throws IOException {
-    Run newest = links.newestOf(peer);
-    if (run().compareTo(newest) >= 0) {
+    LinkInbox inbox = links.inboxOf(peer);
+    if (!inbox.refuses(run())) {
       return false;
     }
+    Run newest = inbox.run();
     refused = true;
-    Value proof = links.prove(LinkMessage.refusal(transcript(connecting), newest.epoch()));
+    Value proof = links.prove(Authentication.refusal(transcript(connecting), newest.epoch()));
     put(new LinkMessage.Replaced(proof, newest.epoch()).encode());
     return true;
   }
@@ -155,7 +159,7 @@ final class LinkConnection {
       return null;
     }
     if (message instanceof LinkMessage.Replaced replaced && theirs != null) {
-      Value refusal = LinkMessage.refusal(transcript(!connecting), replaced.epoch());
+      Value refusal = Authentication.refusal(transcript(!connecting), replaced.epoch());
       if (!links.verify(peer, refusal, replaced.proof())) {
         return "the peer failed to authenticate as process " + peer;
       }
@@ -186,9 +190,15 @@ final class LinkConnection {
       return false;
     }
     while (true) {
-      ByteBuffer next = rest != null ? rest : outbox.poll(received);
+      ByteBuffer next = rest;
       if (next == null) {
-        return true;
+        LinkOutbox.Message message = outbox.poll();
+        if (message == null) {
+          return true;
+        }
+        next =
+            new LinkMessage.Data(received, message.number(), message.channel(), message.payload())
+                .encode();
       }
       rest = next;
       if (!channel.write(next)) {

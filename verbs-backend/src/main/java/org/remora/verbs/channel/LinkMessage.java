@@ -19,14 +19,8 @@ sealed interface LinkMessage {
   /** The length of a nonce. */
   int NONCE_BYTES = Authentication.NONCE_BYTES;
 
-  /** Limit on the length of a proof. */
-  int PROOF_BYTES_MAX = 1024;
-
   /** The length of DATA without its payload. */
   int DATA_HEADER_BYTES = 1 + 2 * Long.BYTES + Integer.BYTES;
-
-  /** The offset of the acknowledgement in DATA. */
-  int DATA_RECEIVED_AT = 1;
 
   /**
    * Names the sender and the receiver.
@@ -94,7 +88,7 @@ sealed interface LinkMessage {
   /**
    * Refuses a run of the receiver, because the sender has admitted a newer one.
    *
-   * @param proof proves the identity of the sender, over {@link #refusal}
+   * @param proof proves the identity of the sender, over {@link Authentication#refusal}
    * @param epoch that of the newer run
    */
   record Replaced(Value proof, long epoch) implements LinkMessage {
@@ -139,7 +133,7 @@ sealed interface LinkMessage {
     long received = in.takeLong();
     long next = in.takeLong();
     Value proof = in.takeValue();
-    return proof.length() <= PROOF_BYTES_MAX && !proof.isBottom()
+    return proof.length() <= Authentication.PROOF_BYTES_MAX && !proof.isBottom()
         ? new Proof(proof, received, next)
         : null;
   }
@@ -147,7 +141,7 @@ sealed interface LinkMessage {
   private static @Nullable LinkMessage replaced(ValueReader in) {
     long epoch = in.takeLong();
     Value proof = in.takeValue();
-    return proof.length() <= PROOF_BYTES_MAX && !proof.isBottom()
+    return proof.length() <= Authentication.PROOF_BYTES_MAX && !proof.isBottom()
         ? new Replaced(proof, epoch)
         : null;
   }
@@ -166,14 +160,6 @@ sealed interface LinkMessage {
         .putByte(connected ? 1 : 2)
         .putValue(one)
         .putValue(other)
-        .toValue();
-  }
-
-  /** The transcript that an end proves its identity over when it refuses the run of the other. */
-  static Value refusal(Value transcript, long epoch) {
-    return new ValueWriter(transcript.length() + Long.BYTES)
-        .putBytes(transcript)
-        .putLong(epoch)
         .toValue();
   }
 }

@@ -1,6 +1,5 @@
 package org.remora.verbs.channel;
 
-import java.security.MessageDigest;
 import java.util.Objects;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
@@ -89,7 +88,7 @@ public interface PeerAuthentication {
 
       @Override
       public boolean verify(int member, Value transcript, Value proof) {
-        return MessageDigest.isEqual(code(member, transcript).toBytes(), proof.toBytes());
+        return Authentication.matches(code(member, transcript), proof);
       }
 
       private Value code(int member, Value transcript) {

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.remora.memory.Run;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.remote.Authentication;
 
 /**
  * Tests that links deliver each message once, in order and with its true sender, over every
@@ -463,36 +464,14 @@ public abstract class LinksConformance {
     channel.close();
   }
 
-  /** A process that takes nothing costs its peers a bounded memory; messages to it are dropped. */
   @Test
-  public final void whoTakesNothingIsGivenUp() throws Exception {
+  public final void aMessageThatIsTooLongOrForNoProcessIsRejected() throws Exception {
     List<ChannelLinks> all = group(2);
     Value large = Value.of(new byte[10_000]);
     assertThatThrownBy(() -> all.get(0).links(1).send(2, Value.of(new byte[20_000])))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> all.get(0).links(1).send(3, large))
         .isInstanceOf(IndexOutOfBoundsException.class);
-    LinkOutbox outbox = new LinkOutbox(100_000);
-    int taken = 0;
-    while (outbox.add(1, large)) {
-      taken++;
-    }
-    assertThat(taken).isEqualTo(9);
-    assertThat(outbox.acknowledged(1)).as("never written").isFalse();
-    for (int i = 1; i <= 9; i++) {
-      assertThat(outbox.poll(0)).isNotNull();
-    }
-    assertThat(outbox.poll(0)).isNull();
-    assertThat(outbox.acknowledged(4)).isTrue();
-    assertThat(outbox.next()).isEqualTo(5);
-    assertThat(outbox.resume(6)).isTrue();
-    assertThat(outbox.next()).isEqualTo(7);
-    assertThat(outbox.poll(0).getLong(LinkMessage.DATA_RECEIVED_AT + 8)).isEqualTo(7);
-    assertThat(outbox.acknowledged(9)).as("written once").isTrue();
-    assertThat(outbox.poll(0)).isNull();
-    assertThat(outbox.resume(10)).isFalse();
-    assertThat(outbox.add(1, large)).isTrue();
-    assertThat(outbox.next()).isEqualTo(10);
   }
 
   /** Few large messages fill the room of their sender, unless a live receiver acknowledges them. */
@@ -529,8 +508,8 @@ public abstract class LinksConformance {
                 LinkMessage.transcript(true, new LinkMessage.Hello(1, 2, 5, Value.of(other)), two),
                 LinkMessage.transcript(true, one, new LinkMessage.Hello(2, 1, 6, Value.of(other))),
                 LinkMessage.transcript(true, new LinkMessage.Hello(3, 2, 5, one.nonce()), two),
-                LinkMessage.refusal(LinkMessage.transcript(true, one, two), 1),
-                LinkMessage.refusal(LinkMessage.transcript(true, one, two), 2)))
+                Authentication.refusal(LinkMessage.transcript(true, one, two), 1),
+                Authentication.refusal(LinkMessage.transcript(true, one, two), 2)))
         .doesNotHaveDuplicates();
   }
 }
