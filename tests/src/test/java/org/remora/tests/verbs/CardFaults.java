@@ -3,6 +3,9 @@ package org.remora.tests.verbs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Path;
+import java.nio.file.Files;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -250,6 +253,33 @@ class CardFaults {
     } finally {
       System.setErr(before);
     }
+  }
+
+  /** A host behind a card loses its contents at every restart. */
+  @Test
+  void aHostWithAnIncarnationFileStartsOnlyOnce(@TempDir Path directory) throws Exception {
+    Path file = directory.resolve("incarnation");
+    InetSocketAddress address;
+    try (MemoryHost other = host(new InetSocketAddress(Pair.address(), 0)).start()) {
+      address = other.address();
+      assertThatThrownBy(host(address).incarnationFile(file)::start).isInstanceOf(IOException.class);
+      assertThat(file).as("the record of a start that failed").doesNotExist();
+    }
+    try (MemoryHost first = host(address).incarnationFile(file).start()) {
+      assertThat(file).content().contains(Long.toHexString(first.incarnation()));
+    }
+    String recorded = Files.readString(file);
+
+    assertThatThrownBy(host(address).incarnationFile(file)::start)
+        .isInstanceOf(IOException.class)
+        .hasMessageContainingAll("memory 1 has lost its contents", file.toString());
+
+    assertThat(file).hasContent(recorded);
+    host(address).start().close(); // the refused host has left its address
+  }
+
+  private static MemoryHost.Settings host(InetSocketAddress address) {
+    return MemoryHost.of(1, 2, address).authentication(PeerAuthentication.none());
   }
 
   /** A card that has failed ends the host and the processes that use it, as a crash does. */
