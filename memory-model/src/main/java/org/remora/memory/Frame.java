@@ -50,14 +50,24 @@ public final class Frame {
   }
 
   /**
-   * As {@link #decode(Value)}, for a register of {@code bytes} bytes at index {@code at}. Does not
-   * copy the stale bytes.
+   * As {@link #decode(Value)}, for a register of {@code bytes} bytes at index {@code at}. Allocates
+   * only the value.
    */
   public static @Nullable Value decode(ByteBuffer source, int at, int bytes) {
-    int length = bytes < HEADER_BYTES ? -1 : bigEndian(source.getInt(at), source);
-    return length < 0 || length > bytes - HEADER_BYTES
-        ? null
-        : decode(Value.copyOf(source, at, HEADER_BYTES + length));
+    if (bytes < HEADER_BYTES) {
+      return null;
+    }
+    int length = bigEndian(source.getInt(at), source);
+    int checksum = bigEndian(source.getInt(at + Integer.BYTES), source);
+    if (length == 0 && checksum == 0) {
+      return Value.BOTTOM;
+    }
+    if (length < 0 || length > bytes - HEADER_BYTES) {
+      return null;
+    }
+    // The copy is checked, not the source: the source may change meanwhile.
+    Value value = Value.copyOf(source, at + HEADER_BYTES, length);
+    return checksum(value) == checksum ? value : null;
   }
 
   /**

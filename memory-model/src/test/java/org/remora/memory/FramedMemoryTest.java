@@ -3,6 +3,8 @@ package org.remora.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.ByteOrder;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -159,6 +161,22 @@ final class FramedMemoryTest {
     assertThat(framed.registerBytes()).isEqualTo(16 + Frame.HEADER_BYTES);
     assertThat(framed.notation().apply(Frame.encode(RED))).isEqualTo("red");
     assertThat(framed.notation().apply(TORN)).isEqualTo("torn");
+  }
+
+  @Test
+  void aRegisterInABufferIsDecodedLikeOneInAValue() {
+    SplittableRandom random = new SplittableRandom(1);
+    for (int i = 0; i < 2_000; i++) {
+      byte[] register = i % 10 == 0 ? new byte[48] : register(Frame.encode(randomValue(random)));
+      if (random.nextBoolean()) {
+        register[random.nextInt(16)] ^= (byte) (1 << random.nextInt(8));
+      }
+      int bytes = random.nextBoolean() ? 48 : random.nextInt(48);
+      ByteBuffer buffer = ByteBuffer.allocate(3 + bytes).put(3, register, 0, bytes);
+      buffer.order(random.nextBoolean() ? ByteOrder.BIG_ENDIAN : ByteOrder.LITTLE_ENDIAN);
+      assertThat(Frame.decode(buffer, 3, bytes))
+          .isEqualTo(Frame.decode(Value.of(register).slice(0, bytes)));
+    }
   }
 
   private static Value randomValue(SplittableRandom random) {

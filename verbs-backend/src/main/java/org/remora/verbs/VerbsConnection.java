@@ -70,7 +70,7 @@ final class VerbsConnection implements RemoteConnection {
   private final ByteBuffer out = ByteBuffer.allocate(Wire.BYTES_MAX);
 
   /** The regions as the host has described them on this connection. */
-  private final Map<Integer, Geometry> regions = new HashMap<>();
+  private final Geometries regions = new Geometries();
 
   /** Requests to the host in flight, by ticket. */
   private final Map<Integer, VerbsOperation> requests = new HashMap<>();
@@ -305,9 +305,7 @@ final class VerbsConnection implements RemoteConnection {
       waiting.add(operation);
       return;
     }
-    List<Value> found = operation.takeValues();
-    client.ended(
-        operation, Outcome.ACK, found.isEmpty() ? Value.BOTTOM : found.get(0), found, before, "");
+    client.ended(operation, Outcome.ACK, operation.takeValue(), operation.takeValues(), before, "");
   }
 
   private void ended(VerbsOperation operation, Outcome outcome) {
@@ -520,7 +518,7 @@ final class VerbsConnection implements RemoteConnection {
     int ticket = in.getInt();
     boolean changed = in.get() != 0;
     Geometry geometry = known(Wire.takeGeometry(in));
-    regions.put(geometry.region(), geometry);
+    regions.put(geometry);
     VerbsOperation operation = requests.remove(ticket);
     if (operation == null) {
       return () -> {};

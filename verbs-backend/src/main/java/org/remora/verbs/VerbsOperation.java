@@ -1,5 +1,7 @@
 package org.remora.verbs;
 
+import java.util.RandomAccess;
+import java.util.AbstractList;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -27,8 +29,11 @@ final class VerbsOperation extends Operation {
   /** How many registers the work request reads. */
   int part;
 
-  /** For each register of a read, the last value that was not torn; ⊥ if there was none. */
+  /** For each register of a range, the last value that was not torn; ⊥ if there was none. */
   private Value[] found = NOTHING;
+
+  /** The same for a read of one register, which needs no array. */
+  private Value single = Value.BOTTOM;
 
   /** How many registers the present pass over them has read, and whether one was torn. */
   private int read;
@@ -38,7 +43,8 @@ final class VerbsOperation extends Operation {
 
   /** Prepares the slot for an operation that has not been posted yet. */
   void begin() {
-    found = isRead() ? new Value[count] : NOTHING;
+    single = Value.BOTTOM;
+    found = kind == Kind.READ_RANGE ? new Value[count] : NOTHING;
     Arrays.fill(found, Value.BOTTOM);
     read = 0;
     torn = false;
@@ -71,6 +77,8 @@ final class VerbsOperation extends Operation {
               : Frame.decode(bytes, at, posted.registerBytes());
       if (value == null) {
         torn = true;
+      } else if (kind == Kind.READ) {
+        single = value;
       } else {
         found[read + i] = value;
       }
@@ -85,11 +93,37 @@ final class VerbsOperation extends Operation {
     return read == count;
   }
 
-  /** Removes the values of a complete read; none for other operations. */
+  /** Removes the value of a complete read of one register; ⊥ for other operations. */
+  Value takeValue() {
+    Value value = single;
+    single = Value.BOTTOM;
+    return value;
+  }
+
+  /** Removes the values of a complete read of a range; none for other operations. */
   List<Value> takeValues() {
-    List<Value> values = List.of(found);
+    List<Value> values = found.length == 0 ? List.of() : new Values(found);
     found = NOTHING;
     return values;
+  }
+
+  /** An unmodifiable list that owns its array. {@link List#of} would copy the array. */
+  private static final class Values extends AbstractList<Value> implements RandomAccess {
+    private final Value[] values;
+
+    Values(Value[] values) {
+      this.values = values;
+    }
+
+    @Override
+    public Value get(int index) {
+      return values[index];
+    }
+
+    @Override
+    public int size() {
+      return values.length;
+    }
   }
 
   boolean isRead() {

@@ -1,0 +1,39 @@
+package org.remora.verbs;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The regions that a host has described on one connection, by number. Every operation looks its
+ * region up here, and a map would allocate an {@link Integer} for each number above 127.
+ */
+final class Geometries {
+  /** The first {@link #size} are in use, sorted. */
+  private int[] numbers = new int[2];
+
+  private Geometry[] geometries = new Geometry[2];
+  private int size;
+
+  /** The latest description of a region; null if there is none. */
+  @Nullable Geometry get(int region) {
+    int at = Arrays.binarySearch(numbers, 0, size, region);
+    return at < 0 ? null : geometries[at];
+  }
+
+  /** Adds a description, or replaces that of the same region. */
+  void put(Geometry geometry) {
+    int at = Arrays.binarySearch(numbers, 0, size, geometry.region());
+    if (at < 0) {
+      at = -at - 1;
+      if (size == numbers.length) {
+        numbers = Arrays.copyOf(numbers, 2 * size);
+        geometries = Arrays.copyOf(geometries, 2 * size);
+      }
+      System.arraycopy(numbers, at, numbers, at + 1, size - at);
+      System.arraycopy(geometries, at, geometries, at + 1, size - at);
+      numbers[at] = geometry.region();
+      size++;
+    }
+    geometries[at] = geometry;
+  }
+}

@@ -1,0 +1,25 @@
+package org.remora.verbs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+
+class GeometriesTest {
+  @Test
+  void itBehavesLikeAMap() {
+    SplittableRandom random = new SplittableRandom(1);
+    Geometries geometries = new Geometries();
+    Map<Integer, Geometry> expected = new HashMap<>();
+    for (int i = 0; i < 100; i++) {
+      Geometry geometry = Geometry.none(random.nextInt(50));
+      geometries.put(geometry);
+      expected.put(geometry.region(), geometry);
+      for (int region = 0; region < 50; region++) {
+        assertThat(geometries.get(region)).isSameAs(expected.get(region));
+      }
+    }
+  }
+}
