@@ -29,6 +29,7 @@ import org.remora.memory.Value;
 import org.remora.memory.disk.IncarnationFile;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.EventLoop;
+import org.remora.memory.remote.RegionCodec;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.Card;
 import org.remora.verbs.nic.CardFailedException;
@@ -75,7 +76,13 @@ public final class MemoryHost implements Host {
   private static final int PROCESSES_MAX = 0xFFFF;
 
   private final int number;
+
+  /** The host serves processes 1 to this number. */
   private final int processes;
+
+  /** The largest process that a region may name. */
+  private final int namedMax;
+
   private final PeerAuthentication authentication;
 
   /**
@@ -135,7 +142,9 @@ public final class MemoryHost implements Host {
 
   private MemoryHost(Settings settings, int spins) throws IOException {
     number = settings.number;
-    processes = settings.processes;
+    processes = Math.max(settings.processes, settings.growsTo);
+    // A group that grows has regions with room for processes that it may never have.
+    namedMax = settings.growsTo == 0 ? processes : Math.max(processes, RegionCodec.PROCESSES_MAX);
     authentication = settings.authentication();
     InetSocketAddress at = settings.at;
     peers = new HostPeer[processes + 1];
@@ -200,6 +209,7 @@ public final class MemoryHost implements Host {
     private long bytesMax = 1L << 30;
     private int regionsMax = 1_024;
     private @Nullable Path incarnationFile;
+    private int growsTo;
 
     private Settings(int number, int processes, InetSocketAddress at) {
       if (number < 1 || processes < 1 || processes > PROCESSES_MAX) {
@@ -234,6 +244,23 @@ public final class MemoryHost implements Host {
                 + " call Settings.authentication");
       }
       return known;
+    }
+
+    /**
+     * Lets processes be added to the group while the host runs: it serves processes 1 to {@code
+     * processesMax}, and accepts regions that name more. The host stays member {@code processes +
+     * number}, which the processes learn from {@link VerbsNode.Settings#hostsAfter}.
+     *
+     * @throws IllegalArgumentException if that is less than the host's processes, or more than
+     *     65535
+     */
+    public Settings growsTo(int processesMax) {
+      if (processesMax < processes || processesMax > PROCESSES_MAX) {
+        throw new IllegalArgumentException(
+            "growsTo must be in " + processes + ".." + PROCESSES_MAX + ", not " + processesMax);
+      }
+      growsTo = processesMax;
+      return this;
     }
 
     /** The processes that may define regions; none by default. */
@@ -674,7 +701,7 @@ public final class MemoryHost implements Host {
         }
         int before = regions.numbers().size();
         byte how =
-            HostedRegions.isForMore(described, processes)
+            HostedRegions.isForMore(described, namedMax)
                 ? Wire.TOO_FEW
                 : regions.defineFor(peer.process, described);
         if (how != Wire.DONE) {

@@ -71,6 +71,7 @@ public final class VerbsMachine implements RunningMachine {
             new VerbsProcess(
                 process,
                 settings.processes,
+                settings.processes,
                 settings.earlierRuns(),
                 settings.address,
                 addresses,

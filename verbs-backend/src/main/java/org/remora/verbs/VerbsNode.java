@@ -70,6 +70,7 @@ public final class VerbsNode implements Node {
         new VerbsProcess(
             settings.self,
             group.processes().size(),
+            settings.hostsAfter,
             settings.earlierRuns,
             card,
             group.memories(),
@@ -131,10 +132,30 @@ public final class VerbsNode implements Node {
     private @Nullable Long seed;
     private @Nullable Signer signer;
     private EarlierRuns earlierRuns = EarlierRuns.UNKNOWN;
+    private int hostsAfter;
 
     private Settings(int self, Group group) {
       this.self = Objects.checkIndex(self - 1, group.processes().size()) + 1;
       this.group = group;
+      hostsAfter = group.processes().size();
+    }
+
+    /**
+     * The number of processes that the memory hosts were started with, so that the host of memory m
+     * authenticates as member {@code processes + m}. By default it is the size of the group. A
+     * group that grows ({@link MemoryHost.Settings#growsTo}) keeps its number.
+     *
+     * <p>With a key for each member, start the hosts with the most processes that the group may
+     * ever have. A process beyond that number would need the key of a host.
+     *
+     * @throws IllegalArgumentException if it is not positive
+     */
+    public Settings hostsAfter(int processes) {
+      if (processes < 1) {
+        throw new IllegalArgumentException("hostsAfter must be positive, not " + processes);
+      }
+      hostsAfter = processes;
+      return this;
     }
 
     /**

@@ -1,11 +1,11 @@
 package org.remora.verbs;
 
-import java.util.RandomAccess;
-import java.util.AbstractList;
 import java.nio.ByteBuffer;
+import java.util.AbstractList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.RandomAccess;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Frame;
 import org.remora.memory.RegionTable;

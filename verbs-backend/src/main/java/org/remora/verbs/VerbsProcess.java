@@ -67,6 +67,7 @@ final class VerbsProcess implements ProcessContext {
   final CostCounter costs = new CostCounter();
   private final int self;
   private final int processes;
+  private final int hostsAfter;
   private final EarlierRuns earlierRuns;
   private final InetAddress address;
 
@@ -101,6 +102,7 @@ final class VerbsProcess implements ProcessContext {
   /**
    * Creates a process that connects from {@link #start} on.
    *
+   * @param hostsAfter the host of memory m is member {@code hostsAfter + m}
    * @param address an address of the card
    * @param authentication authenticates the memories' hosts and this process to each other
    * @throws IOException if there is no card at the address, or verbs cannot be used at all
@@ -108,6 +110,7 @@ final class VerbsProcess implements ProcessContext {
   VerbsProcess(
       int self,
       int processes,
+      int hostsAfter,
       EarlierRuns earlierRuns,
       InetAddress address,
       List<InetSocketAddress> hosts,
@@ -119,6 +122,7 @@ final class VerbsProcess implements ProcessContext {
       throws IOException {
     this.self = self;
     this.processes = processes;
+    this.hostsAfter = hostsAfter;
     this.earlierRuns = earlierRuns;
     this.address = address;
     this.channels = channels;
@@ -158,7 +162,7 @@ final class VerbsProcess implements ProcessContext {
         address,
         host(memory),
         new Handshake.Hello(self, memory, Handshake.nonce(run())),
-        processes + memory,
+        hostsAfter + memory,
         authentication,
         owner,
         generation);

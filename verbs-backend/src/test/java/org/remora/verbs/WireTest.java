@@ -78,7 +78,9 @@ class WireTest {
   @Test
   void aPermissionThatDoesNotFitIsAClearError() {
     assertThatThrownBy(
-            () -> Wire.putPermission(ByteBuffer.allocate(Wire.BYTES_MAX), Permission.open(2_000)))
+            () ->
+                Wire.putPermission(
+                    ByteBuffer.allocate(Wire.BYTES_MAX), Permission.soleWriter(2, 2_000)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("too many");
   }

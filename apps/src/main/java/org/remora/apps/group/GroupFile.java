@@ -143,14 +143,6 @@ public final class GroupFile {
         }
       }
     }
-    for (YamlMap replica : replicaEntries) {
-      if (is("added", replica)) {
-        throw replica.mistake(
-            "added",
-            "not supported with transport rdma, where the number of replicas is"
-                + " fixed when a memory starts");
-      }
-    }
   }
 
   private static LogSettings ring(YamlMap log, LogSettings standard) {
@@ -239,6 +231,11 @@ public final class GroupFile {
   /** The addresses of all replicas and memories. */
   public SocketProcess.Group group() {
     return new SocketProcess.Group(replicas, memories);
+  }
+
+  /** The number of replicas that the log began with, including spares. */
+  int firstReplicas() {
+    return settings.processes() > 0 ? settings.processes() : replicas.size();
   }
 
   /** The addresses of the replicas for clients. */
@@ -358,7 +355,9 @@ public final class GroupFile {
   /**
    * The credentials of a member over RDMA.
    *
-   * @param member its number among the replicas, followed by the memories
+   * @param member the number of a replica, or {@link #firstReplicas} plus that of a memory. An
+   *     added replica may have the same as a memory: such a group has one secret for all members
+   *     anyway
    */
   PeerAuthentication ofMember(int member) {
     ByzantineGroup signing = byzantine();

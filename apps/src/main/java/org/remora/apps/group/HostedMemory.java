@@ -21,6 +21,12 @@ import org.remora.verbs.channel.PeerAuthentication;
  */
 public interface HostedMemory {
   /**
+   * The number of replicas to which a group can grow while a memory behind an RDMA card runs. The
+   * host reserves room in its completion queue for each.
+   */
+  int RDMA_REPLICAS = 64;
+
+  /**
    * Starts a memory of a group, over the group's transport.
    *
    * @param given its settings, with its entry in the group file
@@ -28,11 +34,12 @@ public interface HostedMemory {
   static HostedMemory start(GroupFile file, int number, MemorySettings given) throws IOException {
     ByzantineGroup byzantine = file.byzantine();
     if (file.transport() == Transport.RDMA) {
-      int processes = file.group().processes().size();
+      int processes = file.firstReplicas();
       int member = processes + number;
       return Verbs.start(
           number,
           processes,
+          byzantine == null ? Math.max(RDMA_REPLICAS, file.group().processes().size()) : 0,
           given,
           given.has("key-file") && byzantine == null
               ? Secrets.member(given.path("key-file"), member)
@@ -127,17 +134,25 @@ public interface HostedMemory {
 
   /** A memory behind an RDMA card. */
   record Verbs(org.remora.verbs.MemoryHost host) implements HostedMemory {
-    /** Starts a host, which may define regions itself. */
+    /**
+     * Starts a host, which may define regions itself.
+     *
+     * @param growsTo the most processes that the group may get; 0 if it cannot grow
+     */
     static HostedMemory start(
         int number,
         int processes,
+        int growsTo,
         MemorySettings given,
         PeerAuthentication authentication,
         @Nullable OfByzantineLog byzantine) {
       InetSocketAddress address = given.cardAddress();
       org.remora.verbs.MemoryHost.Settings settings =
           org.remora.verbs.MemoryHost.of(number, processes, address).authentication(authentication);
-      given.complete(settings, processes);
+      if (growsTo > 0) {
+        settings.growsTo(growsTo);
+      }
+      given.complete(settings, Math.max(processes, growsTo));
       List<Region> regions = HostDefined.regions(given);
       if (byzantine != null) {
         regions = List.of(byzantine.region());

@@ -246,7 +246,7 @@ public final class MemoryCommand implements Callable<Integer> {
       given.cardAddress(); // reported first if it is missing
       int count = given.processes();
       return HostedMemory.Verbs.start(
-          memory, count, given, authentication(given, count + memory), null);
+          memory, count, 0, given, authentication(given, count + memory), null);
     }
     if (given.has("processes") && !given.has("define")) {
       throw new BadInputException("--processes works only with --transport rdma or --define");

@@ -150,7 +150,10 @@ public final class ReplicaProcess {
         new VerbsNode.Group(
             addresses(file.group().processes()), addresses(file.group().memories()));
     try {
-      VerbsNode.Settings settings = VerbsNode.of(self, members).authentication(file.ofMember(self));
+      VerbsNode.Settings settings =
+          VerbsNode.of(self, members)
+              .authentication(file.ofMember(self))
+              .hostsAfter(file.firstReplicas());
       return (signer == null ? settings : settings.signer(signer)).start();
     } catch (IOException e) {
       throw new IOException(

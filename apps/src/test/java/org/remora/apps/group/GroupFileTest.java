@@ -147,8 +147,6 @@ class GroupFileTest {
             + " transport rdma",
         "rdma    | ring: 256           | entry-bytes: 1000001 | :12: entry-bytes: must be"
             + " at most 1000000",
-        "rdma    | 7301               | '7301\n"
-            + "    added: true' | :11: added: not supported with transport rdma",
       })
   void tellsWhatATransportCannotDo(String transport, String good, String bad, String message)
       throws IOException {

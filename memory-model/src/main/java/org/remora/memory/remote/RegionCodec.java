@@ -2,6 +2,7 @@ package org.remora.memory.remote;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.stream.IntStream;
 import org.remora.memory.LegalChange;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Permission;
@@ -32,7 +33,9 @@ import org.remora.memory.ValueWriter;
  * </pre>
  *
  * <p>The word flag says whether each register is an 8-byte word. The number of faults is present
- * only in a {@link LegalChange.Fenced} policy.
+ * only in a {@link LegalChange.Fenced} policy. In LISTS, the set of all processes 1 to n is the
+ * single number -n if n is in 1024..{@value #PROCESSES_MAX}. Its list would fit into no message, so
+ * no earlier release has sent it.
  */
 public enum RegionCodec {
   /** The layout of messages over sockets, and of journals. */
@@ -44,6 +47,9 @@ public enum RegionCodec {
   public static final int PROCESSES_MAX = 4_095;
 
   private static final int NAME_BYTES_MAX = 255;
+
+  /** The smallest set that {@link #LISTS} encodes as a range. */
+  private static final int RANGE_MIN = 1_024;
 
   private static final int NEVER = 0;
   private static final int SOLE_WRITER_FOR_ONESELF = 1;
@@ -186,10 +192,22 @@ public enum RegionCodec {
   }
 
   private int sizeOf(ProcessSet set) {
-    return this == BITS ? 1 + Long.BYTES * words(set) : Integer.BYTES * (1 + set.size());
+    if (this == BITS) {
+      return 1 + Long.BYTES * words(set);
+    }
+    return Integer.BYTES * (isRange(set) ? 1 : 1 + set.size());
+  }
+
+  private static boolean isRange(ProcessSet set) {
+    int size = set.size();
+    return size >= RANGE_MIN && size <= PROCESSES_MAX && set.equals(ProcessSet.all(size));
   }
 
   private void put(ValueWriter writer, ProcessSet set) {
+    if (this == LISTS && isRange(set)) {
+      writer.putInt(-set.size());
+      return;
+    }
     if (this == LISTS) {
       writer.putInt(set.size());
       set.stream().forEach(writer::putInt);
@@ -229,6 +247,9 @@ public enum RegionCodec {
 
   private static int[] takeList(ValueReader reader, int processesMax) {
     int size = reader.takeInt();
+    if (size <= -RANGE_MIN && size >= -PROCESSES_MAX) {
+      return IntStream.rangeClosed(1, -size).toArray();
+    }
     if (size < 0 || size > processesMax) {
       throw new MalformedValueException("invalid size of a set of processes: " + size);
     }

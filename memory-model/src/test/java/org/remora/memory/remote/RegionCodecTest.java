@@ -14,6 +14,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
 
 /** Tests both wire encodings of regions, including compatibility with release 0.1. */
 final class RegionCodecTest {
@@ -102,6 +103,21 @@ final class RegionCodecTest {
     }
     Region own = Region.of(1, "own", 1, 8, Permission.open(1), (who, now, wanted) -> true);
     assertThatThrownBy(() -> layout.encode(own)).hasMessageContaining("policy");
+  }
+
+  @Test
+  void overRdmaOnlySetsThatFitIntoNoMessageAreRanges() {
+    Value range = RegionCodec.LISTS.encode(Permission.open(1_024));
+    assertThat(hex(range)).isEqualTo("00000000" + "00000000" + "fffffc00");
+    assertThat(RegionCodec.LISTS.decodePermission(range, 1_024)).isEqualTo(Permission.open(1_024));
+    assertThatThrownBy(() -> RegionCodec.LISTS.decodePermission(range, 1_023))
+        .isInstanceOf(MalformedValueException.class);
+    assertThat(RegionCodec.LISTS.encode(Permission.open(1_023)).length()).isEqualTo(4 * 1_026);
+    for (int size : new int[] {-1, -1_023, -4_096, Integer.MIN_VALUE}) {
+      Value invalid = new ValueWriter(12).putInt(0).putInt(0).putInt(size).toValue();
+      assertThatThrownBy(() -> RegionCodec.LISTS.decodePermission(invalid, 65_535))
+          .isInstanceOf(MalformedValueException.class);
+    }
   }
 
   @Test

@@ -24,14 +24,14 @@ class LogOverSocketsTest extends RemoteLogConformance {
 
   @TempDir private Path directory;
 
-  private List<Endpoint> endpoints(String kind) {
-    return IntStream.rangeClosed(1, MEMBERS)
+  private List<Endpoint> endpoints(String kind, int count) {
+    return IntStream.rangeClosed(1, count)
         .mapToObj(i -> Endpoint.unix(directory.resolve(kind + i)))
         .toList();
   }
 
   private MemoryHost.Settings hostSettings(int memory) {
-    return MemoryHost.of(memory, endpoints("m").get(memory - 1), KEYS);
+    return MemoryHost.of(memory, endpoints("m", MEMBERS).get(memory - 1), KEYS);
   }
 
   @Override
@@ -44,8 +44,9 @@ class LogOverSocketsTest extends RemoteLogConformance {
   }
 
   @Override
-  protected Node node(int self) throws IOException {
-    return SocketProcess.of(self, new SocketProcess.Group(endpoints("p"), endpoints("m")), KEYS)
+  protected Node node(int self, int processes) throws IOException {
+    return SocketProcess.of(
+            self, new SocketProcess.Group(endpoints("p", processes), endpoints("m", MEMBERS)), KEYS)
         .start();
   }
 

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.crash.HeartbeatOmega;
+import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaListener;
@@ -35,16 +36,19 @@ public abstract class RemoteLogConformance {
   /** How many memories and replicas there are. */
   protected static final int MEMBERS = 3;
 
+  /** How many replicas there are after one was added. */
+  protected static final int PROCESSES_MAX = MEMBERS + 1;
+
   private final Host[] hosts = new Host[MEMBERS + 1];
-  private final Node[] nodes = new Node[MEMBERS + 1];
-  private final Replica[] replicas = new Replica[MEMBERS + 1];
+  private final Node[] nodes = new Node[PROCESSES_MAX + 1];
+  private final Replica[] replicas = new Replica[PROCESSES_MAX + 1];
   private long sum;
 
   /** Starts the host of a memory, empty, at the address where it was before. */
   protected abstract Host host(int memory) throws Exception;
 
-  /** Starts a process, at the address where it was before. */
-  protected abstract Node node(int self) throws Exception;
+  /** Starts one of so many processes, at the address where it was before. */
+  protected abstract Node node(int self, int processes) throws Exception;
 
   /** Thresholds that a loaded machine does not cross by chance. */
   protected abstract HeartbeatOmega.Settings detector();
@@ -54,7 +58,7 @@ public abstract class RemoteLogConformance {
 
   @AfterEach
   void closeAll() {
-    for (int i = 1; i <= MEMBERS; i++) {
+    for (int i = 1; i <= PROCESSES_MAX; i++) {
       if (nodes[i] != null) {
         nodes[i].close();
       }
@@ -80,7 +84,7 @@ public abstract class RemoteLogConformance {
   }
 
   private void startReplica(int self, Archive archive) throws Exception {
-    Node node = node(self);
+    Node node = node(self, MEMBERS);
     nodes[self] = node;
     node.defineEverywhere(HeartbeatOmega.region(MEMBERS));
     node.defineEverywhere(ReplicatedLog.region(settings(), MEMBERS));
@@ -263,11 +267,11 @@ public abstract class RemoteLogConformance {
     for (int i = 1; i <= MEMBERS; i++) {
       start(i, host(i));
     }
-    nodes[1] = node(1);
+    nodes[1] = node(1, MEMBERS);
     Replica first = starter(1, settings()).start();
     get(first.append(Value.ofWord(1)));
 
-    nodes[2] = node(2);
+    nodes[2] = node(2, MEMBERS);
     CompletableFuture<String> reason = new CompletableFuture<>();
     starter(2, settings().withRing(settings().ring(), 1))
         .listener(
@@ -284,6 +288,37 @@ public abstract class RemoteLogConformance {
 
   private ReplicaStarter starter(int self, LogSettings settings) {
     return ReplicatedLog.starter(nodes[self], new Sum(), settings).heartbeats(detector());
+  }
+
+  /** The memories keep running, and have never heard of the fourth replica. */
+  @Test
+  void aReplicaIsAddedToARunningGroupAndGoesOnAlone() throws Exception {
+    startAll();
+    append(20);
+    for (int p = 1; p <= PROCESSES_MAX; p++) {
+      if (p <= MEMBERS) {
+        nodes[p].close();
+      }
+      nodes[p] = node(p, PROCESSES_MAX);
+      replicas[p] =
+          starter(p, settings().withProcesses(MEMBERS))
+              .members(ReplicatedLog.everybody(MEMBERS, MEMBERS))
+              .start();
+      append(6);
+    }
+    Replica added = replicas[PROCESSES_MAX];
+    Configuration.Change add =
+        new Configuration.Change(Configuration.Change.Kind.ADD_REPLICA, PROCESSES_MAX);
+    assertThat(get(replicas[1].change(add))).isTrue();
+    append(20);
+    assertAllHaveTheSum();
+    assertThat(get(added.read(Value.EMPTY)).word()).isEqualTo(sum);
+
+    for (int p = 1; p <= MEMBERS; p++) {
+      nodes[p].close();
+    }
+    get(added.append(Value.ofWord(1)));
+    assertThat(get(added.read(Value.EMPTY)).word()).isEqualTo(sum + 1);
   }
 
   /** All replicas stop at once. The memories have what was acknowledged. */

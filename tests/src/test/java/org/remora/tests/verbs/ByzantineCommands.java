@@ -53,8 +53,13 @@ class ByzantineCommands {
   }
 
   private String remora(String... words) {
+    return remora(directory.resolve("group.yaml"), words);
+  }
+
+  /** Runs a command of a group on this thread; returns its output. */
+  static String remora(Path group, String... words) {
     List<String> all = new ArrayList<>(List.of(words));
-    all.add("--group=" + directory.resolve("group.yaml"));
+    all.add("--group=" + group);
     StringWriter out = new StringWriter();
     int code =
         Main.run(

@@ -3,20 +3,20 @@ package org.remora.tests.verbs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.api.io.TempDir;
-import java.nio.file.Path;
-import java.nio.file.Files;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.memory.LegalChange;
@@ -262,7 +262,8 @@ class CardFaults {
     InetSocketAddress address;
     try (MemoryHost other = host(new InetSocketAddress(Pair.address(), 0)).start()) {
       address = other.address();
-      assertThatThrownBy(host(address).incarnationFile(file)::start).isInstanceOf(IOException.class);
+      assertThatThrownBy(host(address).incarnationFile(file)::start)
+          .isInstanceOf(IOException.class);
       assertThat(file).as("the record of a start that failed").doesNotExist();
     }
     try (MemoryHost first = host(address).incarnationFile(file).start()) {

@@ -19,24 +19,28 @@ import org.remora.verbs.VerbsNode;
 class LogOverRdmaTest extends RemoteLogConformance {
   private static final int PORT = 7_500;
 
-  private static List<InetSocketAddress> addresses(int port) {
-    return IntStream.rangeClosed(1, MEMBERS)
+  private static List<InetSocketAddress> addresses(int port, int count) {
+    return IntStream.rangeClosed(1, count)
         .mapToObj(i -> new InetSocketAddress(Pair.address(), port + i))
         .toList();
   }
 
   @Override
   protected Host host(int memory) throws IOException {
-    return MemoryHost.of(memory, MEMBERS, addresses(PORT).get(memory - 1))
-        .authentication(Members.authentication(MEMBERS + memory, 2 * MEMBERS))
-        .definers(ProcessSet.all(MEMBERS))
+    return MemoryHost.of(memory, PROCESSES_MAX, addresses(PORT, MEMBERS).get(memory - 1))
+        .authentication(Members.authentication(PROCESSES_MAX + memory, PROCESSES_MAX + MEMBERS))
+        .growsTo(PROCESSES_MAX)
+        .definers(ProcessSet.all(PROCESSES_MAX))
         .start();
   }
 
   @Override
-  protected Node node(int self) throws IOException {
-    return VerbsNode.of(self, new VerbsNode.Group(addresses(PORT + MEMBERS), addresses(PORT)))
-        .authentication(Members.authentication(self, 2 * MEMBERS))
+  protected Node node(int self, int processes) throws IOException {
+    return VerbsNode.of(
+            self,
+            new VerbsNode.Group(addresses(PORT + MEMBERS, processes), addresses(PORT, MEMBERS)))
+        .authentication(Members.authentication(self, PROCESSES_MAX + MEMBERS))
+        .hostsAfter(PROCESSES_MAX)
         .start();
   }
 

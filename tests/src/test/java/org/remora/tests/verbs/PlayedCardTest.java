@@ -79,7 +79,8 @@ class PlayedCardTest {
             "keys=1 reads=1",
             LogOverRdmaTest.class,
             ByzantineLogOverRdmaTest.class,
-            ByzantineCommands.class);
+            ByzantineCommands.class,
+            GrowingCommands.class);
     assertThat(ran.code()).as(ran.said()).isZero();
   }
 

@@ -14,7 +14,7 @@ import org.remora.memory.remote.Authentication;
  * are not signed one by one.
  *
  * <p>The members of a group are numbered: its n processes are 1 to n, and the host of memory m is n
- * + m.
+ * + m. In a group that grows, n stays the number that the hosts were started with.
  *
  * <p>The methods are called by the thread that serves the connection. For connections to memories,
  * that thread is the process's event loop. Connections to other processes ({@link ChannelLinks})
