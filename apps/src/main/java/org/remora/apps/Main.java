@@ -38,21 +38,22 @@ import picocli.CommandLine.UnmatchedArgumentException;
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     synopsisSubcommandLabel = "COMMAND",
-    subcommands = {
-      AgreeCommand.class,
-      BenchCommand.class,
-      CampaignCommand.class,
-      CheckCommand.class,
-      ClientCommand.class,
-      CoordinationCommand.class,
-      DevicesCommand.class,
-      MemoryCommand.class,
-      PlanCommand.class,
-      ReplicaCommand.class,
-      TableCommand.class
-    },
     footer = {"", "remora COMMAND --help explains a command."})
 public final class Main implements Runnable {
+  private static final List<Class<?>> COMMANDS =
+      List.of(
+          AgreeCommand.class,
+          BenchCommand.class,
+          CampaignCommand.class,
+          CheckCommand.class,
+          ClientCommand.class,
+          CoordinationCommand.class,
+          DevicesCommand.class,
+          MemoryCommand.class,
+          PlanCommand.class,
+          ReplicaCommand.class,
+          TableCommand.class);
+
   private static final int ERROR_CHARS_MAX = 300;
 
   /** Long-running commands. Their libraries log to standard error. */
@@ -83,7 +84,7 @@ public final class Main implements Runnable {
       System.setProperty(LOG_LEVEL, "info");
     }
     int code =
-        OptionParser.of(new Main())
+        OptionParser.of(new Main(), commandsFor(args))
             .setOut(out)
             .setErr(err)
             .setParameterExceptionHandler(Main::badUsage)
@@ -95,6 +96,19 @@ public final class Main implements Runnable {
       return ExitCode.BAD_INPUT;
     }
     return code;
+  }
+
+  /**
+   * The subcommand that the first argument names, or all if it names none. Picocli reflects on
+   * every subcommand that it is given, which would take a large part of a short run.
+   */
+  private static List<Class<?>> commandsFor(String[] args) {
+    for (Class<?> command : COMMANDS) {
+      if (args.length > 0 && command.getAnnotation(Command.class).name().equals(args[0])) {
+        return List.of(command);
+      }
+    }
+    return COMMANDS;
   }
 
   @Override

@@ -14,10 +14,18 @@ public final class OptionParser {
 
   /** A parser for a command and its subcommands. */
   public static CommandLine of(Object command) {
+    return of(command, List.of());
+  }
+
+  /** A parser for a command with further subcommands. */
+  public static CommandLine of(Object command, List<Class<?>> subcommands) {
+    CommandLine parser = new CommandLine(command);
+    // First, because the settings below apply only to the subcommands that exist.
+    subcommands.forEach(parser::addSubcommand);
     ITypeConverter<Integer> ints = number(Integer::valueOf, "a whole number of 32 bits");
     ITypeConverter<Long> longs = number(Long::valueOf, "a whole number of 64 bits");
     ITypeConverter<Double> doubles = number(Double::valueOf, "a number");
-    return new CommandLine(command)
+    return parser
         // A proposal may begin with @.
         .setExpandAtFiles(false)
         .registerConverter(int.class, ints)
