@@ -7,17 +7,16 @@ import java.net.InetSocketAddress;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Coin;
@@ -30,6 +29,7 @@ import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.CountingSigner;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LocalCoin;
@@ -64,19 +64,16 @@ final class VerbsProcess implements ProcessContext {
   /** How many bytes of operations on one memory may wait for its connection. */
   private static final long WAITING_BYTES_MAX = 64L << 20;
 
-  /** Provides the message channels of a process. */
-  @FunctionalInterface
-  interface Post {
-    /** Creates a channel of the process; called once per channel. */
-    Links channel(VerbsProcess process, int channel);
-  }
-
   final CostCounter costs = new CostCounter();
   private final int self;
   private final int processes;
+  private final int hostsAfter;
   private final EarlierRuns earlierRuns;
   private final InetAddress address;
-  private final Post post;
+
+  /** Returns the process's channel of a number, always the same object. */
+  private final IntFunction<Links> channels;
+
   private final PeerAuthentication authentication;
   private final Coin coin;
   private final @Nullable Signer signer;
@@ -94,7 +91,6 @@ final class VerbsProcess implements ProcessContext {
 
   private final List<InetSocketAddress> hosts;
 
-  private final Map<Integer, Links> channels = new ConcurrentHashMap<>();
   private final CardWaiter waiter;
   private final EventLoop loop;
 
@@ -106,6 +102,7 @@ final class VerbsProcess implements ProcessContext {
   /**
    * Creates a process that connects from {@link #start} on.
    *
+   * @param hostsAfter the host of memory m is member {@code hostsAfter + m}
    * @param address an address of the card
    * @param authentication authenticates the memories' hosts and this process to each other
    * @throws IOException if there is no card at the address, or verbs cannot be used at all
@@ -113,10 +110,11 @@ final class VerbsProcess implements ProcessContext {
   VerbsProcess(
       int self,
       int processes,
+      int hostsAfter,
       EarlierRuns earlierRuns,
       InetAddress address,
       List<InetSocketAddress> hosts,
-      Post post,
+      IntFunction<Links> channels,
       PeerAuthentication authentication,
       SplittableRandom random,
       @Nullable Signer signer,
@@ -124,9 +122,10 @@ final class VerbsProcess implements ProcessContext {
       throws IOException {
     this.self = self;
     this.processes = processes;
+    this.hostsAfter = hostsAfter;
     this.earlierRuns = earlierRuns;
     this.address = address;
-    this.post = post;
+    this.channels = channels;
     this.authentication = authentication;
     this.hosts = List.copyOf(hosts);
     Card card = connections.cardAt(address);
@@ -140,11 +139,7 @@ final class VerbsProcess implements ProcessContext {
     this.signer = signer == null ? null : new CountingSigner(signer, costs, loop);
     transport = new VerbsTransport(this, hosts.size());
     memories =
-        new RemoteMemories(
-            transport,
-            hosts.size(),
-            WAITING_BYTES_MAX,
-            new Run(Math.max(1, System.currentTimeMillis()), SEQUENCES.nextLong()));
+        new RemoteMemories(transport, hosts.size(), WAITING_BYTES_MAX, Authentication.newRun());
     for (int memory = 1; memory <= hosts.size(); memory++) {
       firstClients.add(memories.first(memory));
     }
@@ -167,7 +162,7 @@ final class VerbsProcess implements ProcessContext {
         address,
         host(memory),
         new Handshake.Hello(self, memory, Handshake.nonce(run())),
-        processes + memory,
+        hostsAfter + memory,
         authentication,
         owner,
         generation);
@@ -339,7 +334,7 @@ final class VerbsProcess implements ProcessContext {
 
   @Override
   public Links links(int channel, Function<Value, String> notation) {
-    return channels.computeIfAbsent(channel, c -> post.channel(this, c));
+    return channels.apply(channel);
   }
 
   @Override

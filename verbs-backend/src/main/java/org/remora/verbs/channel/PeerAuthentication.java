@@ -1,6 +1,5 @@
 package org.remora.verbs.channel;
 
-import java.security.MessageDigest;
 import java.util.Objects;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
@@ -15,7 +14,7 @@ import org.remora.memory.remote.Authentication;
  * are not signed one by one.
  *
  * <p>The members of a group are numbered: its n processes are 1 to n, and the host of memory m is n
- * + m.
+ * + m. In a group that grows, n stays the number that the hosts were started with.
  *
  * <p>The methods are called by the thread that serves the connection. For connections to memories,
  * that thread is the process's event loop. Connections to other processes ({@link ChannelLinks})
@@ -89,7 +88,7 @@ public interface PeerAuthentication {
 
       @Override
       public boolean verify(int member, Value transcript, Value proof) {
-        return MessageDigest.isEqual(code(member, transcript).toBytes(), proof.toBytes());
+        return Authentication.matches(code(member, transcript), proof);
       }
 
       private Value code(int member, Value transcript) {
