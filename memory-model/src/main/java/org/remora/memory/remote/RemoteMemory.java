@@ -86,7 +86,7 @@ public final class RemoteMemory implements Memory {
   private boolean replaced;
   private boolean overflowed;
   private boolean complained;
-  private long retryNanos = RETRY_NANOS_MIN;
+  private final Backoff retries;
 
   /** The connection that was established last, and when. */
   private @Nullable RemoteConnection established;
@@ -110,6 +110,7 @@ public final class RemoteMemory implements Memory {
     this.incarnation = incarnation;
     operations = new Ring<>(transport::operation);
     held = new Ring<>(transport::operation);
+    retries = new Backoff(RETRY_NANOS_MIN, RETRY_NANOS_MAX, transport::jitter);
   }
 
   // Called by the process.
@@ -656,7 +657,7 @@ public final class RemoteMemory implements Memory {
     // A host may drop each connection for what it is sent. So the wait grows while connections end
     // soon.
     if (!brief) {
-      retryNanos = RETRY_NANOS_MIN;
+      retries.reset();
     }
     overtaking = 0;
     overflowed = false;
@@ -712,7 +713,9 @@ public final class RemoteMemory implements Memory {
       connection = null;
       if (isSame(ended, established)) {
         brief = transport.clock().now() - establishedAt <= LASTING_NANOS;
-        retryNanos = brief ? retryNanos : RETRY_NANOS_MIN;
+        if (!brief) {
+          retries.reset();
+        }
       }
       unreachable(why);
     }
@@ -746,9 +749,7 @@ public final class RemoteMemory implements Memory {
   }
 
   private void connectLater() {
-    long wait = retryNanos / 2 + transport.jitter(retryNanos / 2 + 1);
-    retryNanos = Math.min(2 * retryNanos, RETRY_NANOS_MAX);
-    var unused = transport.clock().after(wait, this::connect);
+    var unused = transport.clock().after(retries.next(), this::connect);
   }
 
   /** Connects again, because the process's run has a new epoch that the host has to admit. */
