@@ -457,15 +457,13 @@ public final class ChannelLinks implements AutoCloseable {
         dropLateStrangers();
         reportBreaks();
       }
-    } catch (ClosedSelectorException | CancelledKeyException end) {
-      // Closing cancels all keys, including that of a channel opened just now.
+    } catch (ClosedSelectorException | CancelledKeyException | IOException | RejectedExecutionException end) {
+      // Closing cancels all keys and closes all channels, including the one in use just now.
       if (closed) {
         LOG.trace("closed", end);
       } else {
         LOG.error("process {} can no longer exchange messages with the other processes", self, end);
       }
-    } catch (IOException | RejectedExecutionException e) {
-      LOG.error("process {} can no longer exchange messages with the other processes", self, e);
     } finally {
       selector.close();
     }
