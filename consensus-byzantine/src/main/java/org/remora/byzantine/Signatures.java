@@ -5,6 +5,7 @@ import java.util.Map;
 import org.remora.memory.Forgettable;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
 
 /**
  * Makes and verifies one process's signatures over {@link Statement}s in one instance. Polls read
@@ -14,6 +15,9 @@ import org.remora.memory.Value;
 public final class Signatures {
   private static final int REMEMBERED_MAX = 2048;
 
+  /** The cache holds content up to this size, so that a hit needs no digest. */
+  private static final int SHORT_BYTES = 96;
+
   private final int self;
   private final Signer signer;
   private final int instance;
@@ -21,12 +25,12 @@ public final class Signatures {
   private final SafetyRules rules;
 
   @Forgettable
-  private final Map<Signature, Boolean> checked =
+  private final Map<Value, Boolean> checked =
       new LinkedHashMap<>(64, 0.75f, true) {
         private static final long serialVersionUID = 1L;
 
         @Override
-        protected boolean removeEldestEntry(Map.Entry<Signature, Boolean> eldest) {
+        protected boolean removeEldestEntry(Map.Entry<Value, Boolean> eldest) {
           return size() > REMEMBERED_MAX;
         }
       };
@@ -49,13 +53,12 @@ public final class Signatures {
     this.rules = rules;
   }
 
-  private record Signature(int process, Value statement, Value bytes) {}
-
   /** This process's signature over a statement. */
   public Value sign(Statement.Kind kind, int subject, long round, Value content) {
     Value statement = statement(kind, subject, round, content);
     Value signature = signer.sign(statement);
-    checked.put(new Signature(self, statement, signature), true);
+    Value covered = isShort(content) ? content : statement;
+    checked.put(key(self, kind, subject, round, isShort(content), covered, signature), true);
     return signature;
   }
 
@@ -68,14 +71,46 @@ public final class Signatures {
     if (signature.length() > Certificate.SIGNATURE_BYTES_MAX) {
       return false;
     }
-    Value statement = statement(kind, subject, round, content);
-    Signature key = new Signature(process, statement, signature);
+    boolean isShort = isShort(content);
+    Value covered = isShort ? content : statement(kind, subject, round, content);
+    Value key = key(process, kind, subject, round, isShort, covered, signature);
     Boolean known = checked.get(key);
     if (known == null) {
+      Value statement = isShort ? statement(kind, subject, round, content) : covered;
       known = signer.verify(process, statement, signature);
       checked.put(key, known);
     }
     return known;
+  }
+
+  private static boolean isShort(Value content) {
+    return content.length() <= SHORT_BYTES;
+  }
+
+  /**
+   * A key of the cache. It is a copy: a signature shares the memory of the message that it came
+   * with, and the cache must not keep that.
+   *
+   * @param covered the content if it is short, else the encoded statement
+   */
+  private static Value key(
+      int process,
+      Statement.Kind kind,
+      int subject,
+      long round,
+      boolean isShort,
+      Value covered,
+      Value signature) {
+    int numbers = 2 * Integer.BYTES + 2 + Long.BYTES;
+    return new ValueWriter(numbers + ValueWriter.sizeOf(covered) + ValueWriter.sizeOf(signature))
+        .putInt(process)
+        .putByte(kind.code())
+        .putInt(subject)
+        .putLong(round)
+        .putByte(isShort ? 1 : 0)
+        .putValue(covered)
+        .putValue(signature)
+        .toValue();
   }
 
   private Value statement(Statement.Kind kind, int subject, long round, Value content) {

@@ -76,6 +76,10 @@ public record Statement(Kind kind, int instance, int subject, long round, Value 
     Kind(int code) {
       this.code = code;
     }
+
+    int code() {
+      return code;
+    }
   }
 
   /** The bytes to sign, without a domain. */

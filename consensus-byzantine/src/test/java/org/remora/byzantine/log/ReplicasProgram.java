@@ -71,10 +71,23 @@ final class ReplicasProgram implements Program {
   /** The highest stable checkpoint that a correct replica knows. */
   private long stable;
 
-  /** By replica, when it decided last. */
-  private final Map<Core, Progress> progress = new HashMap<>();
+  /** What was last seen of each replica in {@link #correct}. */
+  private final List<Seen> seen = new ArrayList<>();
 
-  private record Progress(long decided, long epoch) {}
+  private static final class Seen {
+    final Core core;
+    long decided = -1;
+
+    /** The epoch of the last decision. */
+    long epoch;
+
+    /** The last state that was compared with those of the others. */
+    @Nullable Snapshot compared;
+
+    Seen(Core core) {
+      this.core = core;
+    }
+  }
 
   /** How long messages about checkpoints may take longer than others. */
   private long slowCheckpoints;
@@ -132,6 +145,7 @@ final class ReplicasProgram implements Program {
     if (earlier >= 0) {
       correct.remove(earlier);
       journals.remove(earlier);
+      seen.remove(earlier);
       unanswered.removeIf(command -> command.startsWith(process.self() + "."));
     }
     Journal journal = new Journal();
@@ -150,6 +164,7 @@ final class ReplicasProgram implements Program {
     ByzantineReplica replica = log.join(new Talk(process, script), journal, rules);
     journals.add(journal);
     correct.add(replica);
+    seen.add(new Seen(replica.core));
     live(replica, clock, coin);
   }
 
@@ -258,17 +273,19 @@ final class ReplicasProgram implements Program {
 
   /** Checks the bounds on memory use, and that equal histories gave equal states. */
   private boolean isBroken() {
-    for (ByzantineReplica replica : correct) {
+    for (int i = 0; i < seen.size(); i++) {
+      Seen replica = seen.get(i);
       Core core = replica.core;
-      String much = tooMuch(core);
+      String much = tooMuch(replica);
       if (!much.isEmpty()) {
-        broken = "replica " + replica.process() + much;
+        broken = "replica " + core.self + much;
       }
       Snapshot newest = core.checkpoints.newest();
-      if (newest != null) {
+      if (newest != null && newest != replica.compared) {
+        replica.compared = newest;
         Checkpoint other = states.putIfAbsent(newest.checkpoint.index(), newest.checkpoint);
         if (other != null && !other.equals(newest.checkpoint)) {
-          broken = "replica " + replica.process() + " has another state: " + newest.checkpoint;
+          broken = "replica " + core.self + " has another state: " + newest.checkpoint;
         }
       }
     }
@@ -276,7 +293,8 @@ final class ReplicasProgram implements Program {
   }
 
   /** Which bound on what a replica keeps does not hold; empty if all do. */
-  private String tooMuch(Core core) {
+  private String tooMuch(Seen useful) {
+    Core core = useful.core;
     Checkpoint last = core.checkpoints.stable();
     stable = Math.max(stable, last == null ? 0 : last.index());
     long decided = core.decided.index;
@@ -289,10 +307,9 @@ final class ReplicasProgram implements Program {
     if (passed - first >= log.entriesMax() + log.checkpointEvery()) {
       return " has decided " + decided + " entries, with " + last + ", and keeps all from " + first;
     }
-    Progress useful = progress.get(core);
-    if (useful == null || useful.decided < decided) {
-      useful = new Progress(decided, core.epoch.number);
-      progress.put(core, useful);
+    if (useful.decided < decided) {
+      useful.decided = decided;
+      useful.epoch = core.epoch.number;
     }
     long rivals = core.history.size() - (decided - first) - 1;
     long epochs = core.epoch.number - useful.epoch + 2;
@@ -368,7 +385,7 @@ final class ReplicasProgram implements Program {
   }
 
   private static String repeated(Journal journal) {
-    Set<String> seen = new HashSet<>();
-    return journal.applied.stream().filter(c -> !seen.add(c)).findFirst().orElse("");
+    Set<String> once = new HashSet<>();
+    return journal.applied.stream().filter(c -> !once.add(c)).findFirst().orElse("");
   }
 }
