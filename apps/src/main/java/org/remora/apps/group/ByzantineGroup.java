@@ -31,6 +31,15 @@ final class ByzantineGroup {
 
   private static final int ENTRY_BYTES = 64 * 1024;
 
+  /** A Byzantine leader can make a replica keep several rings of entries, so the ring is short. */
+  private static final int RING = 16;
+
+  /** The longest message between replicas. Entries and chunks are far shorter. */
+  static final int MESSAGE_BYTES_MAX = 1 << 20;
+
+  /** The bytes that wait for a stopped replica. It later fetches what was dropped. */
+  static final int LINK_BYTES_MAX = 4 << 20;
+
   private final YamlMap settings;
   private final Membership members;
   private final ByzantineLog log;
@@ -58,6 +67,7 @@ final class ByzantineGroup {
           ByzantineLog.of(predecessor == null ? 0 : predecessor.log.number() + 1, replicas)
               .withClients(members.processes() - replicas)
               .withEntryBytes(ENTRY_BYTES)
+              .withRing(RING)
               .withRun(Value.of(run));
     } catch (IOException e) {
       throw settings.mistake("members", String.valueOf(e.getMessage()));

@@ -3,7 +3,6 @@ package org.remora.apps.group;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -14,7 +13,6 @@ import org.remora.byzantine.log.ByzantineReplica;
 import org.remora.byzantine.log.FinalState;
 import org.remora.byzantine.log.Liar;
 import org.remora.memory.Node;
-import org.remora.memory.Value;
 import org.remora.store.StoreServer;
 import org.remora.store.byzantine.ByzantineStoreServer;
 import picocli.CommandLine.Model.CommandSpec;
@@ -52,21 +50,19 @@ final class ByzantineReplicaProcess {
     }
     try (Ending ending = new Ending(spec);
         Node process = member.connect(group.ofReplica(self))) {
-      Function<Value, CompletableFuture<Value>> answers;
+      InetSocketAddress listen = file.clients().get(self - 1);
+      int bytesMax = group.log().entryBytes() + REQUEST_BYTES;
+      ByzantineStoreServer server;
       Supplier<Optional<Throwable>> failure = Optional::empty;
       if (liar != null) {
-        answers = liar.start(group.log(), process, StoreServer::machine);
+        var answers = liar.start(group.log(), process, StoreServer::machine);
+        server = new ByzantineStoreServer(answers, listen, file.doorOf(self), bytesMax);
       } else {
         ByzantineReplica replica = join(group, process, beginning);
-        answers = replica::answer;
+        server = new ByzantineStoreServer(replica, listen, file.doorOf(self), bytesMax);
         failure = replica::failure;
       }
-      try (ByzantineStoreServer server =
-          new ByzantineStoreServer(
-              answers,
-              file.clients().get(self - 1),
-              file.doorOf(self),
-              group.log().entryBytes() + REQUEST_BYTES)) {
+      try (server) {
         ReplicaProcess.say(spec.commandLine().getOut(), started.apply(server.address()));
         ending.await(untilInputEnds);
         while (!ending.isTold()) {

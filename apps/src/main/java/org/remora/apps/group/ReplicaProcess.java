@@ -144,7 +144,14 @@ public final class ReplicaProcess {
   Node connect(@Nullable Signer signer) throws IOException {
     if (file.transport() != Transport.RDMA) {
       SocketProcess.Settings settings = SocketProcess.of(self, file.group(), file.ofReplica(self));
-      return (signer == null ? settings.callerRuns() : settings.signer(signer)).start();
+      if (signer == null) {
+        return settings.callerRuns().start();
+      }
+      return settings
+          .signer(signer)
+          .messageBytesMax(ByzantineGroup.MESSAGE_BYTES_MAX)
+          .linkBytesMax(ByzantineGroup.LINK_BYTES_MAX)
+          .start();
     }
     VerbsNode.Group members =
         new VerbsNode.Group(

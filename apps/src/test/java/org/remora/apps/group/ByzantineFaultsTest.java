@@ -6,17 +6,24 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.store.KeyValueStore.Summary;
 import org.remora.store.byzantine.ByzantineStoreClient;
 
 /**
  * Replicas of the Byzantine log are killed, paused and restarted under load, one lies, and a memory
- * is lost. Nothing that was acknowledged is lost, and clients read nothing old.
+ * is lost. Nothing that was acknowledged is lost, clients read nothing old, and the correct
+ * replicas have equal digests after each fault.
  */
 @Tag("campaign")
 @Tag("nightly")
@@ -24,10 +31,16 @@ class ByzantineFaultsTest {
   private static final int KEYS = 3;
   private static final int PAUSE_SECONDS = 3;
 
+  /** The longest value for a key of four bytes. */
+  private static final int VALUE_BYTES_MAX = 65_390;
+
   @TempDir private Path directory;
   private final List<Counter> counters = new ArrayList<>();
   private final List<Throwable> failures = new CopyOnWriteArrayList<>();
   private volatile boolean ending;
+
+  /** Writers share this lock. A comparison of digests holds it alone. */
+  private final ReadWriteLock writing = new ReentrantReadWriteLock(true);
 
   /**
    * A key to which one client writes 1, 2, 3 and so on, while another one reads it. A read is right
@@ -39,19 +52,23 @@ class ByzantineFaultsTest {
     final AtomicLong written = new AtomicLong();
     final AtomicLong known = new AtomicLong();
 
-    Counter(String key) {
+    /** The size of each value: the number, and spaces after it. */
+    final int bytes;
+
+    Counter(String key, int bytes) {
       this.key = key;
+      this.bytes = bytes;
     }
 
     void write(ByzantineStoreClient client) throws Exception {
       long next = written.incrementAndGet();
-      client.set(key, Long.toString(next));
+      client.set(key, String.format(Locale.ROOT, "%-" + bytes + "d", next));
       known.accumulateAndGet(next, Math::max);
     }
 
     void read(ByzantineStoreClient client) throws Exception {
       long before = known.get();
-      long found = client.get(key).map(Long::parseLong).orElse(0L);
+      long found = client.get(key).map(String::strip).map(Long::parseLong).orElse(0L);
       assertThat(found).as(key).isBetween(before, written.get());
       known.accumulateAndGet(found, Math::max);
     }
@@ -76,6 +93,61 @@ class ByzantineFaultsTest {
     thread.setDaemon(true);
     thread.start();
     return thread;
+  }
+
+  /** Starts a writer and a reader for each of several keys. */
+  private List<Thread> load(
+      ByzantineStoreClient writer, ByzantineStoreClient reader, int keys, int bytes) {
+    List<Thread> threads = new ArrayList<>();
+    for (int k = 1; k <= keys; k++) {
+      Counter counter = new Counter("key" + k, bytes);
+      counters.add(counter);
+      threads.add(repeat(writer, client -> write(counter, client)));
+      threads.add(repeat(reader, counter::read));
+    }
+    return threads;
+  }
+
+  private void write(Counter counter, ByzantineStoreClient client) throws Exception {
+    writing.readLock().lock();
+    try {
+      counter.write(client);
+    } finally {
+      writing.readLock().unlock();
+    }
+  }
+
+  private void end(List<Thread> threads) throws InterruptedException {
+    ending = true;
+    for (Thread thread : threads) {
+      thread.join();
+    }
+    assertThat(failures).isEmpty();
+  }
+
+  /**
+   * Holds the writers, and checks that these replicas apply each write once, with equal digests.
+   */
+  private void compareDigests(ByzantineStoreClient client, int... replicas) throws Exception {
+    writing.writeLock().lock();
+    try {
+      assertThat(failures).isEmpty();
+      long writes = counters.stream().mapToLong(counter -> counter.written.get()).sum();
+      long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
+      Set<Long> digests = new TreeSet<>();
+      for (int p : replicas) {
+        Summary summary = client.summary(p);
+        while (summary.commands() < writes && System.nanoTime() < end) {
+          TimeUnit.MILLISECONDS.sleep(20);
+          summary = client.summary(p);
+        }
+        assertThat(summary.commands()).as("commands of replica " + p).isEqualTo(writes);
+        digests.add(summary.digest());
+      }
+      assertThat(digests).hasSize(1);
+    } finally {
+      writing.writeLock().unlock();
+    }
   }
 
   private void awaitWrites(long more) throws InterruptedException {
@@ -109,24 +181,39 @@ class ByzantineFaultsTest {
     assertThat(code).isZero();
   }
 
+  /** More bytes than a heap holds are written with all replicas, and again with one killed. */
+  @Test
+  void theLargestValuesFitInASmallHeap() throws Exception {
+    int keys = 8;
+    try (ByzantineStoreGroup group = new ByzantineStoreGroup(directory);
+        ByzantineStoreClient writer = client(group);
+        ByzantineStoreClient reader = client(group)) {
+      List<Thread> threads = load(writer, reader, keys, VALUE_BYTES_MAX);
+      int writes = (70 << 20) / VALUE_BYTES_MAX / keys;
+      awaitWrites(writes);
+      group.replica(3).destroyForcibly().waitFor();
+      awaitWrites(writes);
+      group.restart(3);
+      awaitWrites(20);
+      compareDigests(reader, 1, 2, 3);
+      end(threads);
+    }
+  }
+
   @Test
   void nothingIsLost() throws Exception {
     try (ByzantineStoreGroup group = new ByzantineStoreGroup(directory);
         ByzantineStoreClient writer = client(group);
         ByzantineStoreClient reader = client(group)) {
-      List<Thread> threads = new ArrayList<>();
-      for (int k = 1; k <= KEYS; k++) {
-        Counter counter = new Counter("key" + k);
-        counters.add(counter);
-        threads.add(repeat(writer, counter::write));
-        threads.add(repeat(reader, counter::read));
-      }
+      List<Thread> threads = load(writer, reader, KEYS, 1);
       awaitWrites(20);
       for (int p = 1; p <= ByzantineStoreGroup.MEMBERS; p++) {
         group.replica(p).destroyForcibly().waitFor();
         awaitWrites(20);
+        compareDigests(reader, 1 + p % 3, 1 + (p + 1) % 3);
         group.restart(p);
         awaitWrites(20);
+        compareDigests(reader, 1, 2, 3);
       }
       for (int p = 1; p <= ByzantineStoreGroup.MEMBERS; p++) {
         signal(group.replica(p), "STOP");
@@ -134,8 +221,9 @@ class ByzantineFaultsTest {
         awaitWrites(20);
         signal(group.replica(p), "CONT");
         awaitWrites(20);
+        compareDigests(reader, 1, 2, 3);
       }
-      for (String liar : List.of("twins", "equivocates", "floods", "lies-to-clients", "")) {
+      for (String liar : List.of("twins", "equivocates", "floods", "slow", "lies-to-clients", "")) {
         group.replica(1).destroyForcibly().waitFor();
         group.restart(1, liar.isEmpty() ? new String[0] : new String[] {"--liar", liar});
         // Without replica 3 the epochs change, so that the liar gets its turn.
@@ -143,14 +231,12 @@ class ByzantineFaultsTest {
         TimeUnit.SECONDS.sleep(1);
         signal(group.replica(3), "CONT");
         awaitWrites(20);
+        compareDigests(reader, 2, 3);
       }
       group.memory(2).destroyForcibly().waitFor();
       awaitWrites(300);
-      ending = true;
-      for (Thread thread : threads) {
-        thread.join();
-      }
-      assertThat(failures).isEmpty();
+      compareDigests(reader, 1, 2, 3);
+      end(threads);
 
       // Any two replicas give equal answers.
       for (int p = 1; p <= ByzantineStoreGroup.MEMBERS; p++) {

@@ -26,8 +26,9 @@ final class ByzantineStoreGroup implements AutoCloseable {
 
   private static final List<String> MEMORY_JVM = List.of("-Xmx192m", "-XX:TieredStopAtLevel=1");
 
-  /** What a replica keeps is bounded, so a small heap is enough under any load. */
-  private static final List<String> REPLICA_JVM = List.of("-Xmx64m", "-XX:TieredStopAtLevel=1");
+  /** A small heap is enough for a small store. A replica that exhausts it must not go unnoticed. */
+  private static final List<String> REPLICA_JVM =
+      List.of("-Xmx64m", "-XX:+ExitOnOutOfMemoryError", "-XX:TieredStopAtLevel=1");
 
   private final List<Process> memories = new ArrayList<>();
   private final Process[] replicas = new Process[MEMBERS];

@@ -32,6 +32,9 @@ final class Active {
   /** Whether a task is scheduled that signs it. */
   private boolean due;
 
+  /** Whether it is unsigned because the entries since the stable checkpoint are too large. */
+  private boolean full;
+
   Active(Core core, Epoch epoch) {
     this.core = core;
     this.epoch = epoch;
@@ -87,6 +90,13 @@ final class Active {
     retry();
   }
 
+  /** More entries are decided here, which may have made room. */
+  void decided() {
+    if (full) {
+      retry();
+    }
+  }
+
   /** Tries again to sign the leader's last proposal. */
   void retry() {
     Node proposal = newest;
@@ -118,6 +128,10 @@ final class Active {
         || node == last
         || node.index > core.checkpoints.limit()
         || !node.continues(last)) {
+      return;
+    }
+    full = !core.checkpoints.hasRoomAfter(last);
+    if (full) {
       return;
     }
     List<Node> nodes = node.since(last);

@@ -44,6 +44,10 @@ import org.remora.memory.ValueWriter;
  *     snapshot, the checkpoint is stable, and entries before it may be discarded
  * @param entriesMax the most entries after the last stable checkpoint. A replica keeps about twice
  *     that many entries, so that a replica slightly behind needs no snapshot
+ * @param checkpointBytes limits a replica's memory use. A checkpoint is also made once the entries
+ *     since the last one have this many bytes, or as many as that one's state if it is larger. A
+ *     replica keeps about four times as many bytes of entries, and twice {@code checkpointBytes} of
+ *     waiting requests
  * @param chunkBytes the size of the chunks in which a snapshot is sent
  * @param clients the number of {@link ByzantineClient}s, at most {@value #CLIENTS_MAX}. Client k
  *     signs as process n + k
@@ -62,6 +66,7 @@ public record ByzantineLog(
     Value run,
     int checkpointEvery,
     int entriesMax,
+    int checkpointBytes,
     int chunkBytes,
     int clients,
     int administrator,
@@ -77,6 +82,7 @@ public record ByzantineLog(
   private static final long PATIENCE_NANOS_DEFAULT = 200_000_000;
   private static final int CHECKPOINT_EVERY_DEFAULT = 1024;
   private static final int ENTRIES_MAX_DEFAULT = 4 * CHECKPOINT_EVERY_DEFAULT;
+  private static final int CHECKPOINT_BYTES_DEFAULT = 4 << 20;
   private static final int CHUNK_BYTES_DEFAULT = 64 * 1024;
 
   /** Upper bound for the numbers of a request and a signature of its own. */
@@ -118,6 +124,10 @@ public record ByzantineLog(
               + " and "
               + chunkBytes);
     }
+    if (checkpointBytes < 1) {
+      throw new IllegalArgumentException(
+          "checkpointBytes must be at least 1, not " + checkpointBytes);
+    }
     if (clients < 0 || clients > CLIENTS_MAX) {
       throw new IllegalArgumentException(
           "a log has at most " + CLIENTS_MAX + " clients, not " + clients);
@@ -134,7 +144,7 @@ public record ByzantineLog(
 
   /**
    * A log of n replicas, of which ⌊(n−1)/2⌋ may be Byzantine. Defaults: entries of up to 16 KiB, a
-   * ring of 64 entries, a timeout of 200 ms, a checkpoint every 1024 entries.
+   * ring of 64 entries, a timeout of 200 ms, a checkpoint every 1024 entries or 4 MiB.
    */
   public static ByzantineLog of(int number, int processes) {
     return new ByzantineLog(
@@ -147,6 +157,7 @@ public record ByzantineLog(
         Value.EMPTY,
         CHECKPOINT_EVERY_DEFAULT,
         ENTRIES_MAX_DEFAULT,
+        CHECKPOINT_BYTES_DEFAULT,
         CHUNK_BYTES_DEFAULT,
         0,
         0,
@@ -165,6 +176,7 @@ public record ByzantineLog(
         run,
         checkpointEvery,
         entriesMax,
+        checkpointBytes,
         chunkBytes,
         clients,
         administrator,
@@ -183,6 +195,7 @@ public record ByzantineLog(
         run,
         checkpointEvery,
         entriesMax,
+        checkpointBytes,
         chunkBytes,
         clients,
         administrator,
@@ -201,6 +214,7 @@ public record ByzantineLog(
         run,
         checkpointEvery,
         entriesMax,
+        checkpointBytes,
         chunkBytes,
         clients,
         administrator,
@@ -219,6 +233,7 @@ public record ByzantineLog(
         name,
         checkpointEvery,
         entriesMax,
+        checkpointBytes,
         chunkBytes,
         clients,
         administrator,
@@ -240,6 +255,28 @@ public record ByzantineLog(
         run,
         every,
         entriesMax,
+        checkpointBytes,
+        chunkBytes,
+        clients,
+        administrator,
+        predecessor);
+  }
+
+  /**
+   * This log with a checkpoint every {@code bytes} bytes of entries; see {@link #checkpointBytes}.
+   */
+  public ByzantineLog withCheckpointBytes(int bytes) {
+    return new ByzantineLog(
+        number,
+        processes,
+        faults,
+        ring,
+        entryBytes,
+        patienceNanos,
+        run,
+        checkpointEvery,
+        entriesMax,
+        bytes,
         chunkBytes,
         clients,
         administrator,
@@ -258,6 +295,7 @@ public record ByzantineLog(
         run,
         checkpointEvery,
         entriesMax,
+        checkpointBytes,
         bytes,
         clients,
         administrator,
@@ -276,6 +314,7 @@ public record ByzantineLog(
         run,
         checkpointEvery,
         entriesMax,
+        checkpointBytes,
         chunkBytes,
         count,
         administrator,
@@ -294,6 +333,7 @@ public record ByzantineLog(
         run,
         checkpointEvery,
         entriesMax,
+        checkpointBytes,
         chunkBytes,
         clients,
         client,
@@ -319,6 +359,7 @@ public record ByzantineLog(
         run,
         checkpointEvery,
         entriesMax,
+        checkpointBytes,
         chunkBytes,
         clients,
         administrator,
@@ -326,11 +367,18 @@ public record ByzantineLog(
   }
 
   /**
-   * The most checkpoints that a correct process signs before one of them becomes stable: one at
-   * regular intervals, and one at the end of the log.
+   * The most checkpoints that a correct process signs before one of them becomes stable: those at
+   * regular intervals of entries and of bytes, and one at the end of the log.
    */
   int checkpointsMax() {
-    return (entriesMax + ring) / checkpointEvery + 2;
+    long entries = (long) entriesMax + ring;
+    long regular = entries / checkpointEvery + entries * entryBytes / checkpointBytes;
+    return (int) Math.min(Math.min(entries, regular) + 2, Integer.MAX_VALUE);
+  }
+
+  /** The bytes of waiting requests from one replica or client at which a replica refuses more. */
+  long waitingBytes() {
+    return Math.max(2L * entryBytes, 2L * checkpointBytes / (processes + clients));
   }
 
   /** The most bytes of a command. */
@@ -399,7 +447,7 @@ public record ByzantineLog(
     return Statement.digest(
         new ValueWriter(
                 ValueWriter.sizeOf(name)
-                    + 10 * Integer.BYTES
+                    + 11 * Integer.BYTES
                     + ValueWriter.sizeOf(group)
                     + ValueWriter.sizeOf(run)
                     + ValueWriter.sizeOf(predecessor))
@@ -411,6 +459,7 @@ public record ByzantineLog(
             .putInt(entryBytes)
             .putInt(checkpointEvery)
             .putInt(entriesMax)
+            .putInt(checkpointBytes)
             .putInt(chunkBytes)
             .putInt(clients)
             .putInt(administrator)

@@ -17,6 +17,12 @@ import org.remora.memory.Value;
  * At least one of those replicas is correct and has that state, so entries before the checkpoint
  * may be discarded. The correct replicas alone are enough to make a checkpoint stable, whatever the
  * others do.
+ *
+ * <p>A checkpoint is due after every {@link ByzantineLog#checkpointEvery} entries, and after an
+ * <em>interval</em> of bytes of entries. The interval is {@link ByzantineLog#checkpointBytes}, or
+ * the size of the last checkpoint's state if that is larger, so that snapshots never cost much more
+ * than the entries between them. Both follow from the log alone, so all replicas choose the same
+ * entries.
  */
 final class Checkpoints {
   private final Core core;
@@ -53,8 +59,20 @@ final class Checkpoints {
 
   private final long[] asked;
 
+  /** The current interval in bytes, and the bytes of the entries since the last checkpoint. */
+  private long interval;
+
+  private long appliedBytes;
+
+  /**
+   * The {@link Node#bytes} at the stable checkpoint, or at an earlier decided entry while this
+   * process is behind that checkpoint.
+   */
+  private long stableBytes;
+
   Checkpoints(Core core) {
     this.core = core;
+    interval = core.log.checkpointBytes();
     for (int p = 0; p <= core.log.processes(); p++) {
       signed.add(new TreeMap<>());
     }
@@ -93,6 +111,14 @@ final class Checkpoints {
     return core.rules.staysNear() ? stable + core.log.entriesMax() : Long.MAX_VALUE;
   }
 
+  /**
+   * Whether this process may sign entries after a history, as far as their bytes matter. If it may
+   * not, the history has a checkpoint that is not stable yet, so waiting cannot stop the log.
+   */
+  boolean hasRoomAfter(Node signed) {
+    return signed.bytes - stableBytes < 2 * interval;
+  }
+
   /** The number of states that are kept. */
   int size() {
     return snapshots.size();
@@ -107,14 +133,34 @@ final class Checkpoints {
     snapshots.put(snapshot.checkpoint.index(), snapshot);
   }
 
+  /** This process continues from a state of other replicas, and holds no entries. */
+  void installed(Snapshot snapshot) {
+    stableBytes = 0;
+    reached(snapshot);
+  }
+
+  private void reached(Snapshot snapshot) {
+    keep(snapshot);
+    appliedBytes = 0;
+    interval = Math.max(core.log.checkpointBytes(), snapshot.bytes());
+  }
+
   /** This process has applied all entries up to this one. */
   void applied(Node node) {
-    boolean isDue = node.index % core.log.checkpointEvery() == 0 || node.index == core.state.end();
+    appliedBytes += node.entry.length();
+    // A process that skips snapshots, below, does not know the intervals. It learns them again at
+    // the stable checkpoint.
+    boolean isDue =
+        node.index % core.log.checkpointEvery() == 0
+            || appliedBytes >= interval
+            || node.index == index()
+            || node.index == core.state.end();
     if (!isDue || core.end() != null) {
       return;
     }
     if (node.index < index()) {
       // Nobody needs a state older than the stable one, nor the entries before it.
+      appliedBytes = 0;
       forgetBefore(node.index);
       return;
     }
@@ -125,7 +171,7 @@ final class Checkpoints {
       core.stop(new IllegalStateException("the state machine failed to make a snapshot", thrown));
       return;
     }
-    keep(snapshot);
+    reached(snapshot);
     if (!core.rules.forgetsOnlyStable()) {
       core.history.forget(core.decided, node.index);
     }
@@ -277,11 +323,20 @@ final class Checkpoints {
   }
 
   /**
-   * Discards old entries, but keeps the last {@link ByzantineLog#entriesMax} before the index. A
-   * replica slightly behind can fetch those and does not need the whole state.
+   * Discards old entries, but keeps the last {@link ByzantineLog#entriesMax} before the index, and
+   * at most two intervals of bytes. A replica slightly behind can fetch those and does not need the
+   * whole state.
    */
   private void forgetBefore(long index) {
-    core.history.forget(core.decided, index - core.log.entriesMax());
+    Node node = core.decided.upTo(index);
+    stableBytes = Math.max(stableBytes, node.bytes);
+    long bytes = node.bytes - 2 * interval;
+    while (node.parent != null
+        && node.index > index - core.log.entriesMax()
+        && node.parent.bytes >= bytes) {
+      node = node.parent;
+    }
+    core.history.forget(node, node.index);
   }
 
   private boolean isFetched(long index, long since) {

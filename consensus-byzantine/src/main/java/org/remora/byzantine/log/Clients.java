@@ -17,9 +17,13 @@ final class Clients {
   /** By client, how many of its questions this replica is answering. */
   private final int[] reading;
 
+  /** By client, the bytes of those questions. */
+  private final long[] readingBytes;
+
   Clients(Core core) {
     this.core = core;
     reading = new int[core.log.clients() + 1];
+    readingBytes = new long[reading.length];
   }
 
   /**
@@ -82,7 +86,9 @@ final class Clients {
   private void ask(Request request, CompletableFuture<Value> reply) {
     Operation operation = Operation.decode(request.command());
     int client = request.client() - core.log.processes();
-    if (operation == null || reading[client] >= ByzantineClient.REQUESTS_MAX) {
+    if (operation == null
+        || reading[client] >= ByzantineClient.REQUESTS_MAX
+        || readingBytes[client] >= core.log.waitingBytes()) {
       reply.complete(Reply.LATER.encode());
       return;
     }
@@ -95,12 +101,15 @@ final class Clients {
       reply.complete(new Reply(Reply.Kind.RESULT, part).encode());
       return;
     }
+    int bytes = request.bytes();
     reading[client]++;
+    readingBytes[client] += bytes;
     CompletableFuture<Value> found = new CompletableFuture<>();
     var unused =
         found.whenComplete(
             (result, thrown) -> {
               reading[client]--;
+              readingBytes[client] -= bytes;
               // If the state machine has thrown or the log has ended, the client gets the same from
               // all replicas when it orders the question.
               reply.complete(

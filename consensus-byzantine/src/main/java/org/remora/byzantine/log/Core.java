@@ -56,6 +56,7 @@ final class Core {
   final Checkpoints checkpoints;
   final Transfer transfer;
   final Patience patience;
+  final LeaderSpeed speed;
   private final EarlyMessages early;
   private final Findings findings = new Findings();
 
@@ -110,6 +111,7 @@ final class Core {
     checkpoints = new Checkpoints(this);
     transfer = new Transfer(this);
     patience = new Patience(this);
+    speed = new LeaderSpeed(this);
     early = new EarlyMessages(log);
     epoch = new Epoch(this, 0);
   }
@@ -168,6 +170,7 @@ final class Core {
     wishes.entered(number);
     patience.entered();
     requests.entered();
+    speed.entered();
     epoch.begin();
     reads.entered();
     early.replay(number, this::handle);
@@ -263,7 +266,7 @@ final class Core {
     }
     Checkpoint checkpoint = snapshot.checkpoint;
     decided = history.restart(checkpoint.index(), checkpoint.history());
-    checkpoints.keep(snapshot);
+    checkpoints.installed(snapshot);
     checkpoints.forget();
     tellDecided();
     requests.restored();

@@ -142,5 +142,8 @@ final class Epoch {
     if (leading != null) {
       leading.append();
     }
+    if (active != null) {
+      active.decided();
+    }
   }
 }

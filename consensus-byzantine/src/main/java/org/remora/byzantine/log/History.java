@@ -95,11 +95,24 @@ final class History {
 
     final Value entry;
 
+    /** The bytes of all entries since the last {@link History#restart}. */
+    final long bytes;
+
     private Node(long index, Value hash, @Nullable Node parent, Value entry) {
       this.index = index;
       this.hash = hash;
       this.parent = parent;
       this.entry = entry;
+      bytes = parent == null ? 0 : parent.bytes + entry.length();
+    }
+
+    /** The prefix that ends at an index; the shortest one that is held if that one is not. */
+    Node upTo(long last) {
+      Node node = this;
+      while (node.parent != null && node.index > last) {
+        node = node.parent;
+      }
+      return node;
     }
 
     /** Whether {@code other} is this history or a prefix of it. */

@@ -170,7 +170,10 @@ final class Leader {
   private boolean mayAppend(Node node) {
     boolean free =
         node.index + 1 - core.log.ring() <= core.mark.covered() || !core.rules.keepsUncovered();
-    return free && node.index < limit() && node.index - core.decided.index < WINDOW;
+    return free
+        && node.index < limit()
+        && node.index - core.decided.index < WINDOW
+        && core.checkpoints.hasRoomAfter(node);
   }
 
   /**

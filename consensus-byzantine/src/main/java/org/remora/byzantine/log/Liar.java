@@ -49,8 +49,8 @@ public enum Liar {
   /** Answers every request of a client at once, with a false result. */
   LIES_TO_CLIENTS,
   /**
-   * Delays its proposals by a quarter of the timeout, so that it stays leader. The log stays
-   * correct, but is slow.
+   * Delays its proposals by a quarter of the timeout. No timeout expires, so the followers must
+   * notice that it is slow.
    */
   SLOW;
 

@@ -1,12 +1,16 @@
 package org.remora.byzantine.log;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.Message.Kind;
@@ -19,6 +23,11 @@ import org.remora.memory.Value;
  * requests to the leader. If such a request is not decided in time, this process sends it to all
  * processes. If another sender's request is not decided in time, this process forwards it to the
  * leader.
+ *
+ * <p>The requests that arrive from one process or client may take {@link ByzantineLog#waitingBytes}
+ * here; further ones are refused. A forwarded request counts for the process that forwards it, so
+ * that its sender cannot make the leader refuse it. This process sends at most half as many bytes
+ * ahead, and the next requests when earlier ones are applied.
  */
 final class Requests {
   private final Core core;
@@ -34,6 +43,15 @@ final class Requests {
   /** By sender, how many of its requests are known. */
   private final int[] counts;
 
+  /** By the process or client that they came from, the bytes of the known requests. */
+  private final long[] held;
+
+  /** The known requests that are still to be sent, in order. */
+  private final Set<Waiting> unsent = new LinkedHashSet<>();
+
+  /** The bytes of the known requests that count as sent. */
+  private long sentBytes;
+
   /** The numbers of this process's unanswered requests. */
   private final TreeSet<Long> own = new TreeSet<>();
 
@@ -43,6 +61,7 @@ final class Requests {
   Requests(Core core) {
     this.core = core;
     counts = new int[core.log.processes() + core.log.clients() + 1];
+    held = new long[counts.length];
   }
 
   void begin() {
@@ -63,8 +82,21 @@ final class Requests {
     /** Whether this process, as leader of the current epoch, has put the request into an entry. */
     boolean appended;
 
-    Waiting(Request request, @Nullable CompletableFuture<Value> answer, long since) {
+    /** The process or client that the request came from, and its size at that time. */
+    final int source;
+
+    final int bytes;
+
+    /** Whether it counts in {@link #sentBytes}. */
+    boolean sent;
+
+    /** Whether it is spread: to all processes if it is an own request, else to the leader. */
+    boolean spread;
+
+    Waiting(Request request, int source, @Nullable CompletableFuture<Value> answer, long since) {
       this.request = request;
+      this.source = source;
+      bytes = request.bytes();
       this.answer = answer;
       this.since = since;
     }
@@ -95,7 +127,7 @@ final class Requests {
     last = number;
     own.add(number);
     long answered = own.first() - 1;
-    add(new Request(core.self, run, number, answered, command, Value.EMPTY), answer);
+    add(new Request(core.self, run, number, answered, command, Value.EMPTY), core.self, answer);
   }
 
   private boolean isUsed(Place place) {
@@ -106,16 +138,20 @@ final class Requests {
     return Place.of(request, core.log);
   }
 
-  private Waiting add(Request request, @Nullable CompletableFuture<Value> answer) {
-    Waiting waiting = new Waiting(request, answer, core.process.clock().now());
+  private Waiting add(Request request, int source, @Nullable CompletableFuture<Value> answer) {
+    Waiting waiting = new Waiting(request, source, answer, core.process.clock().now());
     known.put(place(request), waiting);
     counts[request.client()]++;
+    held[source] += waiting.bytes;
+    waiting.spread = core.speed.spreads(answer != null);
     if (core.epoch.leading != null) {
       core.epoch.leading.requested();
-    } else if (answer != null) {
-      send(waiting);
+    } else if (answer != null || waiting.spread) {
+      unsent.add(waiting);
+      send();
     }
     core.patience.watch();
+    core.speed.watch();
     return waiting;
   }
 
@@ -123,6 +159,13 @@ final class Requests {
     Waiting waiting = known.remove(place);
     if (waiting != null) {
       counts[place.sender()]--;
+      held[waiting.source] -= waiting.bytes;
+      if (waiting.sent) {
+        sentBytes -= waiting.bytes;
+        send();
+      } else if (!unsent.isEmpty()) {
+        unsent.remove(waiting);
+      }
     }
     return waiting;
   }
@@ -145,10 +188,10 @@ final class Requests {
     if (!own
         && request.command().length() <= core.log.commandBytes()
         && core.state.isOpen(place(request))
-        && counts[request.client()] < State.AHEAD_MAX
+        && hasRoom(request.client(), from)
         && !known.containsKey(place(request))) {
       if (core.proofs.isProven(request)) {
-        add(request, null);
+        add(request, from, null);
       } else {
         // A correct process sends only requests that it has signed or checked. A liar could
         // otherwise make this process check signatures without end.
@@ -156,6 +199,15 @@ final class Requests {
         ignore(from);
       }
     }
+  }
+
+  private boolean hasRoom(int sender, int source) {
+    return counts[sender] < State.AHEAD_MAX && held[source] < core.log.waitingBytes();
+  }
+
+  /** The bytes of all known requests. */
+  long bytes() {
+    return Arrays.stream(held).sum();
   }
 
   /** Drops all further requests that a process sends. */
@@ -178,12 +230,12 @@ final class Requests {
     }
     Waiting waiting = known.get(place);
     if (waiting == null) {
-      if (!core.state.isOpen(place) || counts[place.sender()] >= State.AHEAD_MAX) {
+      if (!core.state.isOpen(place) || !hasRoom(place.sender(), place.sender())) {
         // This replica may be behind the others, which have answered the client's last requests.
         reply.complete(Reply.LATER.encode());
         return;
       }
-      waiting = add(request, null);
+      waiting = add(request, place.sender(), null);
     }
     CompletableFuture<Value> before = waiting.reply;
     waiting.reply = reply;
@@ -227,29 +279,42 @@ final class Requests {
     for (Waiting waiting : known.values()) {
       waiting.since = now;
       waiting.appended = false;
-      if (waiting.answer != null && core.epoch.leading == null) {
-        send(waiting);
-      }
+      waiting.spread = false;
     }
+    sendAgain(waiting -> waiting.answer != null && core.epoch.leading == null);
   }
 
-  /**
-   * Half of the timeout has passed. Sends own requests to all processes, and those of others to the
-   * leader.
-   */
+  /** Requests are late. Sends own requests to all processes, and those of others to the leader. */
   void spread() {
-    for (Waiting waiting : known.values()) {
-      if (waiting.answer != null) {
-        core.broadcast(message(waiting));
-      } else {
-        send(waiting);
-      }
-    }
+    known.values().forEach(waiting -> waiting.spread = true);
+    sendAgain(waiting -> true);
   }
 
-  private void send(Waiting waiting) {
-    if (core.epoch.leader != 0 && core.epoch.leader != core.self) {
-      core.send(core.epoch.leader, message(waiting));
+  /** Counts no request as sent any more, and sends the chosen ones, the oldest first. */
+  private void sendAgain(Predicate<Waiting> chosen) {
+    unsent.clear();
+    sentBytes = 0;
+    for (Waiting waiting : known.values()) {
+      waiting.sent = false;
+      if (chosen.test(waiting)) {
+        unsent.add(waiting);
+      }
+    }
+    send();
+  }
+
+  /** Sends as many of the unsent requests as the receivers have room for. */
+  private void send() {
+    while (!unsent.isEmpty() && sentBytes < core.log.waitingBytes() / 2) {
+      Waiting waiting = unsent.iterator().next();
+      unsent.remove(waiting);
+      waiting.sent = true;
+      sentBytes += waiting.bytes;
+      if (waiting.answer != null && waiting.spread) {
+        core.broadcast(message(waiting));
+      } else if (core.epoch.leader != 0 && core.epoch.leader != core.self) {
+        core.send(core.epoch.leader, message(waiting));
+      }
     }
   }
 
@@ -357,5 +422,6 @@ final class Requests {
       }
     }
     known.clear();
+    unsent.clear();
   }
 }

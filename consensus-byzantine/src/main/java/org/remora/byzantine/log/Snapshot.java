@@ -54,6 +54,11 @@ final class Snapshot {
     return new Snapshot(checkpoint.index(), checkpoint.history(), List.copyOf(chunks));
   }
 
+  /** The size of the state. It is the same at all replicas. */
+  long bytes() {
+    return chunks.stream().mapToLong(Value::length).sum();
+  }
+
   /** A chunk with its path in the hash tree, which proves it. */
   Value proven(int number) {
     Value chunk = chunks.get(number);

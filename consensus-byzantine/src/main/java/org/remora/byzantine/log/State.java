@@ -303,9 +303,7 @@ final class State {
 
   private Value result(long index, Request request) {
     if (request.client() <= log.processes()) {
-      return request.command().isBottom()
-          ? Value.EMPTY
-          : machine.apply(before + index, request.command());
+      return request.command().isBottom() ? Value.EMPTY : execute(index, request.command());
     }
     Operation operation = Operation.decode(request.command());
     if (operation == null) {
@@ -313,10 +311,15 @@ final class State {
     }
     return switch (operation.kind()) {
       case QUESTION -> machine.query(operation.content());
-      case COMMAND -> machine.apply(before + index, operation.content());
+      case COMMAND -> execute(index, operation.content());
       case END -> end(index, request.client() - log.processes(), operation.content());
       case FETCH -> throw new MalformedValueException("a FETCH request must not appear in the log");
     };
+  }
+
+  /** Applies a copy: a state machine that keeps the command would else keep its whole entry. */
+  private Value execute(long index, Value command) {
+    return machine.apply(before + index, Value.copyOf(command.asBuffer(), 0, command.length()));
   }
 
   private Value end(long index, int client, Value content) {

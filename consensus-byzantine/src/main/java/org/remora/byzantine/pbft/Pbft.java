@@ -71,6 +71,7 @@ public record Pbft(ByzantineLog log) {
             defaults.run(),
             defaults.checkpointEvery(),
             defaults.entriesMax(),
+            defaults.checkpointBytes(),
             defaults.chunkBytes(),
             clients,
             defaults.administrator(),

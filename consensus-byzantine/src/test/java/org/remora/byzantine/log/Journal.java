@@ -5,7 +5,10 @@ import java.util.List;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Value;
 
-/** A state machine that records the applied commands. Each answer is their count so far. */
+/**
+ * A state machine that records the applied commands. Each answer is their count so far. Trailing
+ * spaces are not recorded, so that large commands leave the state small.
+ */
 final class Journal implements StateMachine {
   /** A command on which it throws. */
   static final Value UNAPPLICABLE = Value.of("unapplicable");
@@ -20,7 +23,7 @@ final class Journal implements StateMachine {
     if (command.equals(UNAPPLICABLE)) {
       throw new UnsupportedOperationException("at entry " + index);
     }
-    applied.add(command.asText());
+    applied.add(command.asText().stripTrailing());
     return Value.ofWord(applied.size());
   }
 

@@ -37,6 +37,12 @@ class RandomRunsTest {
     run(3, 4, List.of(liar));
   }
 
+  @ParameterizedTest(name = "{0} processes")
+  @CsvSource({"3, 20", "5, 5"})
+  void limitsInBytesDoNotStopTheLog(int processes, int runs) {
+    Trials.of(1, runs).check(ReplicasProgram.trial(processes, Rules.KEPT, LIARS, true));
+  }
+
   /** {@code remora.from} sets the first seed, {@code remora.campaign.schedules} their number. */
   @Tag("campaign")
   @ParameterizedTest(name = "{0} processes")

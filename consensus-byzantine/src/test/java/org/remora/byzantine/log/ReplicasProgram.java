@@ -37,6 +37,7 @@ import org.remora.testing.Trial;
 final class ReplicasProgram implements Program {
   private static final int RESTLESS_EVENTS = 8_000;
   private static final int CALM_EVENTS_MAX = 600_000;
+  private static final int LARGE_BYTES = 1_000;
 
   static final Requirement SAFETY =
       Requirement.of(
@@ -94,14 +95,23 @@ final class ReplicasProgram implements Program {
 
   private boolean calm;
 
-  private ReplicasProgram(Rules rules) {
+  /** Whether commands are so large that bytes limit the log, and not only numbers of entries. */
+  private final boolean large;
+
+  private ReplicasProgram(Rules rules, boolean large) {
     this.rules = rules;
+    this.large = large;
   }
 
   /** The trial in which each Byzantine replica behaves as one of {@code kinds}. */
   static Trial trial(int processes, Rules rules, List<Liar> kinds) {
+    return trial(processes, rules, kinds, false);
+  }
+
+  /** The same, with large commands if {@code large}. */
+  static Trial trial(int processes, Rules rules, List<Liar> kinds, boolean large) {
     List<Behaviour> behaviours = kinds.stream().<Behaviour>map(Lying::new).toList();
-    return Trial.of(() -> new ReplicasProgram(rules))
+    return Trial.of(() -> new ReplicasProgram(rules, large))
         .worlds(
             LogWorlds.of(processes, 3, (processes - 1) / 2, behaviours)
                 .setting("slow-checkpoints", 0, 1)
@@ -126,6 +136,14 @@ final class ReplicasProgram implements Program {
   @Override
   public void define(Plan plan, Machine machine) {
     log = LogWorlds.configured(ByzantineLog.of(0, plan.processes()), plan);
+    if (large) {
+      int every = 4 * log.checkpointEvery();
+      log =
+          log.withCheckpoints(every, 4 * every)
+              .withEntryBytes(LARGE_BYTES + 256)
+              .withCheckpointBytes(LARGE_BYTES)
+              .withChunkBytes(8 * log.chunkBytes());
+    }
     liars = plan.byzantine().keySet();
     slowCheckpoints =
         plan.number("slow-checkpoints") == 0
@@ -168,6 +186,10 @@ final class ReplicasProgram implements Program {
     live(replica, clock, coin);
   }
 
+  private Value padded(String command, Coin coin) {
+    return Value.of(large ? command + " ".repeat((int) coin.below(LARGE_BYTES)) : command);
+  }
+
   /** Schedules the commands, reads and random timeouts of a replica. */
   private void live(ByzantineReplica replica, Clock clock, Coin coin) {
     long pace = 5_000L + coin.below(100_000);
@@ -187,7 +209,7 @@ final class ReplicasProgram implements Program {
               unanswered.add(command);
               var unused =
                   replica
-                      .append(Value.of(command))
+                      .append(padded(command, coin))
                       .thenAccept(
                           place -> {
                             answered = Math.max(answered, place.word());
@@ -252,7 +274,7 @@ final class ReplicasProgram implements Program {
             .after(
                 coin.below(200_000),
                 () -> {
-                  var unused = replica.append(Value.of(command));
+                  var unused = replica.append(padded(command, coin));
                 });
       }
     }

@@ -146,9 +146,7 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
   private void ask(int replica, Value request, Consumer<Value> answer) {
     String authority = StoreClient.authority(replicas.get(replica - 1));
     HttpRequest post =
-        HttpRequest.newBuilder(
-                URI.create(security.scheme() + "://" + authority + ByzantineStoreServer.PATH))
-            .timeout(ANSWER_MAX)
+        request(replica, ByzantineStoreServer.PATH)
             .POST(BodyPublishers.ofByteArray(request.toBytes()))
             .build();
     var unused =
@@ -175,6 +173,29 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);
     }
+  }
+
+  /**
+   * Asks one replica how many commands it has applied, and for their digest. Correct replicas with
+   * equal counts have equal digests. The answer may be old, and is false if that replica lies.
+   *
+   * @param replica the number of the replica, from 1
+   * @throws StoreClient.NoAnswerException if that replica gives no valid answer
+   */
+  public KeyValueStore.Summary summary(int replica)
+      throws StoreClient.NoAnswerException, InterruptedException {
+    HttpRequest get = request(replica, ByzantineStoreServer.SUMMARY_PATH).build();
+    return await(
+        () ->
+            http.get(replica - 1)
+                .sendAsync(get, BodyHandlers.ofInputStream())
+                .thenApply(answer -> KeyValueStore.Summary.decode(body(answer))));
+  }
+
+  private HttpRequest.Builder request(int replica, String path) {
+    String authority = StoreClient.authority(replicas.get(replica - 1));
+    return HttpRequest.newBuilder(URI.create(security.scheme() + "://" + authority + path))
+        .timeout(ANSWER_MAX);
   }
 
   @Override

@@ -12,6 +12,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.ByzantineReplica;
 import org.remora.memory.Value;
 import org.remora.store.StoreSecurity;
@@ -22,6 +24,7 @@ import org.remora.store.StoreSecurity;
  *
  * <pre>
  * POST /requests       200 and this replica's answer; the client posts a signed request
+ * GET  /summary        200 and this replica's own {@link org.remora.store.KeyValueStore.Summary}
  * </pre>
  *
  * <p>Status 503 means that the replica had no answer in time; the client should send the request
@@ -29,11 +32,16 @@ import org.remora.store.StoreSecurity;
  */
 public final class ByzantineStoreServer implements AutoCloseable {
   static final String PATH = "/requests";
+  static final String SUMMARY_PATH = "/summary";
 
   private static final int THREADS = 32;
   private static final long ANSWER_MILLIS_MAX = 2_000;
 
   private final Function<Value, CompletableFuture<Value>> replica;
+
+  /** Null if the server has only a function in place of a replica. */
+  private final @Nullable Supplier<CompletableFuture<Value>> summary;
+
   private final int requestBytesMax;
   private final HttpServer server;
   private final ExecutorService threads =
@@ -58,12 +66,12 @@ public final class ByzantineStoreServer implements AutoCloseable {
       StoreSecurity security,
       int requestBytesMax)
       throws IOException {
-    this(replica::answer, listen, security, requestBytesMax);
+    this(replica::answer, () -> replica.readStale(Value.BOTTOM), listen, security, requestBytesMax);
   }
 
   /**
    * As above, with a function in place of {@link ByzantineReplica#answer}, such as that of a {@link
-   * org.remora.byzantine.log.Liar}.
+   * org.remora.byzantine.log.Liar}. This server has no summary.
    */
   public ByzantineStoreServer(
       Function<Value, CompletableFuture<Value>> replica,
@@ -71,7 +79,18 @@ public final class ByzantineStoreServer implements AutoCloseable {
       StoreSecurity security,
       int requestBytesMax)
       throws IOException {
+    this(replica, null, listen, security, requestBytesMax);
+  }
+
+  private ByzantineStoreServer(
+      Function<Value, CompletableFuture<Value>> replica,
+      @Nullable Supplier<CompletableFuture<Value>> summary,
+      InetSocketAddress listen,
+      StoreSecurity security,
+      int requestBytesMax)
+      throws IOException {
     this.replica = replica;
+    this.summary = summary;
     this.requestBytesMax = requestBytesMax;
     server = security.listen(listen);
     server.setExecutor(threads);
@@ -92,6 +111,12 @@ public final class ByzantineStoreServer implements AutoCloseable {
 
   private void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
+      if (summary != null
+          && exchange.getRequestMethod().equals("GET")
+          && exchange.getRequestURI().getPath().equals(SUMMARY_PATH)) {
+        answer(exchange, summary.get());
+        return;
+      }
       if (!exchange.getRequestMethod().equals("POST")
           || !exchange.getRequestURI().getPath().equals(PATH)) {
         answer(
@@ -107,21 +132,25 @@ public final class ByzantineStoreServer implements AutoCloseable {
         answer(exchange, 413, "a request may have at most " + requestBytesMax + " bytes");
         return;
       }
-      try {
-        Value answer =
-            replica.apply(Value.of(request)).get(ANSWER_MILLIS_MAX, TimeUnit.MILLISECONDS);
-        answer(exchange, 200, answer.toBytes());
-      } catch (TimeoutException late) {
-        answer(
-            exchange,
-            503,
-            "no answer yet: check that f + 1 replicas and a majority of the memories "
-                + "are running");
-      } catch (ExecutionException stopped) {
-        answer(exchange, 503, String.valueOf(stopped.getCause()));
-      } catch (InterruptedException closed) {
-        Thread.currentThread().interrupt();
-      }
+      answer(exchange, replica.apply(Value.of(request)));
+    }
+  }
+
+  private static void answer(HttpExchange exchange, CompletableFuture<Value> future)
+      throws IOException {
+    try {
+      Value answer = future.get(ANSWER_MILLIS_MAX, TimeUnit.MILLISECONDS);
+      answer(exchange, 200, answer.toBytes());
+    } catch (TimeoutException late) {
+      answer(
+          exchange,
+          503,
+          "no answer yet: check that f + 1 replicas and a majority of the memories "
+              + "are running");
+    } catch (ExecutionException stopped) {
+      answer(exchange, 503, String.valueOf(stopped.getCause()));
+    } catch (InterruptedException closed) {
+      Thread.currentThread().interrupt();
     }
   }
 

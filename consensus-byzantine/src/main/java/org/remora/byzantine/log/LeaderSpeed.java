@@ -1,0 +1,184 @@
+package org.remora.byzantine.log;
+
+import java.util.Arrays;
+import org.remora.memory.Outcome;
+
+/**
+ * Votes against a leader that stays within the timeout ({@link Patience}), but is much slower than
+ * it could be. Only progress depends on this class: a process may vote to leave at any time.
+ *
+ * <p>While requests wait, a follower samples the age of the oldest one, {@value #SAMPLES} times per
+ * timeout. A sample is late if that age exceeds the <em>allowed delay</em>. The follower votes once
+ * late samples outnumber the others by {@value #LEAD_TO_VOTE}. So a single pause of the leader is
+ * not enough, and the leader gains nothing by ordering some requests quickly.
+ *
+ * <p>Three rules protect correct leaders:
+ *
+ * <ul>
+ *   <li>The allowed delay is at least {@value #ROUND_TRIPS} round trips to a majority of the
+ *       memories. It therefore grows if the network or this process is slow. Memories do not lie,
+ *       so a Byzantine process cannot fake this measure.
+ *   <li>A Byzantine sender may give a request to the followers alone. So from a lead of {@value
+ *       #LEAD_TO_SPREAD} on, the follower forwards every request to the leader at once.
+ *   <li>If a leader is too slow a whole cycle of epochs ({@link ActiveSets}) after an earlier vote,
+ *       the allowed delay doubles instead of another vote. The cycle had an epoch with correct
+ *       actives only, and that epoch did not last either. So a steady overload causes a bounded
+ *       number of votes. The delay is halved again after a long time far below it.
+ * </ul>
+ */
+final class LeaderSpeed {
+  private static final int SAMPLES = 8;
+  private static final int LEAD_TO_SPREAD = SAMPLES;
+  private static final int LEAD_TO_VOTE = 3 * SAMPLES;
+  private static final int LEAD_TO_HALVE = 256 * SAMPLES;
+  private static final int ROUND_TRIPS = 8;
+
+  /** After this many doublings the allowed delay is at least the timeout. */
+  static final int DOUBLINGS_MAX = 6;
+
+  private static final long IDLE = Long.MAX_VALUE;
+
+  private final Core core;
+
+  /** By memory, from 0: the duration of the last round trip, and the start of the current one. */
+  private final long[] took;
+
+  private final long[] started;
+
+  private int doublings;
+
+  /** The lead of late samples over the others in this epoch; never negative. */
+  private int late;
+
+  /** The lead of samples within a quarter of the allowed delay over the others; never negative. */
+  private int fast;
+
+  /** The epoch of the first vote with the current allowed delay; 0 if there was none. */
+  private long firstVote;
+
+  private boolean voted;
+  private boolean sampling;
+
+  LeaderSpeed(Core core) {
+    this.core = core;
+    took = new long[core.process.memories()];
+    started = new long[took.length];
+    Arrays.fill(started, IDLE);
+  }
+
+  /** How often the allowed delay is doubled. */
+  int doublings() {
+    return doublings;
+  }
+
+  /** This process has entered an epoch. */
+  void entered() {
+    late = 0;
+    voted = false;
+    watch();
+  }
+
+  /**
+   * Whether a new request must be spread at once. After its vote a process still sends its own
+   * requests to all, because the other followers may have none by which to judge the leader.
+   */
+  boolean spreads(boolean own) {
+    return late >= LEAD_TO_SPREAD && (own || !voted);
+  }
+
+  /** Schedules the next sample if a request waits for another process that leads. */
+  void watch() {
+    if (!sampling && isWaiting()) {
+      sampling = true;
+      core.process.clock().after(Math.max(1, core.log.patienceNanos() / SAMPLES), this::sample);
+    }
+  }
+
+  private boolean isWaiting() {
+    return follows() && core.requests.since() < Long.MAX_VALUE;
+  }
+
+  private boolean follows() {
+    return core.epoch.number > 0 && core.epoch.leading == null && core.end() == null;
+  }
+
+  private void sample() {
+    sampling = false;
+    if (!follows()) {
+      return;
+    }
+    long age = isWaiting() ? core.process.clock().now() - core.requests.since() : 0;
+    long least = core.log.patienceNanos() >> DOUBLINGS_MAX;
+    long allowed = Math.max(least, ROUND_TRIPS * roundTrip()) << doublings;
+    if (age > least << doublings) {
+      measure();
+    }
+    fast = age <= allowed / 4 ? fast + 1 : Math.max(0, fast - 1);
+    if (fast == LEAD_TO_HALVE) {
+      allow(Math.max(0, doublings - 1));
+    }
+    if (age <= allowed || doublings == DOUBLINGS_MAX) {
+      late = Math.max(0, late - 1);
+    } else if (late < LEAD_TO_VOTE) {
+      late++;
+      if (late == LEAD_TO_SPREAD && !voted) {
+        core.requests.spread();
+      } else if (late == LEAD_TO_VOTE && !voted) {
+        tooSlow();
+      }
+    }
+    watch();
+  }
+
+  private void tooSlow() {
+    if (firstVote > 0 && core.epoch.number - firstVote >= core.sets.cycle()) {
+      allow(doublings + 1);
+      late = 0;
+      return;
+    }
+    if (firstVote == 0) {
+      firstVote = core.epoch.number;
+    }
+    voted = true;
+    core.wishes.leave();
+  }
+
+  private void allow(int times) {
+    doublings = times;
+    firstVote = 0;
+    fast = 0;
+  }
+
+  /** Starts a round trip to each memory that has none in flight. A wish for 0 changes nothing. */
+  private void measure() {
+    for (int i = 0; i < started.length; i++) {
+      int memory = i;
+      if (started[memory] == IDLE) {
+        started[memory] = core.process.clock().now();
+        core.process
+            .memory(memory + 1)
+            .wish(
+                core.region,
+                0,
+                (outcome, epoch) -> {
+                  long nanos = core.process.clock().now() - started[memory];
+                  took[memory] = outcome == Outcome.ACK ? nanos : core.log.patienceNanos();
+                  started[memory] = IDLE;
+                });
+      }
+    }
+  }
+
+  /** The duration of a round trip to a majority of the memories; 0 before the first one. */
+  private long roundTrip() {
+    long now = core.process.clock().now();
+    long[] ascending = took.clone();
+    for (int memory = 0; memory < ascending.length; memory++) {
+      if (started[memory] != IDLE) {
+        ascending[memory] = Math.max(took[memory], now - started[memory]);
+      }
+    }
+    Arrays.sort(ascending);
+    return ascending[core.majority - 1];
+  }
+}
