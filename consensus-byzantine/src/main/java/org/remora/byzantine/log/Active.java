@@ -26,7 +26,7 @@ final class Active {
   /** The last history that this process signed in this epoch. */
   private @Nullable Node signed;
 
-  /** The leader's last proposal. */
+  /** The leader's proposal with the highest index. */
   private @Nullable Node newest;
 
   /** Whether a task is scheduled that signs it. */
@@ -110,7 +110,9 @@ final class Active {
    * step.
    */
   void accepted(Node node) {
-    newest = node;
+    if (newest == null || node.index >= newest.index) {
+      newest = node;
+    }
     if (signed != null && !due) {
       due = true;
       core.process.execute(this::signNewest);
@@ -146,7 +148,12 @@ final class Active {
     for (Node each : core.log.faults() == 1 ? List.of(node) : nodes) {
       Point point = new Point(epoch.number, each.index, each.hash);
       Value proposed = epoch.shares.signature(epoch.leader, point);
-      if (proposed == null || !core.proofs.isSigned(epoch.leader, point, proposed)) {
+      if (proposed == null) {
+        // No proof of a lie: a later proposal may have overtaken this one, if its entry was held
+        // from an earlier epoch. The signature over the later history covers it.
+        continue;
+      }
+      if (!core.proofs.isSigned(epoch.leader, point, proposed)) {
         core.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
         return;
       }
