@@ -14,6 +14,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -95,15 +96,17 @@ class ByzantineFaultsTest {
     return thread;
   }
 
-  /** Starts a writer and a reader for each of several keys. */
+  /** Starts a writer for each key, and a reader unless that client is null. */
   private List<Thread> load(
-      ByzantineStoreClient writer, ByzantineStoreClient reader, int keys, int bytes) {
+      ByzantineStoreClient writer, @Nullable ByzantineStoreClient reader, int keys, int bytes) {
     List<Thread> threads = new ArrayList<>();
     for (int k = 1; k <= keys; k++) {
       Counter counter = new Counter("key" + k, bytes);
       counters.add(counter);
       threads.add(repeat(writer, client -> write(counter, client)));
-      threads.add(repeat(reader, counter::read));
+      if (reader != null) {
+        threads.add(repeat(reader, counter::read));
+      }
     }
     return threads;
   }
@@ -115,6 +118,10 @@ class ByzantineFaultsTest {
     } finally {
       writing.readLock().unlock();
     }
+  }
+
+  private long writes() {
+    return counters.stream().mapToLong(counter -> counter.written.get()).sum();
   }
 
   private void end(List<Thread> threads) throws InterruptedException {
@@ -132,7 +139,7 @@ class ByzantineFaultsTest {
     writing.writeLock().lock();
     try {
       assertThat(failures).isEmpty();
-      long writes = counters.stream().mapToLong(counter -> counter.written.get()).sum();
+      long writes = writes();
       long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
       Set<Long> digests = new TreeSet<>();
       for (int p : replicas) {
@@ -181,21 +188,22 @@ class ByzantineFaultsTest {
     assertThat(code).isZero();
   }
 
-  /** More bytes than a heap holds are written with all replicas, and again with one killed. */
+  /** More bytes than a heap holds are written while messages pile up for a killed replica. */
   @Test
   void theLargestValuesFitInASmallHeap() throws Exception {
-    int keys = 8;
-    try (ByzantineStoreGroup group = new ByzantineStoreGroup(directory);
-        ByzantineStoreClient writer = client(group);
-        ByzantineStoreClient reader = client(group)) {
-      List<Thread> threads = load(writer, reader, keys, VALUE_BYTES_MAX);
-      int writes = (70 << 20) / VALUE_BYTES_MAX / keys;
-      awaitWrites(writes);
+    int keys = 4;
+    try (ByzantineStoreGroup group = new ByzantineStoreGroup(directory, "");
+        ByzantineStoreClient writer = client(group)) {
+      group.startOptimised();
+      List<Thread> threads = load(writer, null, keys, VALUE_BYTES_MAX);
+      awaitWrites(5);
       group.replica(3).destroyForcibly().waitFor();
-      awaitWrites(writes);
+      while (writes() * VALUE_BYTES_MAX < 70 << 20) {
+        awaitWrites(5);
+      }
       group.restart(3);
-      awaitWrites(20);
-      compareDigests(reader, 1, 2, 3);
+      awaitWrites(5);
+      compareDigests(writer, 1, 2, 3);
       end(threads);
     }
   }

@@ -24,16 +24,16 @@ import org.remora.subjects.MemoryProcess;
 final class ByzantineStoreGroup implements AutoCloseable {
   static final int MEMBERS = 3;
 
-  private static final List<String> MEMORY_JVM = List.of("-Xmx192m", "-XX:TieredStopAtLevel=1");
+  private static final List<String> MEMORY_JVM = List.of("-Xmx192m");
 
   /** A small heap is enough for a small store. A replica that exhausts it must not go unnoticed. */
-  private static final List<String> REPLICA_JVM =
-      List.of("-Xmx64m", "-XX:+ExitOnOutOfMemoryError", "-XX:TieredStopAtLevel=1");
+  private static final List<String> REPLICA_JVM = List.of("-Xmx64m", "-XX:+ExitOnOutOfMemoryError");
 
   private final List<Process> memories = new ArrayList<>();
   private final Process[] replicas = new Process[MEMBERS];
   private final List<Integer> doors = new ArrayList<>();
   private final Path file;
+  private int compilerLevel = 1;
 
   /** Starts the group, with all its files in this directory. */
   ByzantineStoreGroup(Path directory) throws Exception {
@@ -76,6 +76,14 @@ final class ByzantineStoreGroup implements AutoCloseable {
     new Membership(keys.stream().map(PrivateKey::publicKey).toList())
         .save(directory.resolve("members"));
     file = Files.writeString(directory.resolve("group.yaml"), text);
+  }
+
+  /**
+   * Starts the group with the optimising compiler. Without it, TLS is too slow for large values.
+   */
+  void startOptimised() throws IOException {
+    compilerLevel = 4;
+    startAll();
   }
 
   void startAll() throws IOException {
@@ -128,7 +136,9 @@ final class ByzantineStoreGroup implements AutoCloseable {
   private Process run(List<String> jvm, String... arguments) throws IOException {
     List<String> all = new ArrayList<>(List.of(arguments));
     all.addAll(List.of("--group", file.toString()));
-    return MemoryProcess.start(jvm, Main.class, all.toArray(String[]::new));
+    List<String> options = new ArrayList<>(jvm);
+    options.add("-XX:TieredStopAtLevel=" + compilerLevel);
+    return MemoryProcess.start(options, Main.class, all.toArray(String[]::new));
   }
 
   private static void awaitStart(Process process) throws IOException {

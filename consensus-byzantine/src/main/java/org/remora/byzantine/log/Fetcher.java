@@ -26,6 +26,8 @@ final class Fetcher {
   /** The most bytes of entries in an answer. A single entry may be larger. */
   private static final int ANSWER_BYTES = 64 * 1024;
 
+  private static final int DOUBLINGS_MAX = 3;
+
   private final Core core;
   private final List<Want> wants = new ArrayList<>();
 
@@ -153,6 +155,10 @@ final class Fetcher {
     Value missing;
 
     int asked;
+
+    /** How often the time of a process has ended without an entry from it. */
+    private int silentTurns;
+
     private Clock.@Nullable Timer timer;
 
     Want(Point point, long after) {
@@ -174,7 +180,20 @@ final class Fetcher {
       }
       Integer next = holders.higher(asked);
       asked = next == null ? holders.first() : next;
-      timer = core.process.clock().after(Math.max(1, core.log.patienceNanos() / 8), this::ask);
+      // Each request causes a long answer. On overloaded links, requests at a fixed rate would pile
+      // up answers until none arrives in time.
+      int doublings = Math.min(DOUBLINGS_MAX, silentTurns / holders.size());
+      long turn = Math.max(1, core.patience.nanos() / 8) << doublings;
+      int before = entries.size();
+      timer =
+          core.process
+              .clock()
+              .after(
+                  turn,
+                  () -> {
+                    silentTurns += entries.size() == before ? 1 : 0;
+                    ask();
+                  });
       askOn();
     }
 

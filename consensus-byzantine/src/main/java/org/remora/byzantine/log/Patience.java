@@ -152,7 +152,8 @@ final class Patience {
     return Math.min(core.requests.since(), decided.since());
   }
 
-  private long nanos() {
+  /** The current timeout. */
+  long nanos() {
     long cycles = (core.epoch.number - lastUseful) / core.sets.cycle();
     return core.log.patienceNanos() << Math.min(cycles, DOUBLINGS_MAX);
   }

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.Message.Kind;
@@ -30,6 +29,8 @@ import org.remora.memory.Value;
  * ahead, and the next requests when earlier ones are applied.
  */
 final class Requests {
+  private static final int SPREADS_APART_MAX = 16;
+
   private final Core core;
 
   /** In order of arrival. */
@@ -52,6 +53,13 @@ final class Requests {
   /** The bytes of the known requests that count as sent. */
   private long sentBytes;
 
+  /**
+   * The value of {@link #sentBytes} at which sending pauses. It is one entry when an epoch begins,
+   * and grows as sent requests are applied. Otherwise, on overloaded links, the requests would
+   * delay the messages that the epoch needs to begin.
+   */
+  private long window;
+
   /** The numbers of this process's unanswered requests. */
   private final TreeSet<Long> own = new TreeSet<>();
 
@@ -62,6 +70,7 @@ final class Requests {
     this.core = core;
     counts = new int[core.log.processes() + core.log.clients() + 1];
     held = new long[counts.length];
+    window = core.log.entryBytes();
   }
 
   void begin() {
@@ -90,8 +99,8 @@ final class Requests {
     /** Whether it counts in {@link #sentBytes}. */
     boolean sent;
 
-    /** Whether it is spread: to all processes if it is an own request, else to the leader. */
-    boolean spread;
+    /** How often it was due to be {@linkplain #spread spread} in this epoch. */
+    int spreads;
 
     Waiting(Request request, int source, @Nullable CompletableFuture<Value> answer, long since) {
       this.request = request;
@@ -143,10 +152,10 @@ final class Requests {
     known.put(place(request), waiting);
     counts[request.client()]++;
     held[source] += waiting.bytes;
-    waiting.spread = core.speed.spreads(answer != null);
+    waiting.spreads = core.speed.spreads(answer != null) ? 1 : 0;
     if (core.epoch.leading != null) {
       core.epoch.leading.requested();
-    } else if (answer != null || waiting.spread) {
+    } else if (answer != null || waiting.spreads > 0) {
       unsent.add(waiting);
       send();
     }
@@ -162,6 +171,7 @@ final class Requests {
       held[waiting.source] -= waiting.bytes;
       if (waiting.sent) {
         sentBytes -= waiting.bytes;
+        window = Math.min(window + waiting.bytes, core.log.waitingBytes() / 2);
         send();
       } else if (!unsent.isEmpty()) {
         unsent.remove(waiting);
@@ -276,41 +286,53 @@ final class Requests {
   /** This process has entered an epoch. Sends its own requests to the new leader. */
   void entered() {
     long now = core.process.clock().now();
+    unsent.clear();
+    sentBytes = 0;
+    window = core.log.entryBytes();
     for (Waiting waiting : known.values()) {
       waiting.since = now;
       waiting.appended = false;
-      waiting.spread = false;
-    }
-    sendAgain(waiting -> waiting.answer != null && core.epoch.leading == null);
-  }
-
-  /** Requests are late. Sends own requests to all processes, and those of others to the leader. */
-  void spread() {
-    known.values().forEach(waiting -> waiting.spread = true);
-    sendAgain(waiting -> true);
-  }
-
-  /** Counts no request as sent any more, and sends the chosen ones, the oldest first. */
-  private void sendAgain(Predicate<Waiting> chosen) {
-    unsent.clear();
-    sentBytes = 0;
-    for (Waiting waiting : known.values()) {
       waiting.sent = false;
-      if (chosen.test(waiting)) {
+      waiting.spreads = 0;
+      if (waiting.answer != null && core.epoch.leading == null) {
         unsent.add(waiting);
       }
     }
     send();
   }
 
-  /** Sends as many of the unsent requests as the receivers have room for. */
+  /**
+   * Requests are late. Sends own requests to all processes, and those of others to the leader. A
+   * request is repeated at growing intervals, because the cause may be overloaded links.
+   */
+  void spread() {
+    for (Waiting waiting : known.values()) {
+      waiting.spreads++;
+      boolean isDue =
+          Integer.bitCount(waiting.spreads) == 1 || waiting.spreads % SPREADS_APART_MAX == 0;
+      if (isDue && waiting.sent) {
+        waiting.sent = false;
+        sentBytes -= waiting.bytes;
+      }
+      // Adding it again puts the queue in order of age, so that the oldest request is sent first.
+      if (unsent.remove(waiting) || isDue) {
+        unsent.add(waiting);
+      }
+    }
+    send();
+  }
+
+  /** Sends as many of the unsent requests as the window allows. */
   private void send() {
-    while (!unsent.isEmpty() && sentBytes < core.log.waitingBytes() / 2) {
+    while (!unsent.isEmpty()) {
       Waiting waiting = unsent.iterator().next();
+      if (sentBytes > 0 && sentBytes + waiting.bytes > window) {
+        return;
+      }
       unsent.remove(waiting);
       waiting.sent = true;
       sentBytes += waiting.bytes;
-      if (waiting.answer != null && waiting.spread) {
+      if (waiting.answer != null && waiting.spreads > 0) {
         core.broadcast(message(waiting));
       } else if (core.epoch.leader != 0 && core.epoch.leader != core.self) {
         core.send(core.epoch.leader, message(waiting));

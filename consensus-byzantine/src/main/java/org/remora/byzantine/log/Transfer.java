@@ -16,6 +16,8 @@ import org.remora.memory.Value;
  * keeps the chunks that it has.
  */
 final class Transfer {
+  private static final int DOUBLINGS_MAX = 5;
+
   private final Core core;
 
   /** The checkpoint whose state is being fetched; null if there is none. */
@@ -28,6 +30,9 @@ final class Transfer {
 
   /** How many processes in a row have not helped. */
   private int helpless;
+
+  /** How often since the last chunk the time of a process has ended without a chunk from it. */
+  private int silentTurns;
 
   private Clock.@Nullable Timer timer;
 
@@ -64,11 +69,22 @@ final class Transfer {
     do {
       asked = 1 + asked % core.log.processes();
     } while (asked == core.self);
-    timer = core.process.clock().after(turnNanos(core.log), this::next);
+    // If nobody answers in time, the links may be overloaded, and more requests make that worse.
+    int doublings = Math.min(DOUBLINGS_MAX, silentTurns / (core.log.processes() - 1));
+    int before = chunks.size();
+    timer =
+        core.process
+            .clock()
+            .after(
+                turnNanos(core.log) << doublings,
+                () -> {
+                  silentTurns += chunks.size() == before ? 1 : 0;
+                  next();
+                });
     ask();
   }
 
-  /** The time for which one process is asked. */
+  /** The time for which one process is asked, as long as some process answers in time. */
   static long turnNanos(ByzantineLog log) {
     return Math.max(1, log.patienceNanos() / 4);
   }
@@ -109,6 +125,7 @@ final class Transfer {
       return;
     }
     helpless = 0;
+    silentTurns = 0;
     chunks.add(chunk);
     if (chunks.size() < wanted.chunks()) {
       ask();
@@ -137,6 +154,7 @@ final class Transfer {
   private void end() {
     cancel();
     target = null;
+    silentTurns = 0;
     chunks.clear();
     helpless = 0;
   }

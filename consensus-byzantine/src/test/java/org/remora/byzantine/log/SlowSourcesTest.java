@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.byzantine.log.Message.Kind;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
@@ -86,6 +88,26 @@ class SlowSourcesTest {
   @Test
   void entriesSoonComeFromAnother() {
     assertThat(delays(Scene.LOG, 100)).isLessThan(100);
+  }
+
+  /** At a fixed rate there would be 80 requests for entries, or 40 for chunks. */
+  @ParameterizedTest
+  @CsvSource({"WANT, HISTORY, 1000", "FETCH, CHUNK, 5"})
+  void unansweredRequestsBecomeRarer(Kind request, Kind answer, int checkpointEvery) {
+    int[] requests = {0};
+    Scene scene =
+        new Scene(
+            Scene.LOG.withCheckpoints(checkpointEvery, 2 * checkpointEvery),
+            (from, to, message, send) -> {
+              requests[0] += message.kind() == request ? 1 : 0;
+              return message.kind() == answer ? null : message;
+            },
+            new Fault.ProcessRestart(3, RESTART * Clock.DELAY_NANOS, 0));
+    for (int i = 1; i <= 40; i++) {
+      scene.world.run(scene.append(1, "command" + i)::isDone, 20_000);
+    }
+    scene.passUntil(RESTART + 1_000);
+    assertThat(requests[0]).isBetween(5, 25);
   }
 
   @Test
