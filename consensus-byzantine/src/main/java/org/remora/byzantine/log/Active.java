@@ -26,11 +26,14 @@ final class Active {
   /** The last history that this process signed in this epoch. */
   private @Nullable Node signed;
 
-  /** The leader's last proposal. */
+  /** The leader's proposal with the highest index. */
   private @Nullable Node newest;
 
   /** Whether a task is scheduled that signs it. */
   private boolean due;
+
+  /** Whether it is unsigned because the entries since the stable checkpoint are too large. */
+  private boolean full;
 
   Active(Core core, Epoch epoch) {
     this.core = core;
@@ -87,6 +90,13 @@ final class Active {
     retry();
   }
 
+  /** More entries are decided here, which may have made room. */
+  void decided() {
+    if (full) {
+      retry();
+    }
+  }
+
   /** Tries again to sign the leader's last proposal. */
   void retry() {
     Node proposal = newest;
@@ -100,7 +110,9 @@ final class Active {
    * step.
    */
   void accepted(Node node) {
-    newest = node;
+    if (newest == null || node.index >= newest.index) {
+      newest = node;
+    }
     if (signed != null && !due) {
       due = true;
       core.process.execute(this::signNewest);
@@ -120,6 +132,10 @@ final class Active {
         || !node.continues(last)) {
       return;
     }
+    full = !core.checkpoints.hasRoomAfter(last);
+    if (full) {
+      return;
+    }
     List<Node> nodes = node.since(last);
     for (Node each : nodes) {
       if (!core.proofs.isProven(each.entry, epoch.leader)) {
@@ -132,7 +148,12 @@ final class Active {
     for (Node each : core.log.faults() == 1 ? List.of(node) : nodes) {
       Point point = new Point(epoch.number, each.index, each.hash);
       Value proposed = epoch.shares.signature(epoch.leader, point);
-      if (proposed == null || !core.proofs.isSigned(epoch.leader, point, proposed)) {
+      if (proposed == null) {
+        // No proof of a lie: a later proposal may have overtaken this one, if its entry was held
+        // from an earlier epoch. The signature over the later history covers it.
+        continue;
+      }
+      if (!core.proofs.isSigned(epoch.leader, point, proposed)) {
         core.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
         return;
       }

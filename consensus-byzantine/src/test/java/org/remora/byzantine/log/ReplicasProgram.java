@@ -37,6 +37,7 @@ import org.remora.testing.Trial;
 final class ReplicasProgram implements Program {
   private static final int RESTLESS_EVENTS = 8_000;
   private static final int CALM_EVENTS_MAX = 600_000;
+  private static final int LARGE_BYTES = 1_000;
 
   static final Requirement SAFETY =
       Requirement.of(
@@ -71,24 +72,46 @@ final class ReplicasProgram implements Program {
   /** The highest stable checkpoint that a correct replica knows. */
   private long stable;
 
-  /** By replica, when it decided last. */
-  private final Map<Core, Progress> progress = new HashMap<>();
+  /** What was last seen of each replica in {@link #correct}. */
+  private final List<Seen> seen = new ArrayList<>();
 
-  private record Progress(long decided, long epoch) {}
+  private static final class Seen {
+    final Core core;
+    long decided = -1;
+
+    /** The epoch of the last decision. */
+    long epoch;
+
+    /** The last state that was compared with those of the others. */
+    @Nullable Snapshot compared;
+
+    Seen(Core core) {
+      this.core = core;
+    }
+  }
 
   /** How long messages about checkpoints may take longer than others. */
   private long slowCheckpoints;
 
   private boolean calm;
 
-  private ReplicasProgram(Rules rules) {
+  /** Whether commands are so large that bytes limit the log, and not only numbers of entries. */
+  private final boolean large;
+
+  private ReplicasProgram(Rules rules, boolean large) {
     this.rules = rules;
+    this.large = large;
   }
 
   /** The trial in which each Byzantine replica behaves as one of {@code kinds}. */
   static Trial trial(int processes, Rules rules, List<Liar> kinds) {
+    return trial(processes, rules, kinds, false);
+  }
+
+  /** The same, with large commands if {@code large}. */
+  static Trial trial(int processes, Rules rules, List<Liar> kinds, boolean large) {
     List<Behaviour> behaviours = kinds.stream().<Behaviour>map(Lying::new).toList();
-    return Trial.of(() -> new ReplicasProgram(rules))
+    return Trial.of(() -> new ReplicasProgram(rules, large))
         .worlds(
             LogWorlds.of(processes, 3, (processes - 1) / 2, behaviours)
                 .setting("slow-checkpoints", 0, 1)
@@ -113,6 +136,14 @@ final class ReplicasProgram implements Program {
   @Override
   public void define(Plan plan, Machine machine) {
     log = LogWorlds.configured(ByzantineLog.of(0, plan.processes()), plan);
+    if (large) {
+      int every = 4 * log.checkpointEvery();
+      log =
+          log.withCheckpoints(every, 4 * every)
+              .withEntryBytes(LARGE_BYTES + 256)
+              .withCheckpointBytes(LARGE_BYTES)
+              .withChunkBytes(8 * log.chunkBytes());
+    }
     liars = plan.byzantine().keySet();
     slowCheckpoints =
         plan.number("slow-checkpoints") == 0
@@ -132,6 +163,7 @@ final class ReplicasProgram implements Program {
     if (earlier >= 0) {
       correct.remove(earlier);
       journals.remove(earlier);
+      seen.remove(earlier);
       unanswered.removeIf(command -> command.startsWith(process.self() + "."));
     }
     Journal journal = new Journal();
@@ -150,7 +182,12 @@ final class ReplicasProgram implements Program {
     ByzantineReplica replica = log.join(new Talk(process, script), journal, rules);
     journals.add(journal);
     correct.add(replica);
+    seen.add(new Seen(replica.core));
     live(replica, clock, coin);
+  }
+
+  private Value padded(String command, Coin coin) {
+    return Value.of(large ? command + " ".repeat((int) coin.below(LARGE_BYTES)) : command);
   }
 
   /** Schedules the commands, reads and random timeouts of a replica. */
@@ -172,7 +209,7 @@ final class ReplicasProgram implements Program {
               unanswered.add(command);
               var unused =
                   replica
-                      .append(Value.of(command))
+                      .append(padded(command, coin))
                       .thenAccept(
                           place -> {
                             answered = Math.max(answered, place.word());
@@ -237,7 +274,7 @@ final class ReplicasProgram implements Program {
             .after(
                 coin.below(200_000),
                 () -> {
-                  var unused = replica.append(Value.of(command));
+                  var unused = replica.append(padded(command, coin));
                 });
       }
     }
@@ -258,17 +295,19 @@ final class ReplicasProgram implements Program {
 
   /** Checks the bounds on memory use, and that equal histories gave equal states. */
   private boolean isBroken() {
-    for (ByzantineReplica replica : correct) {
+    for (int i = 0; i < seen.size(); i++) {
+      Seen replica = seen.get(i);
       Core core = replica.core;
-      String much = tooMuch(core);
+      String much = tooMuch(replica);
       if (!much.isEmpty()) {
-        broken = "replica " + replica.process() + much;
+        broken = "replica " + core.self + much;
       }
       Snapshot newest = core.checkpoints.newest();
-      if (newest != null) {
+      if (newest != null && newest != replica.compared) {
+        replica.compared = newest;
         Checkpoint other = states.putIfAbsent(newest.checkpoint.index(), newest.checkpoint);
         if (other != null && !other.equals(newest.checkpoint)) {
-          broken = "replica " + replica.process() + " has another state: " + newest.checkpoint;
+          broken = "replica " + core.self + " has another state: " + newest.checkpoint;
         }
       }
     }
@@ -276,7 +315,8 @@ final class ReplicasProgram implements Program {
   }
 
   /** Which bound on what a replica keeps does not hold; empty if all do. */
-  private String tooMuch(Core core) {
+  private String tooMuch(Seen useful) {
+    Core core = useful.core;
     Checkpoint last = core.checkpoints.stable();
     stable = Math.max(stable, last == null ? 0 : last.index());
     long decided = core.decided.index;
@@ -289,10 +329,9 @@ final class ReplicasProgram implements Program {
     if (passed - first >= log.entriesMax() + log.checkpointEvery()) {
       return " has decided " + decided + " entries, with " + last + ", and keeps all from " + first;
     }
-    Progress useful = progress.get(core);
-    if (useful == null || useful.decided < decided) {
-      useful = new Progress(decided, core.epoch.number);
-      progress.put(core, useful);
+    if (useful.decided < decided) {
+      useful.decided = decided;
+      useful.epoch = core.epoch.number;
     }
     long rivals = core.history.size() - (decided - first) - 1;
     long epochs = core.epoch.number - useful.epoch + 2;
@@ -368,7 +407,7 @@ final class ReplicasProgram implements Program {
   }
 
   private static String repeated(Journal journal) {
-    Set<String> seen = new HashSet<>();
-    return journal.applied.stream().filter(c -> !seen.add(c)).findFirst().orElse("");
+    Set<String> once = new HashSet<>();
+    return journal.applied.stream().filter(c -> !once.add(c)).findFirst().orElse("");
   }
 }
