@@ -1,0 +1,171 @@
+package org.remora.tests.zookeeper;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Three servers of ZooKeeper or of the coordination service, each in a process. Both systems get
+ * the same heap, write their data to files without forcing them to the disk, and otherwise have
+ * their default settings. Servers are numbered from 1.
+ */
+final class Ensemble implements AutoCloseable {
+  static final int SERVERS = 3;
+  private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+  private static final long START_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
+
+  private final Path folder;
+  private final List<List<String>> commands = new ArrayList<>();
+  private final Process[] processes = new Process[SERVERS];
+
+  /** Three ports for each server: for clients, and two for the other servers. */
+  private final int[][] ports = new int[SERVERS][3];
+
+  private Ensemble(Path folder) throws IOException {
+    this.folder = Files.createDirectories(folder);
+    List<ServerSocket> held = new ArrayList<>();
+    for (int i = 0; i < 3 * SERVERS; i++) {
+      held.add(new ServerSocket(0, 1, LOOPBACK));
+      ports[i / 3][i % 3] = held.get(i).getLocalPort();
+    }
+    for (ServerSocket socket : held) {
+      socket.close();
+    }
+  }
+
+  /** Prepares servers of the ZooKeeper on the class path. */
+  static Ensemble ofZooKeeper(Path folder) throws IOException {
+    Ensemble ensemble = new Ensemble(folder);
+    String shared = "tickTime=2000\ninitLimit=10\nsyncLimit=5\nforceSync=no\n";
+    shared += "admin.enableServer=false\n";
+    for (int n = 1; n <= SERVERS; n++) {
+      int[] own = ensemble.ports[n - 1];
+      shared += "server." + n + "=127.0.0.1:" + own[1] + ":" + own[2];
+      shared += ";" + ensemble.address(n) + "\n";
+    }
+    for (int n = 1; n <= SERVERS; n++) {
+      Path data = Files.createDirectories(folder.resolve("data-" + n));
+      Files.writeString(data.resolve("myid"), "" + n);
+      Path file = Files.writeString(data.resolve("zoo.cfg"), shared + "dataDir=" + data);
+      ensemble.commands.add(
+          List.of(
+              Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+              "-cp",
+              System.getProperty("java.class.path"),
+              "org.apache.zookeeper.server.quorum.QuorumPeerMain",
+              file.toString()));
+    }
+    return ensemble;
+  }
+
+  /**
+   * Prepares servers of the coordination service.
+   *
+   * @param remora the {@code remora} command
+   */
+  static Ensemble ofRemora(Path folder, List<String> remora) throws IOException {
+    Ensemble ensemble = new Ensemble(folder);
+    byte[] key = new byte[32];
+    new SecureRandom().nextBytes(key);
+    Path keyFile = Files.writeString(folder.resolve("group.key"), HexFormat.of().formatHex(key));
+    Files.setPosixFilePermissions(keyFile, PosixFilePermissions.fromString("rw-------"));
+    String memories = "memories:\n";
+    String replicas = "replicas:\n";
+    Path file = folder.resolve("group.yaml");
+    for (int n = 1; n <= SERVERS; n++) {
+      int[] own = ensemble.ports[n - 1];
+      memories += "  - listen: tcp:127.0.0.1:" + own[1] + "\n";
+      memories += "    store: " + folder.resolve("memory-" + n) + "\n    fsync: none\n";
+      replicas += "  - listen: tcp:127.0.0.1:" + own[2] + "\n    clients: " + own[0] + "\n";
+      List<String> command = new ArrayList<>(remora);
+      command.addAll(
+          List.of("coordination", "--group", "" + file, "--number", "" + n, "--with-memory"));
+      ensemble.commands.add(command);
+    }
+    Files.writeString(file, "key-file: group.key\n" + memories + replicas);
+    return ensemble;
+  }
+
+  String address(int server) {
+    return "127.0.0.1:" + ports[server - 1][0];
+  }
+
+  void start(int server) throws IOException {
+    ProcessBuilder builder =
+        new ProcessBuilder(commands.get(server - 1))
+            .redirectErrorStream(true)
+            .redirectOutput(ProcessBuilder.Redirect.appendTo(log(server).toFile()));
+    builder.environment().merge("JAVA_TOOL_OPTIONS", "-Xms512m -Xmx512m", (a, b) -> b + " " + a);
+    processes[server - 1] = builder.start();
+  }
+
+  private Path log(int server) {
+    return folder.resolve(server + ".log");
+  }
+
+  /** Sends SIGKILL, and does not wait. */
+  Process kill(int server) {
+    return processes[server - 1].destroyForcibly();
+  }
+
+  /** The processor time of all servers so far. */
+  long processorNanos() {
+    long sum = 0;
+    for (Process process : processes) {
+      sum += process.info().totalCpuDuration().orElseThrow().toNanos();
+    }
+    return sum;
+  }
+
+  /** Waits until all servers serve clients, and one of them leads. Returns its number. */
+  int awaitLeader() throws IOException, InterruptedException {
+    for (long begin = System.nanoTime(); System.nanoTime() - begin < START_NANOS_MAX; ) {
+      int leader = 0;
+      int followers = 0;
+      for (int server = 1; server <= SERVERS; server++) {
+        if (!processes[server - 1].isAlive()) {
+          throw new IOException("a server has stopped:\n" + Files.readString(log(server)));
+        }
+        String status = status(server);
+        leader = status.contains("Mode: leader") ? server : leader;
+        followers += status.contains("Mode: follower") ? 1 : 0;
+      }
+      if (leader != 0 && followers == SERVERS - 1) {
+        return leader;
+      }
+      Thread.sleep(100);
+    }
+    throw new IOException("no server leads:\n" + Files.readString(log(1)));
+  }
+
+  /** The answer to {@code srvr}; empty if there is none. */
+  private String status(int server) {
+    try (Socket socket = new Socket(LOOPBACK, ports[server - 1][0])) {
+      socket.setSoTimeout(5_000);
+      socket.getOutputStream().write("srvr".getBytes(US_ASCII));
+      return new String(socket.getInputStream().readAllBytes(), US_ASCII);
+    } catch (IOException notStarted) {
+      return "";
+    }
+  }
+
+  @Override
+  public void close() {
+    for (Process process : processes) {
+      if (process != null) {
+        process.destroyForcibly().onExit().join();
+      }
+    }
+  }
+}
