@@ -155,6 +155,7 @@
             <include>org/apache/zookeeper/test/PersistentRecursiveWatcherTest*</include>
             <include>org/apache/zookeeper/test/PersistentWatcherTest*</include>
             <include>org/apache/zookeeper/test/SessionInvalidationTest*</include>
+            <include>org/apache/curator/framework/recipes/cache/TestCuratorCacheEdges*</include>
             <include>org/apache/curator/framework/recipes/locks/TestInterProcessMutex*</include>
           </includes>
           <!-- Their time limits are for idle machines. -->
