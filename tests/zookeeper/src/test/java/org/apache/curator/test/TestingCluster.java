@@ -39,9 +39,7 @@ public final class TestingCluster implements Closeable {
   }
 
   public String getConnectString() {
-    return getInstances().stream()
-        .map(InstanceSpec::getConnectString)
-        .collect(Collectors.joining(","));
+    return members.stream().map(Member::connectString).collect(Collectors.joining(","));
   }
 
   public void start() throws IOException {

@@ -24,7 +24,7 @@ public final class QuorumBase extends ClientBase {
     for (Member member : members) {
       member.start();
     }
-    createClient(specs.get(0).getConnectString()).close(); // waits for a leader
+    createClient(members.get(0).connectString()).close(); // waits for a leader
   }
 
   /** Connects to a server in this state. */
@@ -39,7 +39,7 @@ public final class QuorumBase extends ClientBase {
                 .filter(member -> member.isObserver() == (state == ServerState.OBSERVING))
                 .findFirst()
                 .orElseThrow();
-    return createClient(watcher, chosen.spec().getConnectString());
+    return createClient(watcher, chosen.connectString());
   }
 
   @Override

@@ -83,6 +83,10 @@ public final class Member {
     return all.get(number - 1);
   }
 
+  public String connectString() {
+    return LOOPBACK + ":" + spec().getPort();
+  }
+
   private static InetSocketAddress clients(InstanceSpec spec) {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), spec.getPort());
   }
