@@ -292,11 +292,11 @@ public abstract class RemoteLogConformance {
     for (int i = 1; i <= MEMBERS; i++) {
       start(i, host(i));
     }
-    nodes[1] = node(1);
+    nodes[1] = node(1, MEMBERS);
     Replica first = starter(1, settings().withQueues(1024, 1024, 4096)).start();
     get(first.append(Value.ofWord(1)));
 
-    nodes[2] = node(2);
+    nodes[2] = node(2, MEMBERS);
     Replica other = starter(2, settings().withQueues(1024, 1024, 2)).start();
     assertThatThrownBy(() -> get(other.read(Value.EMPTY)))
         .hasMessageContaining("2 sessions of 1024 commands");

@@ -457,7 +457,10 @@ public final class ChannelLinks implements AutoCloseable {
         dropLateStrangers();
         reportBreaks();
       }
-    } catch (ClosedSelectorException | CancelledKeyException | IOException | RejectedExecutionException end) {
+    } catch (ClosedSelectorException
+        | CancelledKeyException
+        | IOException
+        | RejectedExecutionException end) {
       // Closing cancels all keys and closes all channels, including the one in use just now.
       if (closed) {
         LOG.trace("closed", end);
