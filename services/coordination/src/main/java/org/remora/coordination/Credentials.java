@@ -47,22 +47,23 @@ final class Credentials {
     return after.size() > IDENTITIES_MAX ? List.of() : after;
   }
 
-  /** Returns the identities with one more, unless they include it already. */
+  /**
+   * Returns the identities with one more, unless they include it already. They are in ZooKeeper's
+   * order, which {@code whoAmI} shows, and access lists that were given as {@code auth}.
+   */
   static List<Identity> add(List<Identity> identities, Identity identity) {
     if (identities.contains(identity)) {
       return identities;
     }
     List<Identity> more = new ArrayList<>(identities);
     more.add(identity);
+    more.sort(Comparator.comparingInt(Credentials::bucket));
     return List.copyOf(more);
   }
 
-  /** The identities as {@code whoAmI} lists them: in ZooKeeper's order, and without digests. */
+  /** The identities as {@code whoAmI} lists them: without digests. */
   static List<Identity> shown(List<Identity> identities) {
-    return identities.stream()
-        .sorted(Comparator.comparingInt(Credentials::bucket))
-        .map(Credentials::withoutDigest)
-        .toList();
+    return identities.stream().map(Credentials::withoutDigest).toList();
   }
 
   /** ZooKeeper lists up to 11 identities in the order of a hash table with 16 buckets. */

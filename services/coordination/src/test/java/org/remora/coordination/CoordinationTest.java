@@ -157,6 +157,19 @@ class CoordinationTest {
     assertThat(client.get("/bob")).isEqualTo("his");
   }
 
+  /** ZooKeeper 3.9.5 lists these two users in this order, whichever has authenticated first. */
+  @Test
+  void authStandsForTheUsersInZooKeepersOrder() throws IOException {
+    authenticate("bob:1");
+    authenticate("ann:2");
+    client.create("/both", "", 0, List.of(new Access(Access.ALL, new Identity("auth", ""))));
+    assertThat(
+            Records.takeAccess(
+                client.call(Ops.GET_ACL, new RecordWriter().putText("/both")).record()))
+        .extracting(access -> access.who().id())
+        .containsExactly(Credentials.digest("ann:2"), Credentials.digest("bob:1"));
+  }
+
   private void authenticate(String nameAndPassword) throws IOException {
     RecordWriter record = new RecordWriter().putInt(0).putText("digest");
     assertThat(client.call(Ops.AUTH, record.putValue(Value.of(nameAndPassword))).error()).isZero();
