@@ -395,7 +395,7 @@ final class MemoryHostTest {
           .contains("with other settings");
       assertThat(define(other, SLOTS)).as("defined already, and alike").isEmpty();
       assertThat(define(other, Region.of(1, "new", 1, 1, Permission.open(3), LegalChange.NEVER)))
-          .contains("may not");
+          .contains("not allowed to define");
       assertThat(
               define(
                   definer,
