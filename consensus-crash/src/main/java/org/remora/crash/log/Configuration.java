@@ -118,17 +118,35 @@ public record Configuration(
       return number > (isOfReplica() ? processesKnown : memoriesKnown)
           && (kind == Kind.ADD_REPLICA || kind == Kind.ADD_MEMORY);
     }
+  }
+
+  /**
+   * The payload of {@link Command.Kind#CONFIGURE}.
+   *
+   * @param expected the change has an effect only on the configuration with this index; {@link
+   *     #ANY} if it has no condition. Release 0.1 reads only that form
+   */
+  record Request(Change change, long expected) {
+    static final long ANY = -1;
 
     Value encode() {
-      return new ValueWriter(1 + Integer.BYTES).putByte(kind.code).putInt(number).toValue();
+      ValueWriter writer =
+          new ValueWriter(1 + Integer.BYTES + (expected == ANY ? 0 : Long.BYTES))
+              .putByte(change.kind.code)
+              .putInt(change.number);
+      return (expected == ANY ? writer : writer.putLong(expected)).toValue();
     }
 
-    static Change decode(Value value) {
+    static Request decode(Value value) {
       ValueReader reader = new ValueReader(value);
-      Kind kind = Kind.of(reader.takeByte());
-      int number = reader.takeInt();
+      Change change = new Change(Change.Kind.of(reader.takeByte()), reader.takeInt());
+      long expected = reader.isAtEnd() ? ANY : reader.takeLong();
       reader.end();
-      return new Change(kind, number);
+      return new Request(change, expected);
+    }
+
+    boolean appliesTo(Configuration members) {
+      return expected == ANY || expected == members.index;
     }
   }
 

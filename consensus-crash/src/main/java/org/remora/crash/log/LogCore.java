@@ -449,8 +449,10 @@ final class LogCore
   }
 
   private Configuration after(long index, Value change) {
-    Configuration.Change decoded = Configuration.Change.decode(change);
-    return decoded.addsUnknown(Integer.MAX_VALUE, rules.memoriesMax(process.memories()))
+    Configuration.Request request = Configuration.Request.decode(change);
+    Configuration.Change decoded = request.change();
+    return !request.appliesTo(configuration)
+            || decoded.addsUnknown(Integer.MAX_VALUE, rules.memoriesMax(process.memories()))
         ? configuration
         : configuration.after(decoded, index, layout.processes);
   }
@@ -970,7 +972,7 @@ final class LogCore
       commands = Command.decodeAll(forward.batch());
       for (Command command : commands) {
         if (command.kind() == Command.Kind.CONFIGURE) {
-          Configuration.Change.decode(command.payload());
+          Configuration.Request.decode(command.payload());
         } else if (command.kind() == Command.Kind.RESIZE) {
           Resizing.decode(command.payload());
         } else if (command.kind() == Command.Kind.MEMORIES) {

@@ -97,11 +97,26 @@ public final class Replica {
    * @return whether anything changed; completes as {@link #append} does
    */
   public CompletableFuture<Boolean> change(Configuration.Change change) {
-    Objects.requireNonNull(change);
+    return change(new Configuration.Request(change, Configuration.Request.ANY));
+  }
+
+  /**
+   * As {@link #change(Configuration.Change)}, but without effect if any change of the members has
+   * come after {@code expected}. So a change that reaches the log late cannot undo a later one.
+   * Replicas of release 0.1 cannot read this command: upgrade all of them first.
+   *
+   * @param expected a result of {@link #members}
+   */
+  public CompletableFuture<Boolean> change(Configuration.Change change, Configuration expected) {
+    return change(new Configuration.Request(change, expected.index()));
+  }
+
+  private CompletableFuture<Boolean> change(Configuration.Request request) {
+    Configuration.Change change = Objects.requireNonNull(request.change());
     if (change.addsUnknown(process.processes(), process.memories())) {
       return CompletableFuture.completedFuture(false);
     }
-    Value command = change.encode();
+    Value command = request.encode();
     check(command);
     int place = change.kind() == Configuration.Change.Kind.ADD_REPLICA ? change.number() : 1;
     return this.<Value>ask(

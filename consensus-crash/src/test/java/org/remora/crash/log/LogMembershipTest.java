@@ -69,7 +69,11 @@ class LogMembershipTest {
     journal.append(Value.ofWord(2));
     assertThat(await(replicas.get(0).append(Value.ofWord(1))).word()).isZero();
     assertThat(change(2, Change.Kind.ADD_MEMORY, 4)).as("asked where it is unknown").isFalse();
+    Configuration first = await(replicas.get(0).members());
     assertThat(change(1, Change.Kind.ADD_MEMORY, 4)).isTrue();
+    assertThat(await(replicas.get(0).change(new Change(Change.Kind.REMOVE_MEMORY, 4), first)))
+        .as("meant for earlier members")
+        .isFalse();
     assertThat(change(1, Change.Kind.ADD_MEMORY, 4)).as("added already").isFalse();
     assertThat(change(1, Change.Kind.REMOVE_MEMORY, 1)).isTrue();
     world.run(() -> world.now() > 5_000 * DELAY, 1_000_000);

@@ -37,8 +37,9 @@ import org.slf4j.LoggerFactory;
  * Item.BeginReconfig} stores the request in the replicated state, which admits one request at a
  * time. The client's server then makes the changes, and {@link Item.EndReconfig} writes the
  * resulting members to the {@code ConfigNode}. If that server fails, the leader continues from the
- * stored request. That server and the leader may work on the request at once, since repeating a
- * change has no effect.
+ * stored request. That server and the leader may work on the request at once. Each change names the
+ * members that its server last saw, and the log ignores the change if the members have changed
+ * since. So a late change cannot undo a later request.
  */
 final class Reconfiguration {
   /** {@code server.5=HOST:PORT:PORT[:ROLE][;[HOST:]PORT]}. */
@@ -367,10 +368,28 @@ final class Reconfiguration {
 
   /** Makes the changes one after the other, unless another server ends the request meanwhile. */
   private CompletableFuture<@Nullable Void> change(Reconfig request, Queue<Change> steps) {
-    Change next = steps.poll();
-    return next == null || !request.equals(state.reconfig())
-        ? CompletableFuture.completedFuture(null)
-        : replica.change(next).thenCompose(changed -> change(request, steps));
+    return replica.members().thenCompose(now -> change(request, steps, now));
+  }
+
+  private CompletableFuture<@Nullable Void> change(
+      Reconfig request, Queue<Change> steps, Configuration now) {
+    if (steps.isEmpty() || !request.equals(state.reconfig())) {
+      return CompletableFuture.completedFuture(null);
+    }
+    return replica
+        .change(steps.element(), now)
+        .thenCompose(
+            changed ->
+                replica
+                    .members()
+                    .thenCompose(
+                        next -> {
+                          // If another change came first, this one has to be repeated.
+                          if (changed || next.index() == now.index()) {
+                            steps.remove();
+                          }
+                          return change(request, steps, next);
+                        }));
   }
 
   /** Updates the node before the reply, so that the client's next read shows the new members. */

@@ -182,6 +182,26 @@ class ReconfigurationTest {
     succeeded(await(ask(5, null, "100", version(listed(5)))));
   }
 
+  @Test
+  void aLateChangeDoesNotUndoALaterRequest() {
+    // A first run finds the time at which server 4 submits the first change of its request.
+    start();
+    ask(4, null, "3", -1);
+    await(() -> servers.get(3).state().reconfig() != null);
+    long submitted = world.now();
+    servers.clear();
+    start(new Fault.SlowLink(4, 1, submitted, submitted + 2 * SECOND, 2 * SECOND));
+    CompletableFuture<Outcome> late = ask(4, null, "3", -1);
+    await(() -> !listed(1).contains("server.3")); // the leader has completed the request
+    String listed = succeeded(await(ask(1, "server.3=a:1:2", null, -1)));
+    assertThat(late).isNotDone();
+    await(late);
+    settle();
+    assertThat(members(1).memories()).isEqualTo(ProcessSet.all(SERVERS));
+    assertThat(members(1).replicas()).isEqualTo(ProcessSet.all(SERVERS));
+    assertThat(listed(1)).isEqualTo(listed);
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {1, 4})
   void aServerRemovesItselfAndAnObserver(int server) {
