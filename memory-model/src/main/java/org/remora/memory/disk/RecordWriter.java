@@ -21,7 +21,12 @@ import org.remora.memory.Value;
  * than all the other work for the record.
  */
 final class RecordWriter {
-  /** Small enough to stay in the processor's cache until the system has copied it. */
+  /** The thread offers its processor to other threads after each write of about this size. */
+  private static final int PIECE_BYTES = 32 << 10;
+
+  /** It does so only for this long, so that a busy machine does not delay the records much. */
+  private static final long YIELDING_NANOS = 10_000_000;
+
   private static final int BUFFER_BYTES = 256 << 10;
 
   private static final long QUEUE_BYTES_MAX = 256L << 20;
@@ -272,14 +277,17 @@ final class RecordWriter {
     buffer.clear();
     long at = end;
     int next = first;
+    long begin = System.nanoTime();
     for (; next < items.size(); next++) {
       Item each = items.get(next);
       Value record = each.record;
       if (record == null) {
         break;
       }
-      if (buffer.remaining() < ArchiveFiles.RECORD_HEADER_BYTES + record.length()) {
+      if (buffer.position() >= PIECE_BYTES
+          || buffer.remaining() < ArchiveFiles.RECORD_HEADER_BYTES + record.length()) {
         at = flush(to, at);
+        giveWay(begin);
       }
       if (ArchiveFiles.RECORD_HEADER_BYTES + record.length() <= buffer.remaining()) {
         put(each.number, record);
@@ -300,6 +308,17 @@ final class RecordWriter {
       wrote(items.get(next - 1).number);
     }
     return next;
+  }
+
+  /**
+   * Lets other threads run first. On a machine without a free core, an append would otherwise wait
+   * until this thread has written all records.
+   */
+  @SuppressWarnings("ThreadPriorityCheck") // only speed depends on the scheduler
+  private static void giveWay(long begin) {
+    if (System.nanoTime() - begin < YIELDING_NANOS) {
+      Thread.yield();
+    }
   }
 
   /** Appends a record to the buffer, which has room for it, without allocating anything. */

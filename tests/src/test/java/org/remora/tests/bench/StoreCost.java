@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
@@ -61,8 +62,12 @@ public final class StoreCost {
     double sumWithout = 0;
     double sumWith = 0;
     for (int round = -WARM_UP_ROUNDS; round < ROUNDS; round++) {
-      double plain = without.appendsPerSecond(command, outstanding);
-      double stored = with.appendsPerSecond(command, outstanding);
+      // A fixed order could charge periodic work, such as garbage collection, to one of the groups.
+      boolean plainFirst = ThreadLocalRandom.current().nextBoolean();
+      double first = (plainFirst ? without : with).appendsPerSecond(command, outstanding);
+      double second = (plainFirst ? with : without).appendsPerSecond(command, outstanding);
+      double plain = plainFirst ? first : second;
+      double stored = plainFirst ? second : first;
       if (round >= 0) {
         ratios[round] = stored / plain;
         sumWithout += plain;
