@@ -53,7 +53,7 @@ final class Network implements Waiter {
   Network(int self, int looks, BooleanSupplier awaitsAnswer) throws IOException {
     this.self = self;
     this.awaitsAnswer = awaitsAnswer;
-    spinning = new Spinning(looks);
+    spinning = new Spinning(looks, System::nanoTime);
     sockets = new Sockets();
   }
 
@@ -144,6 +144,18 @@ final class Network implements Waiter {
   @Override
   public int looks() {
     return spinning.looks();
+  }
+
+  /**
+   * Offers the processor to other threads. The system often queues a woken thread on the processor
+   * of the thread that woke it. So the thread whose answer is awaited may be waiting right here.
+   */
+  @Override
+  @SuppressWarnings("ThreadPriorityCheck") // only speed depends on the scheduler
+  public void pause() {
+    long begin = System.nanoTime();
+    Thread.yield();
+    spinning.yielded(System.nanoTime() - begin);
   }
 
   @Override

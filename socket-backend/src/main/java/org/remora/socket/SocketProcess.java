@@ -564,9 +564,9 @@ public final class SocketProcess implements Node {
 
     /**
      * How often the event loop polls its sockets before it blocks in the selector, {@value #LOOKS}
-     * by default. One poll takes about a microsecond. More polls are faster where cores are idle,
-     * and slower where they are not. While the process waits for no memory's answer, it polls only
-     * as long as that finds work.
+     * by default. One poll takes about a microsecond, and other threads may run between two polls.
+     * More polls are faster where cores are idle. While the process waits for no memory's answer,
+     * it polls only as long as that finds work. On a busy machine it seldom polls.
      */
     public Settings looks(int times) {
       if (times < 0) {

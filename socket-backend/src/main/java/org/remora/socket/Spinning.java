@@ -1,10 +1,16 @@
 package org.remora.socket;
 
+import java.util.function.LongSupplier;
+
 /**
  * Decides how often an event loop polls its sockets before it blocks. Polling saves a wake-up if
- * work arrives soon, and takes processor time from other threads if not. So the loop always polls
- * while it waits for a memory's answer. When no answer is due, the loop stops polling once polling
- * finds no work, and tries polling again from time to time.
+ * work arrives soon, and takes processor time from other threads if not. So the loop polls while it
+ * waits for a memory's answer. When no answer is due, the loop stops polling once polling finds no
+ * work, and tries polling again from time to time.
+ *
+ * <p>Between two polls the loop yields its processor. On a busy machine, another program may then
+ * keep the processor for milliseconds, whereas a blocked thread would run soon after its wake-up.
+ * So after a long yield the loop does not poll for a while.
  *
  * <p>The threads that run the loop use this class without a lock. A race only changes how long one
  * of them polls.
@@ -16,7 +22,16 @@ final class Spinning {
   /** The loop checks its sockets up to this often between two turns even if it does not poll. */
   private static final int CHECKS = 2;
 
+  /** A yield that takes longer than this shows that the machine is busy. */
+  private static final long LONG_YIELD_NANOS = 1_000_000;
+
+  /** Polling rests this many times as long as that yield took, up to the limit below. */
+  private static final int REST_FACTOR = 20;
+
+  private static final long REST_NANOS_MAX = 200_000_000;
+
   private final int looksMax;
+  private final LongSupplier clock;
   private int looks;
 
   /** Whether the loop polls now although it waits for no answer. */
@@ -30,8 +45,14 @@ final class Spinning {
 
   private int skipsLeft;
 
-  Spinning(int looksMax) {
+  /** Whether polling rests after a long yield, and until when. */
+  private boolean rests;
+
+  private long restsUntil;
+
+  Spinning(int looksMax, LongSupplier clock) {
     this.looksMax = looksMax;
+    this.clock = clock;
     looks = looksMax;
   }
 
@@ -45,14 +66,24 @@ final class Spinning {
     looked++;
   }
 
+  /** The loop has yielded its processor, and got it back after {@code nanos} nanoseconds. */
+  void yielded(long nanos) {
+    if (nanos > LONG_YIELD_NANOS) {
+      rests = true;
+      restsUntil = clock.getAsLong() + Math.min(REST_FACTOR * nanos, REST_NANOS_MAX);
+      looks = 0;
+    }
+  }
+
   /** The loop has run its work. */
   void turnEnded(boolean awaitsAnswer) {
     if (attempts && looked > CHECKS) {
       skips = 0; // this work arrived while the loop polled
     }
     looked = 0;
-    attempts = !awaitsAnswer && skipsLeft == 0;
-    looks = awaitsAnswer || attempts ? looksMax : 0;
+    rests = rests && clock.getAsLong() - restsUntil < 0;
+    attempts = !rests && !awaitsAnswer && skipsLeft == 0;
+    looks = attempts || (awaitsAnswer && !rests) ? looksMax : 0;
   }
 
   /** The loop blocks, because it has found no work. */

@@ -7,7 +7,8 @@ import org.junit.jupiter.api.Test;
 class SpinningTest {
   private static final int LOOKS = 30;
 
-  private final Spinning spinning = new Spinning(LOOKS);
+  private long now;
+  private final Spinning spinning = new Spinning(LOOKS, () -> now);
 
   /** One turn and the wait after it; work arrives after ten polls or never. True if it polled. */
   private boolean turn(boolean awaitsAnswer, boolean workArrivesSoon) {
@@ -30,6 +31,26 @@ class SpinningTest {
       inVain += turn(false, false) ? 1 : 0;
     }
     assertThat(inVain).isBetween(100, 105);
+  }
+
+  @Test
+  void pollingRestsAfterALongYieldOnly() {
+    spinning.yielded(50_000);
+    assertThat(turn(true, true)).isTrue();
+    spinning.yielded(3_000_000);
+    assertThat(spinning.looks()).isZero();
+    now += 59_000_000;
+    assertThat(turn(true, true)).isFalse();
+    assertThat(turn(false, true)).isFalse();
+    now += 1_000_000;
+    assertThat(turn(true, true)).isTrue();
+  }
+
+  @Test
+  void aPausedProcessSoonPollsAgain() {
+    spinning.yielded(60_000_000_000L);
+    now += 200_000_000;
+    assertThat(turn(true, true)).isTrue();
   }
 
   @Test

@@ -238,9 +238,12 @@ public final class EventLoop implements Clock {
       return;
     }
     inbox.put(item);
+    if (isOwner()) {
+      return; // the owner runs the item, or wakes the watcher when it gives up the loop
+    }
     if (sleepsUntil != AWAKE) {
       wakeWatcher();
-    } else if (aside && !isHelper() && !isOwner()) {
+    } else if (aside && !isHelper()) {
       recall();
     }
   }
@@ -348,7 +351,7 @@ public final class EventLoop implements Clock {
       } else if (nanosMax == 0 || idle > waiter.looks()) {
         break;
       } else if (idle < waiter.looks()) {
-        Thread.onSpinWait();
+        waiter.pause();
       } else if (Thread.currentThread().isInterrupted()) {
         break; // with its interrupt flag set, it would not wait
       } else {
@@ -512,7 +515,7 @@ public final class EventLoop implements Clock {
         runOnThread();
         idle = 0;
       } else if (++idle < waiter.looks()) {
-        Thread.onSpinWait();
+        waiter.pause();
       } else {
         sleep(NEVER);
       }

@@ -11,6 +11,11 @@ public interface Waiter {
   /** How often the watcher polls before it waits. */
   int looks();
 
+  /** Called by the watcher between two polls that have found no work. */
+  default void pause() {
+    Thread.onSpinWait();
+  }
+
   /** Checks for work without waiting. Called by the watcher, which need not own the loop. */
   boolean look() throws IOException;
 
