@@ -159,8 +159,12 @@ final class Client {
     if (phase == Phase.NEW) {
       return !server.isCutOff();
     }
-    return phase == Phase.OPEN
-        && frame.length() >= 2 * Integer.BYTES
+    return phase == Phase.OPEN && isWrite(frame);
+  }
+
+  /** Whether a request goes through the log. May be called on any thread. */
+  static boolean isWrite(Value frame) {
+    return frame.length() >= 2 * Integer.BYTES
         && Ops.isLogged(frame.asBuffer().getInt(Integer.BYTES));
   }
 

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessContext;
@@ -54,6 +55,15 @@ final class Door {
   /** Longest time that a connection may take to open a session, or to close. */
   private static final long PATIENCE_NANOS = 10_000_000_000L;
 
+  /** With fewer writes than this waiting for the log, each request is handed over at once. */
+  private static final int GATHER_FROM = 8;
+
+  /** Gathering ends if no write has arrived for this long. */
+  private static final long GATHER_GAP_NANOS = 50_000;
+
+  /** Gathering also ends when it has lasted this long. */
+  private static final long GATHER_NANOS_MAX = 500_000;
+
   private final ProcessContext process;
   private final Clients clients;
   private final Runnable afterRound;
@@ -76,6 +86,12 @@ final class Door {
 
   /** Tasks of the current select round for the event loop. */
   private List<Runnable> round = new ArrayList<>();
+
+  /** How many tasks of the current round are writes. */
+  private int roundWrites;
+
+  /** How many requests waited for the log after the event loop's last round. */
+  private volatile int unanswered;
 
   /** The last round that was handed over to the event loop, and the last one that it has run. */
   private long handedOver;
@@ -214,6 +230,7 @@ final class Door {
         } else {
           selector.selectNow(this::ready); // the last writes have made room for further requests
         }
+        gather();
         handOver();
         // Write the answers that are ready by now. The event loop may have run on this very thread,
         // which nobody wakes for them.
@@ -230,15 +247,38 @@ final class Door {
     }
   }
 
+  /**
+   * Extends the round while writes keep arriving at a busy server, so that they share a batch. The
+   * fixed cost of a batch is far higher than the cost of a write in it, and ZooKeeper's Java client
+   * sends each request separately. Any other work ends the gathering, so a read or an answer is
+   * delayed by one pause at most.
+   */
+  private void gather() throws IOException {
+    long begin = System.nanoTime();
+    int before = 0;
+    while (unanswered >= GATHER_FROM
+        && roundWrites > before
+        && roundWrites == round.size()
+        && toFlush.isEmpty()
+        && System.nanoTime() - begin < GATHER_NANOS_MAX) {
+      before = roundWrites;
+      // Not a wait in the selector: there, each request would wake this thread.
+      LockSupport.parkNanos(GATHER_GAP_NANOS);
+      selector.selectNow(this::ready);
+    }
+  }
+
   private void handOver() {
     if (!round.isEmpty()) {
       List<Runnable> tasks = round;
       round = new ArrayList<>();
+      roundWrites = 0;
       long number = ++handedOver;
       process.execute(
           () -> {
             tasks.forEach(Runnable::run);
             afterRound.run();
+            unanswered = clients.batches().size();
             done = number;
           });
     }
@@ -340,6 +380,7 @@ final class Door {
           if (frame != null) {
             connection.count(frame.length());
             round.add(() -> client.arrived(frame));
+            roundWrites += Client.isWrite(frame) ? 1 : 0;
           }
         }
       } while (count > 0 && connection.hasUnread());
