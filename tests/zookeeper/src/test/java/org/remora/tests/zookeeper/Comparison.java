@@ -13,6 +13,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import org.apache.commons.io.FileUtils;
 import org.apache.zookeeper.AsyncCallback.StatCallback;
 import org.apache.zookeeper.CreateMode;
@@ -23,8 +24,8 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 
 /**
- * Measures three servers of ZooKeeper and three of the coordination service with ZooKeeper's Java
- * client. Both systems run all the time and get their load alternately, in short rounds. So other
+ * Measures three servers of ZooKeeper and three of the coordination service, with ZooKeeper's Java
+ * client and with a {@link PipeliningClient}. Both systems run all the time and get their load alternately, in short rounds. So other
  * work on the machine affects both alike. {@code tests/zookeeper/compare} starts this program.
  */
 public final class Comparison {
@@ -72,6 +73,7 @@ public final class Comparison {
     started.add(Ensemble.ofRemora(folder.resolve("remora"), List.of(remora)));
     Comparison ours = new Comparison(started.get(1));
     List<Comparison> both = List.of(theirs, ours);
+    List<Double> clientAlone = new ArrayList<>();
     for (int round = 1; round <= WARM_UP_ROUNDS + ROUNDS; round++) {
       System.err.println("round " + round + " of " + (WARM_UP_ROUNDS + ROUNDS));
       for (boolean atLeader : List.of(true, false)) {
@@ -79,7 +81,9 @@ public final class Comparison {
           each.measureWrites(atLeader);
         }
       }
+      clientAlone.add(measureClientAlone());
       if (round <= WARM_UP_ROUNDS) {
+        clientAlone.clear();
         both.forEach(each -> each.figures.clear());
       }
     }
@@ -90,6 +94,9 @@ public final class Comparison {
       }
     }
     print(theirs, ours);
+    System.out.println(
+        "writes a second of the Java client at a server that does no work: "
+            + summary(clientAlone));
   }
 
   private static void end(List<Ensemble> started, Path folder) {
@@ -128,14 +135,16 @@ public final class Comparison {
 
   private void measureWrites(boolean atLeader) throws Exception {
     int leader = ensemble.awaitLeader();
-    ZooKeeper client = connect(ensemble.address(atLeader ? leader : after(leader)));
+    int server = atLeader ? leader : after(leader);
+    ZooKeeper client = connect(ensemble.address(server));
     String where = atLeader ? "at the leader: " : "at a follower: ";
     note(where + "write p50, microseconds", median(writeOneAtATime(client, SECOND)) / 1e3);
     long servers = ensemble.processorNanos();
     long own = ownProcessorNanos();
     long begin = System.nanoTime();
     int writes = writeMany(client, 2 * SECOND);
-    note(where + "writes a second, 64 outstanding", 1e9 * writes / (System.nanoTime() - begin));
+    double perSecond = 1e9 * writes / (System.nanoTime() - begin);
+    note(where + "writes a second, 64 outstanding, Java client", perSecond);
     note(
         where + "servers' processor microseconds a write",
         (ensemble.processorNanos() - servers) / 1e3 / writes);
@@ -143,6 +152,26 @@ public final class Comparison {
         where + "client's processor microseconds a write",
         (ownProcessorNanos() - own) / 1e3 / writes);
     client.close();
+    try (PipeliningClient light = new PipeliningClient(ensemble.port(server), paths(), VALUE)) {
+      note(
+          where + "writes a second, 64 outstanding, pipelining client",
+          light.writesPerSecond(OUTSTANDING, SECOND));
+    }
+  }
+
+  private static List<String> paths() {
+    return IntStream.range(0, NODES).mapToObj(Comparison::path).toList();
+  }
+
+  /** The writes per second of the Java client if the server does no work. */
+  private static double measureClientAlone() throws Exception {
+    try (IdleServer server = new IdleServer()) {
+      ZooKeeper client = connect(server.address());
+      long begin = System.nanoTime();
+      double perSecond = 1e9 * writeMany(client, SECOND) / (System.nanoTime() - begin);
+      client.close();
+      return perSecond;
+    }
   }
 
   private static long ownProcessorNanos() {
@@ -221,7 +250,7 @@ public final class Comparison {
   }
 
   private static void print(Comparison theirs, Comparison ours) {
-    String row = "%-55s %-24s %-24s %s%n";
+    String row = "%-66s %-24s %-24s %s%n";
     String other = "ZooKeeper " + Version.getVersion().split("-", -1)[0];
     System.out.printf(row, "median (lowest to highest)", other, "Remora", "Remora / ZooKeeper");
     theirs.figures.forEach(

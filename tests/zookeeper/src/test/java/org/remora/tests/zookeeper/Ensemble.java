@@ -98,7 +98,12 @@ final class Ensemble implements AutoCloseable {
   }
 
   String address(int server) {
-    return "127.0.0.1:" + ports[server - 1][0];
+    return "127.0.0.1:" + port(server);
+  }
+
+  /** The port for clients. */
+  int port(int server) {
+    return ports[server - 1][0];
   }
 
   void start(int server) throws IOException {
@@ -151,7 +156,7 @@ final class Ensemble implements AutoCloseable {
 
   /** The answer to {@code srvr}; empty if there is none. */
   private String status(int server) {
-    try (Socket socket = new Socket(LOOPBACK, ports[server - 1][0])) {
+    try (Socket socket = new Socket(LOOPBACK, port(server))) {
       socket.setSoTimeout(5_000);
       socket.getOutputStream().write("srvr".getBytes(US_ASCII));
       return new String(socket.getInputStream().readAllBytes(), US_ASCII);
