@@ -168,7 +168,7 @@
         <version>1.86</version>
       </dependency>
       <dependency>
-        <!-- Native signature providers: tests and benchmarks only, users bring their own. -->
+        <!-- Native signature providers, for the command and the tests. The libraries depend on none. -->
         <groupId>software.amazon.cryptools</groupId>
         <artifactId>AmazonCorrettoCryptoProvider</artifactId>
         <version>2.5.0</version>

@@ -127,7 +127,8 @@ final class RunningAgreement {
   private static IntFunction<Signer> signers(int processes) {
     List<PrivateKey> keys = Stream.generate(PrivateKey::generate).limit(processes).toList();
     Membership membership = new Membership(keys.stream().map(PrivateKey::publicKey).toList());
-    Ed25519 implementation = Ed25519.best();
+    // One decision has too few signatures to regain the time that loading a native provider takes.
+    Ed25519 implementation = Ed25519.bouncyCastle();
     return p -> new Ed25519Signer(implementation, p, keys.get(p - 1), membership);
   }
 

@@ -20,6 +20,7 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
 import org.remora.verbs.channel.PeerAuthentication;
+import org.slf4j.LoggerFactory;
 
 /**
  * The section {@code byzantine} of a group file, with the signing keys of replicas and clients. A
@@ -95,7 +96,7 @@ final class ByzantineGroup {
 
   /** Checks the signatures of this group. */
   Signer verifier() {
-    return Ed25519Signer.verifier(Ed25519.best(), members);
+    return Ed25519Signer.verifier(Ed25519.bouncyCastle(), members);
   }
 
   /** Whether this group continues with the state of that one. */
@@ -125,7 +126,7 @@ final class ByzantineGroup {
       return FinalState.of(predecessor.log, predecessor.verifier(), all);
     } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
       throw settings.mistake(
-          "state", e.getMessage() + "; copy the file that remora client hand-over has written");
+          "state", e.getMessage() + "; copy the file that 'remora client hand-over' has written");
     }
   }
 
@@ -149,6 +150,7 @@ final class ByzantineGroup {
     }
     return PeerAuthentication.signed(
         signer(
+            Ed25519.bouncyCastle(),
             all,
             member,
             member <= replicas ? "process-" + member : "memory-" + (member - replicas)));
@@ -170,9 +172,15 @@ final class ByzantineGroup {
     return log;
   }
 
-  /** The signer of a replica. */
+  /**
+   * The signer of a replica. Only replicas use a native provider: the other members make too few
+   * signatures to regain the time that loading it takes.
+   */
   Signer ofReplica(int number) {
-    return signer(members, number, "process-" + number);
+    Ed25519 fastest = Ed25519.best();
+    LoggerFactory.getLogger(ByzantineGroup.class)
+        .info("replica {} signs with {}", number, fastest.name());
+    return signer(fastest, members, number, "process-" + number);
   }
 
   /** The signer of a client. */
@@ -184,13 +192,13 @@ final class ByzantineGroup {
               + " (the group's number of clients), not "
               + number);
     }
-    return signer(members, log.processes() + number, "client-" + number);
+    return signer(Ed25519.bouncyCastle(), members, log.processes() + number, "client-" + number);
   }
 
-  private Signer signer(Membership among, int member, String name) {
+  private Signer signer(Ed25519 implementation, Membership among, int member, String name) {
     try {
       return new Ed25519Signer(
-          Ed25519.best(),
+          implementation,
           member,
           KeyFiles.loadPrivate(settings.path("keys").resolve(name + ".pem")),
           among);
