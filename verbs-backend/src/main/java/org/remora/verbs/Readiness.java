@@ -190,7 +190,7 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
                 "mlxconfig -d PCI-ADDRESS query PCI_WR_ORDERING must not show"
                     + " force_relax; mlxreg -d"
                     + " PCI-ADDRESS --reg_name ROCE_ACCL --get must show"
-                    + " adaptive_routing_forced_en 0; then run remora devices --probe"));
+                    + " adaptive_routing_forced_en 0; then run 'remora devices --probe'"));
       }
     }
     return List.copyOf(advice);

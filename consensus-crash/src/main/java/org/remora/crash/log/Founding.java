@@ -319,7 +319,7 @@ final class Founding {
       LOG.warn(
           "replica {}: replicas {} have lost their state, and may have answered commands that no"
               + " other replica knows. To go on from entry {} without those commands, run:"
-              + " remora client accept-loss",
+              + " 'remora client accept-loss'",
           core.process().self(),
           restarted,
           core.decided());

@@ -369,7 +369,7 @@ final class Transfer {
           "no reachable replica has the next entries. Start all replicas, with their "
               + "stores. If no replica has these entries, the entries are lost: restore a "
               + "new group from a backup"
-              + " (remora replica --restore)");
+              + " ('remora replica --restore')");
     }
   }
 }

@@ -124,7 +124,7 @@ public final class ByzantineStoreServer implements AutoCloseable {
             404,
             "only POST "
                 + PATH
-                + " is supported by a Byzantine group: use remora client --byzantine");
+                + " is supported by a Byzantine group: use 'remora client --byzantine'");
         return;
       }
       byte[] request = exchange.getRequestBody().readNBytes(requestBytesMax + 1);
