@@ -9,8 +9,9 @@ import org.remora.sim.Choice;
  * Shrinks a counterexample in three steps.
  *
  * <ol>
- *   <li>Simplify the faults, sizes and settings, while an adversary still orders the events. Try
- *       each simpler plan with the same seed and with other seeds.
+ *   <li>Simplify the plan of the run: its faults, sizes and settings. In this step a seeded
+ *       adversary chooses the order of events. Try each simpler plan with the original seed and
+ *       with other seeds.
  *   <li>Record the adversary's choices. Remove choices as long as the same requirement breaks
  *       [Zeller 2002, ddmin].
  *   <li>Try all simpler plans again, until none of them breaks the requirement.

@@ -7,9 +7,10 @@ import java.util.Arrays;
  * nodes that must be removed to disconnect the graph.
  *
  * <p>Let the graph have n nodes. Consensus stops only if the survivors and their neighbours are not
- * a majority. Then some set T of ⌈n/2⌉ nodes has neither a survivor nor a neighbour of a survivor,
- * so T and all neighbours of T have crashed. T has at least κ neighbours outside T, unless all
- * other nodes are its neighbours. So the graph tolerates min(n, ⌈n/2⌉ + κ) − 1 crashes.
+ * a majority. Then there is a set T of ⌈n/2⌉ nodes in which no node is a survivor or adjacent to
+ * one. So all nodes of T and all their neighbours have crashed. T has at least κ neighbours outside
+ * T, unless all other nodes are its neighbours. Stopping consensus therefore takes at least min(n,
+ * ⌈n/2⌉ + κ) crashes, and the graph tolerates one fewer.
  */
 final class Connectivity {
   private Connectivity() {}

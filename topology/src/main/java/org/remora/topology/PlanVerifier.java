@@ -115,7 +115,10 @@ public final class PlanVerifier {
     Tolerance tolerance = plan.tolerance();
     if (tolerance.exact().isPresent()
         && claimed.stream().noneMatch(c -> c.kind() == Certificate.Kind.EXACT)) {
-      check("the tolerance is known exactly", false, "the plan has no exact certificate");
+      check(
+          "the tolerance is known exactly",
+          false,
+          "the plan claims an exact tolerance, but has no certificate of the kind 'exact'");
     }
     boolean held =
         claimed.stream()

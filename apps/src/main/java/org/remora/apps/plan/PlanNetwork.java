@@ -119,8 +119,8 @@ final class PlanNetwork implements PlanText.Extra {
     if (made.plan().degree() < allowed) {
       PlanText.line(
           out,
-          "           the plan uses %d links per host: with the %d allowed, the loss of one"
-              + " device would stop the service",
+          "           the plan uses only %d of the %d allowed links per host; with all of them,"
+              + " the loss of one device would stop the service",
           made.plan().degree(),
           allowed);
     }

@@ -13,8 +13,8 @@ import org.remora.memory.Clock;
  *       entry that others have decided;
  *   <li>this process leads, and the other signers of the epoch ({@link Active}) have not signed its
  *       entries;
- *   <li>the epoch has not begun. Leaving such an epoch may take the votes of all correct processes,
- *       so even a process with nothing to decide must vote.
+ *   <li>this process has entered the epoch, but the leader has not started it yet. Leaving such an
+ *       epoch may take the votes of all correct processes, so even an idle process must vote.
  * </ul>
  *
  * <p>One timeout covers all causes, because the process cannot tell them apart: the leader may be

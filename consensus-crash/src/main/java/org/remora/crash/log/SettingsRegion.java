@@ -15,14 +15,17 @@ import org.remora.memory.RegionConflictException;
  * region. If a later replica has other settings, it defines the region with another name, and the
  * memory refuses that.
  *
- * <p>A log begins with two region ids: one for its entries, and one for this region. The ids next
- * to them belong to other logs and consensus instances.
+ * <p>The region's name encodes two settings, {@code ring} and {@code window}. It also encodes the
+ * limits on client sessions, unless they are the defaults. These limits decide whether a command is
+ * applied, so replicas with different limits would diverge.
  *
- * <p>The name holds the settings {@code ring} and {@code window}. It also holds the limits on
- * client sessions, unless they are the defaults. These limits decide whether a command is applied,
- * so replicas with different limits would diverge. Earlier builds recorded them in a separate
- * region, with an id of another log. That region is still compared where it exists, but created
- * only on request ({@link ReplicaStarter#addSessionLimits}).
+ * <p>One region must hold all these settings, because a new log owns only two region ids, and its
+ * entries take the other one. The adjacent ids belong to other logs and consensus instances.
+ *
+ * <p>Memories that earlier builds have used may hold the session limits in a third region. If that
+ * region exists, the replica also checks its limits against it. Only {@link
+ * ReplicaStarter#addSessionLimits} creates that region, because its id can collide with an id of
+ * another log.
  */
 final class SettingsRegion {
   /** A size of a register that every host refuses. */

@@ -61,12 +61,12 @@ import org.slf4j.LoggerFactory;
  * <p>Clients authenticate as {@link StoreSecurity} describes. Unauthenticated requests are answered
  * with 401, and not processed further.
  *
- * <p>A change takes effect only once, however often and to whichever replicas it is sent, if it has
- * three headers. Remora-Session names the session, and Remora-Sequence numbers the change in that
- * session. Remora-Answered-Below says that the client has the answers to all changes below that
- * number. Status 503 means that the replica had no answer in time; the client should send the
- * request again. Status 410 means that the session has ended, so it is unknown whether its pending
- * commands took effect.
+ * <p>Three headers make a write safe to repeat. With them, the write takes effect only once, even
+ * if the client sends it to several replicas. Remora-Session names the session, and Remora-Sequence
+ * numbers the write in that session. Remora-Answered-Below says that the client has the answers to
+ * all writes below that number. Status 503 means that the replica had no answer in time; the client
+ * should send the request again. Status 410 means that the session has ended, so it is unknown
+ * whether its pending commands took effect.
  */
 public final class StoreServer implements AutoCloseable {
   /** Said while the log does not answer. */
