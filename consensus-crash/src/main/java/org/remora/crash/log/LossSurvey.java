@@ -15,6 +15,13 @@ import org.remora.memory.ProcessSet;
  * result of that survey.
  */
 final class LossSurvey {
+  /**
+   * A member counts as silent after this many times {@link LogSettings.Timing#silenceNanos}. That
+   * is far longer than elsewhere, because an operator may replace a member that the report calls
+   * silent.
+   */
+  private static final int SILENCES = 10;
+
   private final RequestContext core;
   private final Memories memories;
   private final Founding founding;
@@ -24,6 +31,9 @@ final class LossSurvey {
   private long round;
 
   private long until;
+
+  /** When the replicas that have not answered are asked again. */
+  private long askAt;
 
   /** The last entry of each process; −1 if it has not answered in this round. */
   private final long[] entries;
@@ -66,7 +76,8 @@ final class LossSurvey {
       round = Survey.FAR + core.process().coin().below(Survey.FAR / 2);
     }
     long number = ++round;
-    until = core.process().clock().now() + core.settings().timing().silenceNanos();
+    askAt = core.process().clock().now();
+    until = askAt + SILENCES * core.settings().timing().silenceNanos();
     Arrays.fill(entries, -1);
     Arrays.fill(answers, false);
     memories.reachable(core.configuration()).without(memories.emptied()).stream()
@@ -88,11 +99,14 @@ final class LossSurvey {
   /** Asks repeatedly, because messages can be lost. */
   private void askReplicas() {
     long number = round;
-    for (int replica : silentReplicas().stream().toArray()) {
-      core.send(
-          replica, new LogMessage.Gather(number, core.decided(), core.configuration().index()));
-    }
     Clock clock = core.process().clock();
+    if (clock.now() >= askAt) {
+      askAt = clock.now() + core.settings().timing().silenceNanos();
+      for (int replica : silentReplicas().stream().toArray()) {
+        core.send(
+            replica, new LogMessage.Gather(number, core.decided(), core.configuration().index()));
+      }
+    }
     var unused =
         clock.after(
             core.settings().timing().noticeNanos(),

@@ -222,8 +222,8 @@ public final class Replica {
 
   /**
    * Finds out what the members still have of the log, and whether it waits for {@link #acceptLoss}.
-   * Changes nothing. It waits for silent members for {@link LogSettings.Timing#silenceNanos} at
-   * most.
+   * Changes nothing. It waits for silent members for ten times {@link
+   * LogSettings.Timing#silenceNanos} at most.
    */
   public CompletableFuture<LossReport> loss() {
     return ask(core.lossSurvey::ask);

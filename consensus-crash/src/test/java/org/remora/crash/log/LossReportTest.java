@@ -132,6 +132,24 @@ class LossReportTest {
     assertThat(log.journal.violations()).isEmpty();
   }
 
+  /** The report would advise an operator to replace memories that still have the log. */
+  @Test
+  void slowMemoriesAreNotReportedAsSilent() {
+    long slow = 3 * SETTINGS.timing().silenceNanos();
+    List<Fault> faults =
+        List.of(
+            new Fault.SlowMemory(1, 1_000 * DELAY, 5_000 * DELAY, slow),
+            new Fault.SlowMemory(2, 1_000 * DELAY, 5_000 * DELAY, slow));
+    LogWorld log =
+        new LogWorld(SimWorld.of(3, 3).faults(faults), SETTINGS, LogWorld.scripted(0, 0, 0), null);
+    log.appendNow(1, 1);
+    log.runTo(1_100);
+
+    LossReport report = report(log, 1);
+    assertThat(report.silentMemories()).isEmpty();
+    assertThat(report.loss()).isEqualTo(LossReport.Loss.NONE);
+  }
+
   @Test
   void namesThoseThatDoNotAnswer() {
     LogWorld log =
