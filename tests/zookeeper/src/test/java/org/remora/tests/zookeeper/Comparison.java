@@ -25,8 +25,9 @@ import org.apache.zookeeper.ZooKeeper;
 
 /**
  * Measures three servers of ZooKeeper and three of the coordination service, with ZooKeeper's Java
- * client and with a {@link PipeliningClient}. Both systems run all the time and get their load alternately, in short rounds. So other
- * work on the machine affects both alike. {@code tests/zookeeper/compare} starts this program.
+ * client and with a {@link PipeliningClient}. Both systems run all the time and get their load
+ * alternately, in short rounds. So other work on the machine affects both alike. {@code
+ * tests/zookeeper/compare} starts this program.
  */
 public final class Comparison {
   private static final int WARM_UP_ROUNDS = Integer.getInteger("warmUp", 10);
