@@ -127,8 +127,7 @@ final class RunningAgreement {
   private static IntFunction<Signer> signers(int processes) {
     List<PrivateKey> keys = Stream.generate(PrivateKey::generate).limit(processes).toList();
     Membership membership = new Membership(keys.stream().map(PrivateKey::publicKey).toList());
-    // One decision has too few signatures to regain the time that loading a native provider takes.
-    Ed25519 implementation = Ed25519.bouncyCastle();
+    Ed25519 implementation = Ed25519.best();
     return p -> new Ed25519Signer(implementation, p, keys.get(p - 1), membership);
   }
 
