@@ -148,7 +148,7 @@ final class Network implements Waiter {
 
   /**
    * Offers the processor to other threads. The system often queues a woken thread on the processor
-   * of the thread that woke it. So the thread whose answer is awaited may be waiting right here.
+   * of the thread that woke it. So the thread that must answer may be waiting for this processor.
    */
   @Override
   @SuppressWarnings("ThreadPriorityCheck") // only speed depends on the scheduler

@@ -25,9 +25,10 @@ final class Spinning {
   /** A yield that takes longer than this shows that the machine is busy. */
   private static final long LONG_YIELD_NANOS = 1_000_000;
 
-  /** Polling rests this many times as long as that yield took, up to the limit below. */
+  /** After a long yield, the loop does not poll for this multiple of the yield's duration. */
   private static final int REST_FACTOR = 20;
 
+  /** The longest time without polling after a long yield. */
   private static final long REST_NANOS_MAX = 200_000_000;
 
   private final int looksMax;
@@ -45,7 +46,7 @@ final class Spinning {
 
   private int skipsLeft;
 
-  /** Whether polling rests after a long yield, and until when. */
+  /** Whether polling is suspended because of a long yield, and until when. */
   private boolean rests;
 
   private long restsUntil;

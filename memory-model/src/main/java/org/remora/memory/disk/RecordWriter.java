@@ -24,7 +24,7 @@ final class RecordWriter {
   /** The thread offers its processor to other threads after each write of about this size. */
   private static final int PIECE_BYTES = 32 << 10;
 
-  /** It does so only for this long, so that a busy machine does not delay the records much. */
+  /** The thread stops yielding after this time, because each yield is slow on a busy machine. */
   private static final long YIELDING_NANOS = 10_000_000;
 
   private static final int BUFFER_BYTES = 256 << 10;
