@@ -109,7 +109,8 @@ public final class AgreeCommand implements Callable<Integer> {
   @Option(
       names = "--timeout",
       paramLabel = "SECONDS",
-      description = "How long to wait for the decision in real time; 10 by default.",
+      description =
+          "How many seconds to wait for the decision; 10 by default. Not for --backend sim.",
       converter = TimeoutConverter.class)
   private @Nullable Duration timeout;
 
@@ -117,8 +118,8 @@ public final class AgreeCommand implements Callable<Integer> {
       names = "--trace",
       paramLabel = "FILE",
       description =
-          "Writes the events in the simulator: to FILE.svg as a space-time diagram, to FILE.jsonl"
-              + " as one JSON object per event.")
+          "Writes the events of a simulated run to FILE. If the name ends in .svg, the file is a"
+              + " space-time diagram. If it ends in .jsonl, it has one JSON object per event.")
   private @Nullable Path trace;
 
   @Option(names = "--json", description = "Prints the report as one JSON object.")
@@ -271,7 +272,7 @@ public final class AgreeCommand implements Callable<Integer> {
       words.add("--seed");
       words.add(Long.toString(chosenSeed));
     }
-    return CommandLineText.of(words).orElse("the same command with --seed " + chosenSeed);
+    return CommandLineText.of(words).orElse("run the same command with --seed " + chosenSeed);
   }
 
   /** Parses the name of a backend. */

@@ -20,8 +20,8 @@ import org.remora.memory.Names;
 import org.remora.memory.Value;
 
 /**
- * Formats the report of {@code remora agree} as text that fits on one screen, whatever the size of
- * the run.
+ * Formats the report of the {@code remora agree} command as text. The text fits on one screen,
+ * however many processes took part.
  */
 final class AgreeText {
   private static final int ROWS_MAX = 12;
@@ -72,7 +72,7 @@ final class AgreeText {
                 ? "holds: nobody decided"
                 : plan.byzantine().isEmpty()
                     ? "holds: only proposed values were decided"
-                    : "holds: with a Byzantine process any value may be decided");
+                    : "holds trivially: it is not required when a process is Byzantine");
     if (!report.paths().isEmpty()) {
       entry("paths", paths());
     }
@@ -109,7 +109,10 @@ final class AgreeText {
     String times =
         report.decisions().size() == 1
             ? after(report.firstNanos())
-            : "the first " + after(report.firstNanos()) + ", the last " + after(report.lastNanos());
+            : "first decision "
+                + after(report.firstNanos())
+                + ", last "
+                + after(report.lastNanos());
     return values
         + ", "
         + times
@@ -141,7 +144,7 @@ final class AgreeText {
       long decided = report.decisions().tailMap(shown + 1).size();
       line(
           String.format(
-              "  … and %,d more, of which %,d decided%s",
+              "  … and %,d more processes, of which %,d decided%s",
               plan.processes() - shown,
               decided,
               decided == 0 ? "" : ", the last " + after(report.lastNanos())));
@@ -214,7 +217,7 @@ final class AgreeText {
         crashes("memory", plan.memoryCrashes(), m -> !report.crashedMemories().contains(m)));
     return parts.isEmpty()
         ? happened
-        : happened + "; the run ended before these crashes: " + listed(parts);
+        : happened + "; planned, but the run ended first: " + listed(parts);
   }
 
   private List<String> crashes(

@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
       "Searches for an execution that violates a property of an algorithm. Runs random"
           + " executions, one per seed; with --exhaustive, tries all executions of a small"
           + " system. Settings that are not given are chosen at random.",
-      "The algorithm is one of those below, or log, the replicated log.",
+      "--algorithm accepts the names listed below, and also 'log' for the replicated log.",
       ""
     },
     sortOptions = false,
@@ -81,23 +81,27 @@ public final class CheckCommand implements Callable<Integer> {
       names = "--exhaustive",
       description = {
         "Explores every execution of a small system: all orders of events, and all crashes. The"
-            + " system has 1 to 4 processes (default 2; 3 for robust-backup and"
-            + " preferential-paxos) and 0 to 5 memories (default 1, for paxos 0). --crash-process"
-            + " P@0 excludes a process. What is explored:",
-        "  for crash faults    two processes propose",
-        "  hybrid-ben-or       two rounds (one with 3 or 4 live processes),",
-        "                      with all outcomes of the coin flips, on --graph",
-        "  robust-backup       its broadcast, with process 1 Byzantine",
-        "  preferential-paxos  the choice among the inputs, with process 1 Byzantine",
+            + " system has 1 to 4 processes: by default 2, but 3 for robust-backup and"
+            + " preferential-paxos. It has 0 to 5 memories: by default 1, but none for paxos."
+            + " --crash-process P@0 crashes process P before it starts. The scenario depends on"
+            + " the algorithm:",
+        "  crash-only Paxos    two processes propose competing values",
+        "  hybrid-ben-or       two rounds on --graph, with all coin flips;",
+        "                      only one round if 3 or 4 processes are live",
+        "  robust-backup       only its broadcast; process 1 is Byzantine",
+        "  preferential-paxos  only the step that chooses among the inputs;",
+        "                      process 1 is Byzantine",
         "  cheap-quorum        the whole algorithm, with --faulty-processes 0 or 1",
-        "  log                 two replicas lead, and a client of each appends an entry"
+        "  log                 two replicas both act as leader, and each",
+        "                      appends one entry for a client"
       })
   private boolean exhaustive;
 
   @Option(
       names = "--depth",
       paramLabel = "D",
-      description = "With --exhaustive: executions of at most D events; unbounded by default.",
+      description =
+          "With --exhaustive: explores each execution only up to D events; no limit by default.",
       converter = DepthConverter.class)
   private @Nullable Integer depth;
 
@@ -119,7 +123,9 @@ public final class CheckCommand implements Callable<Integer> {
   @Option(
       names = "--memory-limit",
       paramLabel = "MIB",
-      description = "With --exhaustive: size limit of the table of visited states; 512 by default.",
+      description =
+          "With --exhaustive: the size limit of the table of visited states, in MiB; 512 by"
+              + " default.",
       converter = MebibytesConverter.class)
   private @Nullable Integer memoryLimit;
 
@@ -183,7 +189,8 @@ public final class CheckCommand implements Callable<Integer> {
         world.boundsRetries() || retries == null,
         "--retries does not apply to "
             + world.name()
-            + ", whose timers may expire any number of times");
+            + ": the option limits how often timers expire, and this exploration has no such"
+            + " limit");
     int retryCount = retries == null ? 0 : retries;
     int mebibytes = memoryLimit == null ? MEBIBYTES_DEFAULT : memoryLimit;
     Explorer explorer = world.explorer(retryCount);

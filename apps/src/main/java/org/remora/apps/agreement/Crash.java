@@ -32,7 +32,8 @@ record Crash(int number, BigDecimal time) {
     public Crash convert(String text) {
       Matcher parts = FORM.matcher(text);
       if (!parts.matches()) {
-        throw new BadValueException("a number and a time, such as 2@1.5", text);
+        throw new BadValueException(
+            "a process or memory number and a crash time, such as 2@1.5", text);
       }
       BigDecimal time = new BigDecimal(parts.group(2));
       if (time.compareTo(BigDecimal.valueOf(TIME_MAX)) > 0) {

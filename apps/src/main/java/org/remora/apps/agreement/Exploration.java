@@ -26,7 +26,7 @@ import org.remora.sim.explore.Report;
  *     none
  * @param processes the number of processes
  * @param memories the number of memories
- * @param retries how many timeouts may occur at each process; null for no limit
+ * @param retries how many times each process may time out and retry; null for no limit
  * @param out where the report goes
  * @param err where progress is shown
  * @param json whether to report as JSON
@@ -88,7 +88,7 @@ record Exploration(
                 object.writeStringField("schedule", again.schedule());
               }));
     } else {
-      out.println(holds ? "no violation" : again.property() + " is broken");
+      out.println(holds ? "no violation" : again.property() + " is violated");
       print(again);
     }
     draw(again);
@@ -108,7 +108,8 @@ record Exploration(
         report.nanos() / 1e9);
     if (report.violation().isPresent()) {
       Counterexample found = report.violation().get();
-      out.println(found.property() + " is broken; repeat with --replay '" + found.schedule() + "'");
+      out.println(
+          found.property() + " is violated; repeat with --replay '" + found.schedule() + "'");
       print(found);
     } else {
       out.println("no violation");

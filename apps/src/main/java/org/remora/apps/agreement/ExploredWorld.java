@@ -92,8 +92,8 @@ abstract class ExploredWorld {
     }
     check(
         world.processCrashes(PROCESSES_MAX).isEmpty(),
-        "--crash-process does not apply to Byzantine algorithms with "
-            + "--exhaustive, which explores every crash");
+        "omit --crash-process: for Byzantine algorithms, --exhaustive already explores every"
+            + " crash");
     if (runs instanceof AgreeAlgorithm.Byzantine byzantine) {
       @Nullable Mutation broken =
           mutation == null ? null : Names.constant(Mutation.class, mutation);
@@ -108,8 +108,9 @@ abstract class ExploredWorld {
     throw new BadInputException(
         "--exhaustive does not support "
             + world.algorithm()
-            + ". It supports the algorithms for crash faults, cheap-quorum, and parts of"
-            + " robust-backup and preferential-paxos. Use --runs for random executions");
+            + ". It supports all crash-only algorithms and cheap-quorum. It also checks the"
+            + " broadcast of robust-backup, and how preferential-paxos chooses among the inputs."
+            + " Use --runs for random executions");
   }
 
   /** Two replicas of the log that both lead. */
@@ -121,16 +122,16 @@ abstract class ExploredWorld {
     check(processes(world, 2) == 2, "with --exhaustive, the log must have exactly 2 processes");
     check(
         world.processCrashes(2).isEmpty() && options.faultyProcesses(1) == null,
-        "--crash-process and --faulty-processes do not apply to the log with"
-            + " --exhaustive, which explores every crash");
+        "omit --crash-process and --faulty-processes: for --algorithm log, --exhaustive already"
+            + " explores every crash");
     @Nullable String broken = options.mutation();
     @Nullable LogMutation mutation =
         broken == null ? null : Names.constant(LogMutation.class, broken);
     check(
         mutation == null || LogRivals.RULES.contains(mutation),
         String.format(
-            "--exhaustive supports only these mutations of the log: %s. Use --runs"
-                + " for other mutations",
+            "with --algorithm log, --exhaustive supports only these values of --mutation: %s. Use"
+                + " --runs for other mutations",
             LogRivals.RULES.stream().map(Names::of).collect(Collectors.joining(", "))));
     @Nullable Integer memories =
         world.memories(2) == null ? null : Integer.valueOf(memories(world, 2, 1));
@@ -209,10 +210,11 @@ abstract class ExploredWorld {
   private static Set<Integer> crashed(HuntOptions options, int processes) {
     check(
         options.faultyProcesses(processes - 1) == null,
-        "--faulty-processes: --exhaustive explores every crash; to exclude a process, use"
-            + " --crash-process P@0");
+        "omit --faulty-processes: --exhaustive already explores every crash; to crash process P"
+            + " before it starts, use --crash-process P@0");
     Set<Integer> crashed = options.world().processCrashes(processes).keySet();
-    check(crashed.size() < processes, "nobody is left to decide: all processes would be faulty");
+    check(crashed.size() < processes,
+        "at least one process must be correct, but these options make all of them faulty");
     return crashed;
   }
 
@@ -229,7 +231,8 @@ abstract class ExploredWorld {
     if (mutation == Mutation.HISTORY_UNCHECKED) {
       check(
           processes == 3 && byzantine == 1,
-          "with this mutation, --exhaustive needs 3 processes, one of them Byzantine");
+          "with --mutation history-unchecked, --exhaustive needs 3 processes, one of them"
+              + " Byzantine");
       return new ExploredWorld("robust-backup (its links)", processes, memories) {
         @Override
         Explorer explorer(int retries) {
@@ -259,8 +262,7 @@ abstract class ExploredWorld {
     int memories = memories(options.world(), processes, 1);
     check(
         processes == 3 && faulty(options, processes, 1) == 1,
-        "--exhaustive explores preferential-paxos only among 3 processes, one"
-            + " of them Byzantine");
+        "--exhaustive supports preferential-paxos only with 3 processes, one of them Byzantine");
     return new ExploredWorld("preferential-paxos (what is adopted)", processes, memories) {
       @Override
       Explorer explorer(int retries) {
@@ -293,7 +295,8 @@ abstract class ExploredWorld {
   private static int faulty(HuntOptions options, int processes, int otherwise) {
     @Nullable Integer given = options.faultyProcesses(processes - 1);
     int faulty = given == null ? otherwise : given;
-    check(faulty < processes, "nobody is left to decide: all processes would be faulty");
+    check(faulty < processes,
+        "at least one process must be correct, but these options make all of them faulty");
     return faulty;
   }
 

@@ -44,16 +44,17 @@ final class HuntOptions {
       names = "--faulty-memories",
       paramLabel = "F",
       description =
-          "Exactly F memories crash; the seed determines which and when. The default is chosen as"
-              + " for --faulty-processes.")
+          "Exactly F memories crash; the seed determines which and when. By default F is random,"
+              + " within what the algorithm tolerates. If other faults are given, the default is"
+              + " 0.")
   private @Nullable Integer faultyMemories;
 
   @Option(
       names = "--adversarial",
       paramLabel = "E",
       description =
-          "An adversary chooses the order of the first E events. Later events happen in the order"
-              + " of their times. By default the seed determines E.",
+          "An adversary chooses the order of the first E events. Later events happen in order of"
+              + " simulated time. By default E is chosen at random from the seed.",
       converter = AdversarialConverter.class)
   private @Nullable Integer adversarial;
 
@@ -78,8 +79,9 @@ final class HuntOptions {
   @Option(
       names = "--ignore-permissions",
       description =
-          "Lets memories ignore permissions, to show that the algorithms need them. Shared"
-              + " registers without permissions cannot give a safe decision in one round trip.")
+          "Turns off the permission checks of the memories, to show that the algorithms need"
+              + " them. With shared registers but no permissions, no algorithm can decide safely"
+              + " in one round trip.")
   private boolean ignorePermissions;
 
   HuntOptions() {}
@@ -157,7 +159,7 @@ final class HuntOptions {
         !byzantine.isEmpty() || !processCrashes.isEmpty() || !memoryCrashes.isEmpty());
     check(
         processes == null || byzantine.size() + processCrashes.size() < processCount,
-        "nobody is left to decide: all processes would be faulty");
+        "at least one process must be correct, but these options make all of them faulty");
     boolean kept = (broken == null && !ignorePermissions) || Hunt.isOfTermination(broken);
     return new Hunt(
         algorithm,

@@ -9,9 +9,9 @@ import org.remora.checking.Laboratory;
 import org.remora.topology.Assessment;
 
 /**
- * Parses the command lines that {@code remora table --evidence} lists, and creates the runs that
- * they describe. This class uses the option parsers of {@code remora} itself, so a user can repeat
- * each run.
+ * Creates simulator runs from the command lines that are printed by {@code remora table
+ * --evidence}. This class parses them with the option parsers of {@code remora} itself, so a user
+ * can repeat each run.
  */
 final class ParsedCommands implements Laboratory.Commands {
   @Override

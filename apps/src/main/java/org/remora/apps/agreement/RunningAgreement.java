@@ -45,8 +45,8 @@ import org.remora.socket.SocketMachine;
 import org.remora.verbs.VerbsMachine;
 
 /**
- * Runs one instance of consensus for {@code remora agree} on a real backend instead of the
- * simulator.
+ * Runs one instance of consensus on a real backend instead of the simulator. The {@code remora
+ * agree} command uses this class.
  */
 final class RunningAgreement {
   /**

@@ -18,7 +18,7 @@ import org.remora.sim.SpaceTimeDiagram;
 import org.remora.sim.TraceEvent;
 import org.remora.testing.Plan;
 
-/** Runs random executions for {@code check}, and reports the result. */
+/** Runs random executions for the {@code remora check} command, and reports the result. */
 final class Sampling {
   private final RandomRuns hunt;
   private final PrintWriter out;
@@ -83,7 +83,7 @@ final class Sampling {
       } else {
         out.println(
             failure.get().property() + "; repeat with --runs 1 --seed " + failure.get().seed());
-        out.println("shrunk as far as possible; repeat with --replay '" + shrunk + "'");
+        out.println("the failing execution was minimized; repeat with --replay '" + shrunk + "'");
       }
     }
     if (shrunk != null && trace != null) {

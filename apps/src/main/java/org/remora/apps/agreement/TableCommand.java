@@ -20,7 +20,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** The {@code remora table} command: measures what each algorithm tolerates and costs. */
+/**
+ * The {@code remora table} command: measures in the simulator how many faults each algorithm
+ * tolerates, and how many message delays it needs to decide.
+ */
 @Command(
     name = "table",
     mixinStandardHelpOptions = true,

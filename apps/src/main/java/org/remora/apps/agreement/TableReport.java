@@ -17,14 +17,14 @@ import org.remora.checking.LogCost;
 import org.remora.checking.Measurement;
 
 /**
- * Formats the measurements of {@code remora table} as text and as JSON.
+ * Formats the measurements of the {@code remora table} command as text and as JSON.
  *
  * @param seed the seed of the runs
  * @param rows the measurements of each algorithm
  * @param columns the columns of the table that compares shared memory, message passing and RDMA
- * @param logs what a command costs in the logs for Byzantine faults
+ * @param logs the cost of appending one entry, for each Byzantine fault-tolerant replicated log
  * @param seconds how long the measurements took
- * @param evidence whether to list the commands that reproduce each cell
+ * @param evidence whether to list the command lines that reproduce each cell
  */
 record TableReport(
     long seed,
@@ -43,7 +43,7 @@ record TableReport(
     List<String[]> cells = new ArrayList<>();
     cells.add(
         new String[] {
-          "algorithm", "faults", "processes", "memories", "delays", "with the bound disabled"
+          "algorithm", "faults", "processes", "memories", "delays", "beyond its fault limit"
         });
     rows.forEach(row -> cells.add(cells(row)));
     lines(cells, i -> i == 0 ? List.of() : note(rows.get(i - 1)), text);
@@ -68,7 +68,7 @@ record TableReport(
               column.name(),
               column.forCrashes().claim().algorithm(),
               byzantine == null
-                  ? "; one process that lies about the decision breaks it"
+                  ? "; a single process that lies about the decision breaks this algorithm"
                   : ", for Byzantine faults " + byzantine.claim().algorithm()));
       if (column.scale().survived() != null) {
         text.append("    ").append(column.scale().survived().shows()).append('\n');

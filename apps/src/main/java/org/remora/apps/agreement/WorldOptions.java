@@ -67,7 +67,7 @@ final class WorldOptions {
       names = "--algorithm",
       paramLabel = "NAME",
       description = {
-        "The algorithm. For n processes and m memories, of which f may crash:",
+        "The algorithm. With n processes and m memories, these tolerate f crashes:",
         "  paxos                   n >= 2f+1, over messages",
         "  disk-paxos              n >= f+1, m >= 2f+1",
         "  protected-memory-paxos  n >= f+1, m >= 2f+1",
@@ -125,8 +125,8 @@ final class WorldOptions {
       names = "--objects",
       paramLabel = "KIND",
       description =
-          "For hybrid-ben-or: how its consensus objects are built: cas, from words with"
-              + " compare-and-swap (the default), or registers.",
+          "For hybrid-ben-or: how its consensus objects are built. 'cas' (the default) uses"
+              + " compare-and-swap; 'registers' uses only reads and writes.",
       converter = ObjectsConverter.class)
   private @Nullable ConsensusObjects objects;
 
@@ -172,11 +172,11 @@ final class WorldOptions {
       names = "--byzantine",
       paramLabel = "P:BEHAVIOUR",
       description =
-          "Makes process P Byzantine, for the algorithms that tolerate it: silent, flood, replay,"
-              + " random, crash-late, equivocate, forge, panic-early, panic-late,"
-              + " false-unanimity, stale-replay, lie-in-history, betray or collude. May be given"
-              + " for several. With 'remora check', the algorithms that tolerate only crashes"
-              + " accept the behaviour liar.",
+          "Makes process P Byzantine, in an algorithm that tolerates this. BEHAVIOUR is silent,"
+              + " flood, replay, random, crash-late, equivocate, forge, panic-early, panic-late,"
+              + " false-unanimity, stale-replay, lie-in-history, betray or collude. Repeat the"
+              + " option for several processes. 'remora check' also accepts this option for"
+              + " crash-only algorithms; BEHAVIOUR must then be 'liar'.",
       converter = ByzantineConverter.class)
   private List<Byzantine> byzantine = new ArrayList<>();
 

@@ -40,16 +40,17 @@ import picocli.CommandLine.Spec;
     description =
         "Measures a replicated log of three replicas. The benchmark 'log' compares latency and"
             + " throughput with other logs and with baselines (a thread hand-off, a socket echo),"
-            + " each in its own JVM. The benchmark 'failover' measures the time from the death of"
-            + " the leader until another replica appends.",
+            + " each in its own JVM. The benchmark 'failover' measures the time from killing the"
+            + " leader until a new leader has appended a command.",
     sortOptions = false,
     sortSynopsis = false,
     usageHelpWidth = 100,
     footer = {
       "",
-      "log: one client submits a new command whenever an earlier one completes."
-          + " Each row shows the median over all rounds.",
-      "Exit code: 0 if all was measured and the replicas of every row agreed, 1 if not."
+      "In 'bench log', one client submits a new command whenever an earlier one completes. Each"
+          + " measurement is repeated (--rounds), and the table shows the median.",
+      "Exit code: 0 if every measurement finished, no command failed and the replicas of each log"
+          + " agreed; 1 if not."
     })
 public final class BenchCommand implements Callable<Integer> {
   private static final int OUTSTANDING_MAX = 4096;
@@ -81,18 +82,20 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "WAY",
       defaultValue = "local,unix,tcp",
       description =
-          "log: where the memories of Remora are: local, in the JVM of the replicas; unix or tcp,"
-              + " in their own JVMs behind sockets (default ${DEFAULT-VALUE}).",
+          "For 'bench log': where Remora's memories run. With 'local', they run in the replicas'"
+              + " JVM. With 'unix' or 'tcp', they run in their own JVMs behind sockets (default"
+              + " ${DEFAULT-VALUE}).",
       converter = WayConverter.class)
   private List<LogSubjects.Way> over = List.of();
 
   @Option(
       names = "--byzantine",
       description =
-          "log: Also measure logs that tolerate a Byzantine replica: Remora's log and Hybster"
-              + " with three replicas, and PBFT with four. Hybster is measured twice: with its"
-              + " trusted counters in the replicas' JVM, and with each counter in its own JVM."
-              + " All use the transports of --over.")
+          "For 'bench log': also measures logs that tolerate a Byzantine replica. These are"
+              + " Remora's Byzantine log (three replicas), Hybster (three) and PBFT (four)."
+              + " Hybster is measured twice: with its trusted counters in the replicas' JVM, and"
+              + " with each counter in its own JVM. Each log is measured with every transport"
+              + " given in --over.")
   private boolean byzantine;
 
   @Option(
@@ -100,8 +103,9 @@ public final class BenchCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "NAME",
       description =
-          "log: Also measure Remora's Byzantine log with a Byzantine first leader. NAME is that"
-              + " leader's behaviour, for example 'silent', 'equivocates' or 'floods'.",
+          "For 'bench log': also measures Remora's Byzantine log when its initial leader is"
+              + " Byzantine. NAME is that leader's behaviour, for example 'silent', 'equivocates'"
+              + " or 'floods'.",
       converter = LiarConverter.class)
   private List<Liar> liars = List.of();
 
@@ -118,7 +122,7 @@ public final class BenchCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "N",
       defaultValue = "64,1024",
-      description = "The size of a command, at least 8 (default ${DEFAULT-VALUE}).")
+      description = "The size of a command in bytes, at least 8 (default ${DEFAULT-VALUE}).")
   private List<Integer> bytes = List.of();
 
   @Option(
@@ -134,7 +138,9 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--warm-up",
       paramLabel = "SECONDS",
       defaultValue = "10",
-      description = "How long each JVM runs before it is measured (default ${DEFAULT-VALUE}).")
+      description =
+          "The warm-up time of each JVM before it is measured, in seconds (default"
+              + " ${DEFAULT-VALUE}).")
   private double warmUp;
 
   @Option(
@@ -154,7 +160,8 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--kills",
       paramLabel = "N",
       defaultValue = "20",
-      description = "failover: how often the leader is killed (default ${DEFAULT-VALUE}).")
+      description =
+          "For 'bench failover': how many times the leader is killed (default ${DEFAULT-VALUE}).")
   private int kills;
 
   @Option(
@@ -162,7 +169,8 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "N",
       defaultValue = "1000",
       description =
-          "failover: the period of the heartbeats, in microseconds (default ${DEFAULT-VALUE}).")
+          "For 'bench failover': the period of the heartbeats, in microseconds (default"
+              + " ${DEFAULT-VALUE}).")
   private int heartbeatMicros;
 
   @Option(
@@ -170,20 +178,20 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "N",
       defaultValue = "4",
       description =
-          "failover: number of missed heartbeat periods after which a leader is replaced (default"
-              + " ${DEFAULT-VALUE}).")
+          "For 'bench failover': the number of missed heartbeat periods after which a leader is"
+              + " replaced (default ${DEFAULT-VALUE}).")
   private int misses;
 
   @Option(
       names = "--unix",
-      description = "failover: uses Unix-domain sockets instead of TCP on loopback.")
+      description = "For 'bench failover': uses Unix-domain sockets instead of TCP on loopback.")
   private boolean unix;
 
   @Option(
       names = "--unrehearsed",
       description =
-          "failover: measures without a warm-up. By default, replicas warm up their takeover code"
-              + " when they start, as 'remora replica' does.")
+          "For 'bench failover': skips the warm-up. By default, replicas run their leader-change"
+              + " code at start-up to warm up the JVM, as 'remora replica' does.")
   private boolean unrehearsed;
 
   @Option(names = "--json", description = "Prints one JSON object.")

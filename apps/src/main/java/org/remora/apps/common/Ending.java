@@ -8,8 +8,8 @@ import picocli.CommandLine.Model.CommandSpec;
 /**
  * Tells a long-running command when to stop: when the process gets a termination signal or,
  * optionally, when its standard input ends. A parent process can use that option to stop the
- * command. After a signal, the JVM waits a limited time for the command to close this object, and
- * then exits.
+ * command. The command closes this object to report that it has shut down. After a signal, the JVM
+ * waits a limited time for that report, and then exits.
  */
 public final class Ending implements AutoCloseable {
   private static final long CLOSE_SECONDS_MAX = 10;

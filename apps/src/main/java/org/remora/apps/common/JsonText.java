@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
 
-/** Writes JSON objects as text, one per line, and opens such text for parsing. */
+/** Writes JSON objects as text, one per line, and creates parsers for such text. */
 public final class JsonText {
   private static final JsonFactory JSON = new JsonFactory();
 

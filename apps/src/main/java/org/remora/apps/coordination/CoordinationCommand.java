@@ -64,17 +64,17 @@ public final class CoordinationCommand implements Callable<Integer> {
       names = "--store",
       paramLabel = "DIR",
       description =
-          "The directory for the state, or none; coordination.store by default. With --group, set"
-              + " it in the group file.")
+          "The data directory (default: ./coordination.store), or 'none' to keep no data on disk."
+              + " With --group, set it in the group file.")
   private @Nullable String store;
 
   @Option(
       names = "--fsync",
       paramLabel = "POLICY",
       description =
-          "How often to force changes to the disk: none (left to the operating system), interval"
-              + " (every 10 ms) or each (before every answer; the default). With --group, set it"
-              + " in the group file.",
+          "When to sync writes to the disk: none (left to the operating system), interval (every"
+              + " 10 ms) or each (before every answer; the default). With --group, set it in the"
+              + " group file.",
       converter = MemorySettings.PolicyConverter.class)
   private Durability.@Nullable Policy fsync;
 
@@ -122,7 +122,9 @@ public final class CoordinationCommand implements Callable<Integer> {
           "Stops when its standard input ends, so that it does not outlive its parent process.")
   private boolean untilInputEnds;
 
-  @Option(names = "--json", description = "Prints a JSON object at the start.")
+  @Option(names = "--json", description =
+      "Once the server listens, prints its replica number and addresses as one JSON object. With"
+          + " --explain, prints the report as JSON.")
   private boolean json;
 
   @Option(
@@ -234,7 +236,8 @@ public final class CoordinationCommand implements Callable<Integer> {
   private int member(Path path, CoordinationSettings settings) {
     if (clients != null || store != null || fsync != null) {
       throw new BadInputException(
-          "with --group, set 'clients', 'store' and 'fsync' in the group file");
+          "--clients, --store and --fsync cannot be combined with --group: set them in the group"
+              + " file");
     }
     if (number == null) {
       throw new BadInputException("--number is needed");
@@ -250,7 +253,9 @@ public final class CoordinationCommand implements Callable<Integer> {
           self,
           settings.withServers(file.clients(), false).withReportedStores(file.storeOf(self), null));
     }
-    file.number("--with-memory: the number of a memory", self, file.group().memories().size());
+    file.number(
+        "--with-memory hosts the memory with the same"
+            + " number as this replica, so --number", self, file.group().memories().size());
     Host memory;
     try {
       MemorySettings given = new MemorySettings(List.of(file.memory(self)));

@@ -21,16 +21,17 @@ import org.remora.coordination.Migration;
 import picocli.CommandLine.Option;
 
 /**
- * Options for client connections and initial data of a coordination server. The command line takes
- * precedence over a {@code zoo.cfg}.
+ * The command-line options of a coordination server that say how clients connect, and which data a
+ * new service imports. Settings may also come from ZooKeeper's configuration file, {@code zoo.cfg}.
+ * The command line takes precedence over that file.
  */
 final class CoordinationOptions {
   @Option(
       names = "--config",
       paramLabel = "zoo.cfg",
       description =
-          "Uses the settings of a ZooKeeper server, and reports how each one is handled."
-              + " Command-line options take precedence.")
+          "Reads settings from a ZooKeeper configuration file, and prints how Remora handles each"
+              + " one. Command-line options take precedence.")
   private @Nullable Path config;
 
   @Option(
@@ -97,8 +98,8 @@ final class CoordinationOptions {
   @Option(
       names = "--enforce-quotas",
       description =
-          "Refuses changes that exceed the hard limit of a quota. Set it at all servers or at"
-              + " none.")
+          "Refuses changes that exceed the hard limit of a quota. Use this option on all servers"
+              + " or on none.")
   private boolean enforcesQuotas;
 
   @Option(
@@ -306,7 +307,7 @@ final class CoordinationOptions {
       return switch (name) {
         case "need" -> NEED;
         case "want", "none" -> WANT;
-        default -> throw new IllegalArgumentException("must be need or want, not " + name);
+        default -> throw new IllegalArgumentException("must be 'need' or 'want', not " + name);
       };
     }
   }

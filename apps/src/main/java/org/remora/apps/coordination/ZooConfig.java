@@ -247,7 +247,7 @@ final class ZooConfig implements SettingSource {
 
   private Answer answer(String name) {
     if (inGroup && OF_GROUP.contains(name)) {
-      return new Answer(name, Use.NOT_NEEDED, "the group file (--group) sets it");
+      return new Answer(name, Use.NOT_NEEDED, "this setting comes from the group file (--group)");
     }
     for (Rule rule : LINES) {
       if (rule.fits(name)) {

@@ -86,7 +86,8 @@ final class DeviceProbe {
         json
             ? json(checks, holds)
             : holds
-                ? "the algorithms can use these cards: the probe found no violation"
+                ? "these RDMA cards can be used: they passed all checks of the behaviour that the"
+                    + " algorithms require"
                 : "do not use these cards as they are set up: see \"Write order\" in docs/RDMA.md");
     return holds ? ExitCode.HOLDS : ExitCode.FAILS;
   }

@@ -37,8 +37,8 @@ import picocli.CommandLine.Spec;
     usageHelpWidth = 100,
     footer = {
       "",
-      "Exit code: 0 if memories can be used over RDMA, 1 if something is missing or a probe has",
-      "found a violation, 2 if the other machine is not reached."
+      "Exit code: 0 if Remora can use RDMA, 1 if something is missing or the cards fail a check",
+      "of --probe, 2 if the other machine is unreachable."
     })
 public final class DevicesCommand implements Callable<Integer> {
   @Spec private CommandSpec spec;

@@ -23,8 +23,9 @@ import org.remora.verbs.channel.PeerAuthentication;
 import org.slf4j.LoggerFactory;
 
 /**
- * The section {@code byzantine} of a group file, with the signing keys of replicas and clients. A
- * group with this section runs the Byzantine log.
+ * The {@code byzantine} section of a group file, the YAML file that configures a group of replicas.
+ * The section names the signing keys of replicas and clients. A group with this section runs the
+ * Byzantine fault-tolerant log.
  */
 final class ByzantineGroup {
   static final Set<String> KEYS =
@@ -57,7 +58,9 @@ final class ByzantineGroup {
     this.settings = settings;
     this.predecessor = predecessor;
     if (settings.has("succeeds") != settings.has("state")) {
-      throw settings.mistake("the settings 'succeeds' and 'state' must be given together");
+      throw settings.mistake(
+          "the settings 'succeeds' (the previous group's file) and 'state' (the file with that"
+              + " group's final state) must be given together");
     }
     ByzantineLog made;
     try {
@@ -75,7 +78,7 @@ final class ByzantineGroup {
     } catch (IllegalArgumentException e) {
       throw settings.mistake(
           "members",
-          "must list the keys of "
+          "must list the public keys of the "
               + replicas
               + " replicas, then those of the clients: "
               + e.getMessage());
@@ -126,7 +129,9 @@ final class ByzantineGroup {
       return FinalState.of(predecessor.log, predecessor.verifier(), all);
     } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
       throw settings.mistake(
-          "state", e.getMessage() + "; copy the file that 'remora client hand-over' has written");
+          "state", e.getMessage() +
+              "; copy the state file written by 'remora client hand-over' to the path in this"
+                  + " setting");
     }
   }
 
@@ -146,7 +151,8 @@ final class ByzantineGroup {
       throw settings.mistake("memories", String.valueOf(e.getMessage()));
     }
     if (member > all.processes()) {
-      throw settings.mistake("memories", "the file has no key of memory " + (member - replicas));
+      throw settings.mistake("memories",
+          "the file has no public key for memory " + (member - replicas));
     }
     return PeerAuthentication.signed(
         signer(

@@ -46,7 +46,8 @@ final class ByzantineReplicaProcess {
     FinalState beginning = group.beginning();
     if (liar != null && beginning != null) {
       throw new BadInputException(
-          "--liar does not support a group that is the successor of another group");
+          "--liar cannot be used in a group that continues from another group's state ('succeeds'"
+              + " in the group file)");
     }
     try (Ending ending = new Ending(spec);
         Node process = member.connect(group.ofReplica(self))) {
@@ -92,8 +93,8 @@ final class ByzantineReplicaProcess {
           group.stateFile()
               + ": "
               + e.getMessage()
-              + "; the settings 'members', 'run' and 'administrator' must be as they were at the"
-              + " hand-over");
+              + "; the settings 'members', 'run' and 'administrator' of this group must be the"
+              + " same as when 'remora client hand-over' wrote that file");
     }
   }
 }

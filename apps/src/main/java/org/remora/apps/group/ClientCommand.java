@@ -75,9 +75,9 @@ public final class ClientCommand implements Runnable {
       names = "--byzantine",
       scope = CommandLine.ScopeType.INHERIT,
       description =
-          "Accepts an answer only if f+1 replicas give it. This is the default if "
-              + "the group file has a section 'byzantine'. Only for put, get, cas, delete"
-              + " and hand-over.")
+          "Accepts an answer only if f+1 replicas give it, where f is the number of Byzantine"
+              + " replicas that the group tolerates. This is the default if the group file has a"
+              + " section 'byzantine'. Only for the actions put, get, cas, delete and hand-over.")
   private boolean byzantine;
 
   @Option(
@@ -174,7 +174,8 @@ public final class ClientCommand implements Runnable {
 
   private void checkPatience() {
     if (patience < 1) {
-      throw new BadInputException("--patience must be at least 1, not " + patience);
+      throw new BadInputException(
+          "--patience (the timeout in seconds) must be at least 1, not " + patience);
     }
   }
 
@@ -213,8 +214,9 @@ public final class ClientCommand implements Runnable {
       out()
           .println(
               changed.before().isEmpty()
-                  ? "not done; the key has no value, or an empty one"
-                  : "not done; the value is " + changed.before());
+                  ? "not changed: the key does not have the expected value; it is missing or empty"
+                  : "not changed: the key does not have the expected value;"
+                      + " its value is " + changed.before());
     }
     return changed.done() ? ExitCode.HOLDS : ExitCode.FAILS;
   }
@@ -251,7 +253,9 @@ public final class ClientCommand implements Runnable {
       @Parameters(paramLabel = "KEY") String key,
       @Parameters(
               paramLabel = "EXPECTED",
-              description = "The expected value; empty for a key without a value.")
+              description =
+                  "The expected value. Pass an empty string to expect that the key does not"
+                      + " exist.")
           String expected,
       @Parameters(paramLabel = "VALUE") String value) {
     @Nullable String had = expected.isEmpty() ? null : expected;
@@ -265,7 +269,8 @@ public final class ClientCommand implements Runnable {
               + " new group starts from that file."
               + " Needs the key of the administrator. If it fails, run it again.")
   int handOver(
-      @Parameters(paramLabel = "NEXT.yaml", description = "The group file of the successor.")
+      @Parameters(paramLabel = "NEXT.yaml", description =
+          "The group file of the new group, which continues from this group's final state.")
           Path next) {
     GroupFile file = group();
     HandOver handOver = HandOver.of(file, next);
@@ -279,7 +284,7 @@ public final class ClientCommand implements Runnable {
             } else {
               out()
                   .println(
-                      "handed over. Copy "
+                      "This group has ended, and its final state is saved. Copy "
                           + state
                           + " to each replica of "
                           + next
@@ -324,9 +329,9 @@ public final class ClientCommand implements Runnable {
   @Command(
       name = "resize",
       description =
-          "Changes a size of the running log: its ring buffer, its window of undecided entries,"
-              + " or the size limit of an entry. Leave the group file unchanged: it must keep the"
-              + " original settings.")
+          "Changes limits of the running log: how many entries a memory keeps, how many may be"
+              + " undecided at once, and how large an entry may be. Leave the group file"
+              + " unchanged: it must keep the original settings.")
   int resize(
       @Option(
               names = "--ring",
@@ -341,7 +346,7 @@ public final class ClientCommand implements Runnable {
       @Option(
               names = "--entry-bytes",
               paramLabel = "N",
-              description = "The size limit of an entry.")
+              description = "The largest size of a log entry, in bytes.")
           @Nullable Integer entryBytes) {
     Map<String, Integer> settings = new LinkedHashMap<>();
     put(settings, "ring", ring);
@@ -421,7 +426,7 @@ public final class ClientCommand implements Runnable {
       } else {
         out()
             .printf(
-                "%s has %,d keys in %,d bytes: all changes up to entry %,d%n",
+                "%s has %,d keys in %,d bytes, and includes all changes up to log entry %,d%n",
                 target, contents.keys(), backup.file().bytes(), backup.file().number());
       }
       return ExitCode.HOLDS;
@@ -433,16 +438,18 @@ public final class ClientCommand implements Runnable {
   @Command(
       name = "accept-loss",
       description = {
-        "Use this if most memories have lost their contents. Prints what the "
-            + "replicas still have, and what could be missing. Changes nothing without --yes.",
-        "Exit code 1 while the log waits for --yes or for memories."
+        "Resumes a log that is blocked because most memories have lost their contents. Prints"
+            + " what the replicas still have, and what could be missing. Changes nothing without"
+            + " --yes.",
+        "Exits with 1 if a loss remains to be accepted with --yes, or if too few memories are"
+            + " reachable."
       })
   int acceptLoss(
       @Option(
               names = "--yes",
               description =
-                  "Accepts that changes may be lost, and lets the log continue from the newest"
-                      + " state.")
+                  "Resumes the log from the newest state that a replica still has. Acknowledged"
+                      + " changes may be lost.")
           boolean yes) {
     int count = group().clients().size();
     return ask(
@@ -497,7 +504,8 @@ public final class ClientCommand implements Runnable {
           .getErr()
           .println("remora client: no answer from replicas " + silent + "; repeat the command");
     } else {
-      out().println("Nothing was changed." + (lost ? " To accept the loss, add --yes." : ""));
+      out().println("Nothing was changed." + (lost ?
+          " To continue without the changes that may be lost, add --yes." : ""));
     }
     return accepted || !(lost || waits) ? ExitCode.HOLDS : ExitCode.FAILS;
   }
@@ -510,7 +518,8 @@ public final class ClientCommand implements Runnable {
     String token = group().ofClient().token();
     if (token == null) {
       throw new BadInputException(
-          "this group uses certificates, not tokens: HTTP clients authenticate with client.p12");
+          "there is no token to print, because this group uses certificates: HTTP clients"
+              + " authenticate with the file client.p12");
     }
     if (json) {
       print(object -> object.writeStringField("token", token));
@@ -525,8 +534,9 @@ public final class ClientCommand implements Runnable {
       @Option(
               names = "--wait-ready",
               description = {
-                "Waits until all members run and are up to date, so that a rolling restart may go"
-                    + " on. Exit code 1 if that takes longer than --patience."
+                "Waits until all members are running and have caught up, so that a rolling"
+                    + " restart may go on. Exits with 1 if that takes longer than the timeout"
+                    + " (--patience)."
               })
           boolean waitReady) {
     int count = group().clients().size();

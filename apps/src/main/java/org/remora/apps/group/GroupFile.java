@@ -80,7 +80,8 @@ public final class GroupFile {
         if (begun < replicas.size() - 1) {
           throw replicaEntries
               .get(begun)
-              .mistake("added", "replicas that were added later must come last");
+              .mistake("added",
+                  "in the list 'replicas', those marked 'added' must come after all others");
         }
         begun++;
         if (!is("spare", replica)) {
@@ -168,7 +169,8 @@ public final class GroupFile {
     } catch (IllegalArgumentException e) {
       throw log.mistake("entry-bytes", String.valueOf(e.getMessage()));
     }
-    throw log.mistake("entry-bytes", "must be at least " + least + " for this group, not " + bytes);
+    throw log.mistake(
+        "entry-bytes", "must be at least " + least + " bytes for this group, not " + bytes);
   }
 
   /**
@@ -324,7 +326,9 @@ public final class GroupFile {
       }
       predecessor = read(part.path("succeeds")).byzantine(successors + 1);
       if (predecessor == null) {
-        throw part.mistake("succeeds", "the predecessor's group file has no section 'byzantine'");
+        throw part.mistake("succeeds",
+            "this setting names the previous group's file, but that file has no section"
+                + " 'byzantine'");
       }
     }
     return new ByzantineGroup(part, replicas.size(), predecessor);
@@ -335,7 +339,8 @@ public final class GroupFile {
     if (top.has("byzantine")) {
       throw top.mistake(
           "byzantine",
-          "supported only for the key-value store; this service tolerates crashes only");
+          "this section is supported only for the key-value store; the coordination service"
+              + " tolerates only crashes");
     }
   }
 

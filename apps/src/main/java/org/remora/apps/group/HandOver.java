@@ -30,15 +30,16 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
     ByzantineGroup from = file.byzantine();
     if (from == null || from.log().administrator() == 0) {
       throw new BadInputException(
-          "hand-over works only for a Byzantine group that was first started with "
-              + "the setting 'administrator'");
+          "this group cannot hand its state over to a new group: that needs a Byzantine group"
+              + " whose group file has had the setting 'administrator' since the first start");
     }
     ByzantineGroup to = GroupFile.read(next).byzantine();
     if (to == null || !to.succeeds(from)) {
       throw new BadInputException(
           next
-              + " is not this group's successor: set 'succeeds' and 'state' in the"
-              + " section 'byzantine' of that file");
+              + " is not this group's successor: in its section 'byzantine', set 'succeeds' to"
+              + " the path of this group's file, and 'state' to the path where the final state is"
+              + " to be written");
     }
     if (Files.exists(to.stateFile())) {
       throw OutputFile.notWritable("state", to.stateFile(), "it exists already");
@@ -69,8 +70,8 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
           "state",
           file,
           OutputFile.reason(e)
-              + ". The old group accepts no more commands: keep its processes running,"
-              + " and repeat hand-over");
+              + ". The old group accepts no more commands: keep its processes running, and run"
+              + " 'remora client hand-over' again");
     }
     return state.path();
   }

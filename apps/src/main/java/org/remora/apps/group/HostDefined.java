@@ -11,10 +11,10 @@ import org.remora.memory.Names;
 import org.remora.memory.Region;
 
 /**
- * The memory regions that a memory host creates itself ({@code --define}). The host creates them
- * because a Byzantine process could give them wrong permissions. The regions are for the consensus
- * instances 1, 2, … of one algorithm. Every process must configure its instances with the same
- * limits as the host ({@code --value-bytes} and {@code --broadcasts}).
+ * The memory regions that a memory host creates itself ({@code --define}). Normally the processes
+ * define their regions, but a Byzantine process could give them wrong permissions. The regions are
+ * for the consensus instances 1, 2, … of one algorithm. Every process must configure its instances
+ * with the same limits as the host ({@code --value-bytes} and {@code --broadcasts}).
  */
 final class HostDefined {
   /** The settings that select the regions. */

@@ -16,8 +16,8 @@ import org.remora.socket.Security;
 import org.remora.verbs.channel.PeerAuthentication;
 
 /**
- * Starts the memory host for {@code remora memory}. There is one implementation for sockets and one
- * for RDMA. Each also provides the details that the command prints about its host.
+ * Starts the memory host for the {@code remora memory} command. There is one implementation for
+ * sockets and one for RDMA. Each also provides the details that the command prints about its host.
  */
 public interface HostedMemory {
   /**
@@ -118,17 +118,17 @@ public interface HostedMemory {
     public String did() {
       HostCounts counts = host.counts();
       return counts.operations()
-          + " operations; of "
+          + " operations; "
           + counts.accepted()
-          + " connections "
+          + " connections: "
           + counts.admitted()
-          + " were admitted, "
+          + " admitted, "
           + counts.refused()
           + " refused, "
           + counts.superseded()
-          + " superseded, "
+          + " replaced by a newer connection, "
           + counts.malformed()
-          + " closed as malformed";
+          + " closed for malformed messages";
     }
   }
 
@@ -206,9 +206,9 @@ public interface HostedMemory {
           + counts.refused()
           + " refused, "
           + counts.superseded()
-          + " superseded, "
+          + " replaced by a newer connection, "
           + counts.malformed()
-          + " closed as malformed";
+          + " closed for malformed messages";
     }
   }
 }

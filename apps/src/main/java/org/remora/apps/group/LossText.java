@@ -15,25 +15,28 @@ final class LossText {
   static String of(LossReport report) {
     StringBuilder text = new StringBuilder();
     switch (report.loss()) {
-      case NONE -> text.append("There is no loss to accept.\n");
+      case NONE -> text.append("No data loss blocks the log, so there is nothing to accept.\n");
       case UNREACHABLE -> {
         text.append(
-            "The log waits: too few of the memories that answer still have its " + "entries.\n");
+            "The log is blocked: too few reachable memories still hold its entries.\n");
         report.emptiedMemories().forEach(m -> text.append("  memory " + m + ": lost contents\n"));
         silentMemories(report, text);
         text.append(
                 "Start the memories that do not answer. If one of them is lost for good, start an")
-            .append(" empty memory in its place:\nthe log then continues from the replicas.\n");
+            .append(
+                " empty memory in its place:\nthe log is then restored from the replicas'"
+                    + " state.\n");
       }
       case LOG -> {
-        text.append("Replicas were added to a log, but no memory has that log.\n");
+        text.append(
+            "The group file marks replicas as 'added' to an existing log, but no memory holds"
+                + " that log.\n");
         members(report, text);
         text.append(
-            "Accepting the loss begins an empty log, without any of the changes acknowledged"
-                + " before.\n");
+            "If you accept the loss, the log restarts empty: all acknowledged changes are lost.\n");
         if (!report.silentReplicas().isEmpty()) {
           text.append("Start " + replicas(report.silentReplicas()))
-              .append(" first: the state may be there.\n");
+              .append(" first: a replica that does not answer may still have the data.\n");
         }
       }
       case MEMORIES -> {
@@ -42,14 +45,17 @@ final class LossText {
                     + list(report.emptiedMemories()))
             .append(".\n");
         members(report, text);
-        text.append("The log continues from replica " + report.source())
-            .append(": everything acknowledged up to entry " + report.newest() + " is there.\n")
+        text.append("The log can be restored from replica " + report.source())
             .append(
-                "A later change could be missing if no replica but those marked * has applied"
-                    + " it.\n");
+                ", which has all acknowledged changes up to"
+                    + " entry " + report.newest() + ".\n")
+            .append(
+                "Changes after that entry may be lost if only replicas marked * applied them.\n");
         if (!report.silentReplicas().isEmpty()) {
           text.append("The log waits for " + replicas(report.silentReplicas()))
-              .append(". Start each missing replica first, with its store if it has one.\n");
+              .append(
+                  ". Start each missing replica first, with its 'store' directory if it has"
+                      + " one.\n");
         }
       }
     }
@@ -64,8 +70,8 @@ final class LossText {
       if (entry < 0) {
         text.append(": no answer\n");
       } else {
-        text.append(entry == 0 ? ": no state" : ": state up to entry " + entry)
-            .append(incomplete ? "; it has restarted, and may have lost later entries\n" : "\n");
+        text.append(entry == 0 ? ": no state" : ": has applied the log up to entry " + entry)
+            .append(incomplete ? "; it restarted, so it may have lost newer entries\n" : "\n");
       }
     }
     silentMemories(report, text);

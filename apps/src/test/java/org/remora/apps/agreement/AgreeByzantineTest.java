@@ -26,7 +26,7 @@ class AgreeByzantineTest {
                   2        blue      red      after 14 delays
                   3        green     red      after 14 delays
 
-                  decision   red, the first after 2 delays, the last after 14 delays
+                  decision   red, first decision after 2 delays, last after 14 delays
                   agreement  holds: no two decisions differ
                   validity   holds: only proposed values were decided
                   paths      3 fast

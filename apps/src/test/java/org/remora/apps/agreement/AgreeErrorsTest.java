@@ -49,13 +49,13 @@ class AgreeErrorsTest {
           agree --algorithm paxos --propose a,b,c,d | --propose: 4 values are too many for 3 processes
           agree --algorithm paxos --propose a,,b | --propose: the value of process 2 is empty
           agree --algorithm paxos --propose a,   | --propose: the value of process 2 is empty
-          agree --algorithm paxos --crash-process 1    | --crash-process must be a number and a time, such as 2@1.5, not 1
-          agree --algorithm paxos --crash-process 1@   | --crash-process must be a number and a time, such as 2@1.5, not 1@
-          agree --algorithm paxos --crash-process @5   | --crash-process must be a number and a time, such as 2@1.5, not @5
-          agree --algorithm paxos --crash-process 1@-3 | --crash-process must be a number and a time, such as 2@1.5, not 1@-3
-          agree --algorithm paxos --crash-process 1@1e9 | --crash-process must be a number and a time, such as 2@1.5, not 1@1e9
-          agree --algorithm paxos --crash-process 1@1.2345 | --crash-process must be a number and a time, such as 2@1.5, not 1@1.2345
-          agree --algorithm paxos --crash-process 1@1,2@1 | --crash-process must be a number and a time, such as 2@1.5, not 1@1,2@1
+          agree --algorithm paxos --crash-process 1    | --crash-process must be a process or memory number and a crash time, such as 2@1.5, not 1
+          agree --algorithm paxos --crash-process 1@   | --crash-process must be a process or memory number and a crash time, such as 2@1.5, not 1@
+          agree --algorithm paxos --crash-process @5   | --crash-process must be a process or memory number and a crash time, such as 2@1.5, not @5
+          agree --algorithm paxos --crash-process 1@-3 | --crash-process must be a process or memory number and a crash time, such as 2@1.5, not 1@-3
+          agree --algorithm paxos --crash-process 1@1e9 | --crash-process must be a process or memory number and a crash time, such as 2@1.5, not 1@1e9
+          agree --algorithm paxos --crash-process 1@1.2345 | --crash-process must be a process or memory number and a crash time, such as 2@1.5, not 1@1.2345
+          agree --algorithm paxos --crash-process 1@1,2@1 | --crash-process must be a process or memory number and a crash time, such as 2@1.5, not 1@1,2@1
           agree --algorithm paxos --crash-process 1@1000001 | --crash-process 1@1000001: the time of a crash must be at most 1,000,000
           agree --algorithm paxos --crash-process 0@1  | --crash-process 0@1: there are processes 1 to 3 only
           agree --algorithm paxos --crash-process 4@1  | --crash-process 4@1: there are processes 1 to 3 only

@@ -26,7 +26,7 @@ class AgreeReportTest {
     assertThat(report.agreement()).isFalse();
     assertThat(report.holds()).isFalse();
     assertThat(AgreeText.render(report, "again"))
-        .contains("  decision   red and blue, the first after 2 delays")
+        .contains("  decision   red and blue, first decision after 2 delays")
         .contains("  agreement  BROKEN: different values were decided");
     assertThat(Ran.flat(AgreeJson.render(report))).containsEntry("agreement", false);
   }

@@ -34,7 +34,7 @@ class AgreeTest {
                   1        red       red      after 2 delays
                   2        blue      red      after 3 delays
 
-                  decision   red, the first after 2 delays, the last after 3 delays
+                  decision   red, first decision after 2 delays, last after 3 delays
                   agreement  holds: no two decisions differ
                   validity   holds: only proposed values were decided
                   cost       3 memory writes, 0 reads, 0 permission changes, 2 messages, 86 bytes
@@ -62,7 +62,7 @@ class AgreeTest {
                   agreement  holds: no two decisions differ
                   validity   holds: only proposed values were decided
                   cost       7 memory writes, 2 reads, 3 permission changes, 2 messages, 172 bytes
-                  crashed    process 1 at delay 1.5, memory 3 at delay 0; the run ended before these crashes: memory 1 at delay 50
+                  crashed    process 1 at delay 1.5, memory 3 at delay 0; planned, but the run ended first: memory 1 at delay 50
                   repeat     remora agree --algorithm protected-memory-paxos --processes 2 --memories 3 --propose red,blue --crash-process 1@1.5 --crash-memory 3@0 --crash-memory 1@50 --seed 42
                 """,
                 ""));
@@ -246,7 +246,8 @@ class AgreeTest {
   void theReportFitsAScreen() {
     Ran ran = Ran.remora(PMP + "--processes 1000 --propose", "x".repeat(65_536));
     assertThat(ran.lines()).hasSizeLessThan(25).allMatch(line -> line.length() < 200);
-    assertThat(ran.out()).contains("… and 989 more, of which 989 decided, the last after 3 delays");
+    assertThat(ran.out()).contains(
+        "… and 989 more processes, of which 989 decided, the last after 3 delays");
   }
 
   @Test

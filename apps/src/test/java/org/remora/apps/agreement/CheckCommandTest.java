@@ -51,14 +51,14 @@ class CheckCommandTest {
     String mutant = "disk-paxos --exhaustive --mutation skip-final-read";
     assertThat(check(mutant + " --trace " + picture)).isEqualTo(ExitCode.FAILS);
     assertThat(Files.readString(picture)).contains("<svg").contains("decides v1");
-    assertThat(out.toString()).contains("agreement is broken").contains("decides v2");
+    assertThat(out.toString()).contains("agreement is violated").contains("decides v2");
     Matcher schedule = Pattern.compile("--replay '([^']+)'").matcher(out.toString());
     assertThat(schedule.find()).isTrue();
     String[] again = ("check --algorithm " + mutant + " --replay X").split(" ", -1);
     again[again.length - 1] = schedule.group(1);
     out.getBuffer().setLength(0);
     assertThat(run(again)).isEqualTo(ExitCode.FAILS);
-    assertThat(out.toString()).startsWith("agreement is broken").contains("decides v2");
+    assertThat(out.toString()).startsWith("agreement is violated").contains("decides v2");
     // Another rule broken: the same order of events, but nobody has decided at its end.
     again[5] = "decide-on-minority";
     out.getBuffer().setLength(0);
@@ -90,7 +90,7 @@ class CheckCommandTest {
     assertThat(Files.readString(picture)).contains("<svg");
     assertThat(out.toString())
         .startsWith("robust-backup (its broadcast), 3 processes, 1 memories: ")
-        .contains("totality is broken");
+        .contains("totality is violated");
     assertThat(replay(mutant)).isEqualTo(ExitCode.FAILS);
   }
 
@@ -110,9 +110,9 @@ class CheckCommandTest {
     assertThat(check(mutant)).isEqualTo(ExitCode.FAILS);
     assertThat(out.toString())
         .startsWith("hybrid-ben-or (two rounds), 2 processes, 2 memories: ")
-        .contains("validity is broken");
+        .contains("validity is violated");
     assertThat(replay(mutant)).isEqualTo(ExitCode.FAILS);
-    assertThat(out.toString()).startsWith("validity is broken");
+    assertThat(out.toString()).startsWith("validity is violated");
   }
 
   /** A path, whose middle has crashed. */
@@ -180,8 +180,8 @@ class CheckCommandTest {
     "log --processes 2 --crash-process 1@0 --crash-process 2@0, no replica is left",
     "log --replay p9, --replay: invalid field of the plan: p9",
     "log --exhaustive --processes 3, the log must have exactly 2 processes",
-    "log --exhaustive --mutation adopt-first, --exhaustive supports only these mutations of the"
-        + " log",
+    "log --exhaustive --mutation adopt-first, --exhaustive supports only these values of"
+        + " --mutation",
     "log --exhaustive --seed 5, --seed cannot be combined with --exhaustive",
     "paxos --mutation x, unknown mutation x",
     "paxos --mutation count-messages, unknown mutation count-messages; known: skip-phase-1",
@@ -193,7 +193,7 @@ class CheckCommandTest {
     "paxos --exhaustive --seed 5, --seed cannot be combined with --exhaustive",
     "paxos --exhaustive --after p9, --after: \"p9\" cannot happen after",
     "paxos --after p1, need --exhaustive",
-    "paxos --exhaustive --faulty-processes 1, --exhaustive explores every crash",
+    "paxos --exhaustive --faulty-processes 1, --exhaustive already explores every crash",
     "paxos --exhaustive --crash-process 1@1, --crash-process after time 0 cannot be combined",
     "cheap-quorum --exhaustive --retries 1, --retries does not apply to cheap-quorum",
     "cheap-quorum --exhaustive --processes 3 --faulty-processes 2, at most one",
@@ -202,7 +202,7 @@ class CheckCommandTest {
     "hybrid-ben-or --exhaustive --coin local, --coin cannot be combined with --exhaustive",
     "hybrid-ben-or --exhaustive --memories 1, has one memory per process",
     "paxos --exhaustive --degree 1, --degree applies only to hybrid-ben-or",
-    "robust-backup --exhaustive --processes 1, nobody is left to decide",
+    "robust-backup --exhaustive --processes 1, at least one process must be correct",
     "paxos --exhaustive --processes 5, at most 4 processes and 5 memories",
     "paxos --mutation panic-without-revoking, unknown mutation panic-without-revoking; known: skip",
     "cheap-quorum --mutation skip-phase-1, unknown mutation skip-phase-1; known: panic-without",
@@ -210,7 +210,8 @@ class CheckCommandTest {
     "paxos --processes 3 --byzantine 1:silent, unknown behaviour silent; known: liar",
     "disk-paxos --faulty-memories 1, --faulty-memories needs --memories",
     "paxos --processes 3 --faulty-processes 3, --faulty-processes must be a number from 0 to 2",
-    "paxos --processes 2 --byzantine 1:liar --crash-process 2@1, nobody is left to decide",
+    "paxos --processes 2 --byzantine 1:liar --crash-process 2@1, at least one process must be"
+        + " correct",
     "paxos --processes 3 --byzantine 1:liar --faulty-processes 1, so these options cannot be combined with",
     "hybrid-ben-or --degree 4, --degree needs --processes",
     "paxos --trace x.jsonl, --trace: the name x.jsonl does not end in .svg",
@@ -259,7 +260,7 @@ class CheckCommandTest {
     assertThat(check(mutant)).isEqualTo(ExitCode.FAILS);
     assertThat(out.toString())
         .startsWith("log, 2 processes, 1 memories")
-        .contains("reads is broken");
+        .contains("reads is violated");
     assertThat(replay(mutant)).isEqualTo(ExitCode.FAILS);
   }
 
@@ -267,7 +268,7 @@ class CheckCommandTest {
   void aViolationOfTheLogIsFoundAndReplays() {
     String mutant = "log --processes 2 --memories 3 --mutation read-before-permission";
     assertThat(check(mutant)).isEqualTo(ExitCode.FAILS);
-    assertThat(out.toString()).contains("shrunk as far as possible");
+    assertThat(out.toString()).contains("the failing execution was minimized");
     assertThat(replay(mutant)).isEqualTo(ExitCode.FAILS);
   }
 

@@ -70,7 +70,7 @@ class CoordinationCommandTest {
     Ran ran = Ran.remora("coordination --number 1 --group " + group);
     assertThat(ran.code()).isEqualTo(2);
     assertThat(ran.err())
-        .contains("group.yaml:4: byzantine: supported only for the key-value store")
+        .contains("group.yaml:4: byzantine: this section is supported only for the key-value store")
         .hasLineCount(1);
   }
 
@@ -124,13 +124,13 @@ class CoordinationCommandTest {
       value = {
         "--number 1 | --number and --with-memory need --group",
         "--group none.yaml | --number is needed",
-        "--group none.yaml --number 1 --store x | with --group, set 'clients', 'store' and 'fsync' in the"
-            + " group file",
+        "--group none.yaml --number 1 --store x | --clients, --store and --fsync cannot be"
+            + " combined with --group: set them in the group file",
         "--fsync often | --fsync: must be none, interval or each, not often",
         "--clients nowhere | --clients: ",
         "--admin nowhere | --admin: ",
         "--tls-clients nowhere | --tls-clients: ",
-        "--tls-certificates maybe | --tls-certificates: must be need or want, not maybe",
+        "--tls-certificates maybe | --tls-certificates: must be 'need' or 'want', not maybe",
         "--import-log x | --import-log needs --import",
         "--clients 0 --store none --import no-such | no-such is not a directory",
         "--tick-millis 0 | the tick must be from 1 to 3600000 ms, not 0",

@@ -77,7 +77,8 @@ class GroupFileTest {
     Ran ran = Ran.remora("client --group", file(GOOD.replace("log:", later)).toString(), "status");
 
     assertThat(ran.code()).isEqualTo(2);
-    assertThat(ran.err()).contains(":11: added: replicas that were added later must come last");
+    assertThat(ran.err()).contains(
+        ":11: added: in the list 'replicas', those marked 'added' must come after all others");
   }
 
   @ParameterizedTest
@@ -86,7 +87,7 @@ class GroupFileTest {
       value = {
         "window: 8            | window: 800          | :13: window: expected 1 <= window <= ring",
         "window: 8            | entry-bytes: 600     | :13: entry-bytes: must be at least"
-            + " 1119 for this"
+            + " 1119 bytes for this"
             + " group",
         "window: 8            | entry-bytes: 999999999 | :13: entry-bytes: an entry must have from 30 to",
         "window: 8            | snapshot-bytes-max: 0 | :13: snapshot-bytes-max: must be at least 1, not 0",

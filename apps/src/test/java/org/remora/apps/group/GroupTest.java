@@ -233,18 +233,20 @@ class GroupTest {
     Path group = startWithoutStores();
     assertThat(client(group, "--patience 60 put colour red").err()).isEmpty();
     assertThat(client(group, "accept-loss"))
-        .isEqualTo(new Ran(0, "There is no loss to accept.\nNothing was changed.\n", ""));
+        .isEqualTo(new Ran(0,
+            "No data loss blocks the log, so there is nothing to accept.\n"
+                + "Nothing was changed.\n", ""));
     end(running.remove(1));
     end(running.remove(0));
     start("memory 1", "memory --number 1 --group " + group);
     String waits =
         """
-        The log waits: too few of the memories that answer still have its entries.
+        The log is blocked: too few reachable memories still hold its entries.
           memory 1: lost contents
           memory 2: no answer
         Start the memories that do not answer. If one of them is lost for good, \
         start an empty memory in its place:
-        the log then continues from the replicas.
+        the log is then restored from the replicas' state.
         Nothing was changed.
         """;
     await(() -> client(group, "accept-loss --yes").equals(new Ran(1, waits, "")));

@@ -20,12 +20,12 @@ class LossTextTest {
     assertThat(LossText.of(report))
         .isEqualTo(
             """
-            The log waits: too few of the memories that answer still have its entries.
+            The log is blocked: too few reachable memories still hold its entries.
               memory 1: lost contents
               memory 2: no answer
             Start the memories that do not answer. If one of them is lost for good, \
             start an empty memory in its place:
-            the log then continues from the replicas.
+            the log is then restored from the replicas' state.
             """);
   }
 
@@ -44,14 +44,16 @@ class LossTextTest {
         .isEqualTo(
             """
             Half of the memories or more have lost their contents: 1, 2.
-              replica 1: state up to entry 812
-            * replica 2: state up to entry 810; it has restarted, and may have lost later entries
+              replica 1: has applied the log up to entry 812
+            * replica 2: has applied the log up to entry 810; \
+            it restarted, so it may have lost newer entries
             * replica 3: no answer
               memory 3: no answer
-            The log continues from replica 1: everything acknowledged up to entry 812 is there.
-            A later change could be missing if no replica but those marked * has applied it.
+            The log can be restored from replica 1, \
+            which has all acknowledged changes up to entry 812.
+            Changes after that entry may be lost if only replicas marked * applied them.
             The log waits for replica 3. Start each missing replica first, \
-            with its store if it has one.
+            with its 'store' directory if it has one.
             """);
   }
 }

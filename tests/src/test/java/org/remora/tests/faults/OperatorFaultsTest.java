@@ -146,7 +146,9 @@ class OperatorFaultsTest {
       cluster.clientOf(1, PATIENCE).set("colour", "red");
       cluster.clientOf(2, PATIENCE).set("shape", "round");
       assertThat(cluster.runClient(0, "accept-loss"))
-          .isEqualTo("There is no loss to accept.\nNothing was changed.\n");
+          .isEqualTo(
+              "No data loss blocks the log, so there is nothing to accept.\n"
+                  + "Nothing was changed.\n");
 
       StoreCluster.kill(cluster.replica(2));
       StoreCluster.kill(cluster.memory(1));
@@ -159,14 +161,18 @@ class OperatorFaultsTest {
       String loss =
           """
           Half of the memories or more have lost their contents: 1.
-            replica 1: state up to entry %1$d
-          * replica 2: state up to entry %1$d; it has restarted, and may have lost later entries
-          The log continues from replica 1: everything acknowledged up to entry %1$d is there.
-          A later change could be missing if no replica but those marked * has applied it.
+            replica 1: has applied the log up to entry %1$d
+          * replica 2: has applied the log up to entry %1$d; \
+          it restarted, so it may have lost newer entries
+          The log can be restored from replica 1, \
+          which has all acknowledged changes up to entry %1$d.
+          Changes after that entry may be lost if only replicas marked * applied them.
           """
               .formatted(entry);
       assertThat(cluster.runClient(1, "accept-loss"))
-          .isEqualTo(loss + "Nothing was changed. To accept the loss, add --yes.\n");
+          .isEqualTo(loss +
+              "Nothing was changed. To continue without the changes that may be lost, add"
+                  + " --yes.\n");
       assertThat(cluster.status(1).orElseThrow().health()).isEqualTo("CUT_OFF");
       assertThat(cluster.runClient(0, "accept-loss", "--yes")).isEqualTo(loss + "Accepted.\n");
       assertThat(cluster.client(1, PATIENCE).set("colour", "blue").before()).isEqualTo("red");
