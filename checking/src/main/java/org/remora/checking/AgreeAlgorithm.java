@@ -107,13 +107,14 @@ public sealed interface AgreeAlgorithm {
       return processes + memories >= 2 * crashes + 1
           ? ""
           : String.format(
-              "%s needs n+m >= 2f+1 agents: %d of %d processes and %d of %d memories crashed",
+              "%s needs a live majority of all processes and memories together, but %d of %d"
+                  + " processes and %d of %d memories crashed",
               commandName(), crashedProcesses, processes, crashedMemories, memories);
     }
     return memories >= 2 * crashedMemories + 1
         ? ""
         : String.format(
-            "%s needs m >= 2f+1 memories: %d of %d crashed",
+            "%s needs a live majority of the memories, but %d of %d crashed",
             commandName(), crashedMemories, memories);
   }
 
@@ -203,7 +204,7 @@ public sealed interface AgreeAlgorithm {
     AgreeAlgorithm algorithm = led(name, plan.processes());
     if (plan.memories() == 0 && algorithm.usesMemories() && !algorithm.countsProcesses()) {
       throw new BadScenarioException(
-          "invalid field of the plan: m=0; this algorithm needs memories");
+          "invalid field of the plan: m=0 (no memories); this algorithm needs at least one");
     }
     return algorithm;
   }
@@ -449,7 +450,7 @@ public sealed interface AgreeAlgorithm {
       int n = plan.processes();
       if (plan.memories() == 0) {
         throw new BadScenarioException(
-            "invalid field of the plan: m=0; this algorithm needs memories");
+            "invalid field of the plan: m=0 (no memories); this algorithm needs at least one");
       }
       int valueBytes = VALUE_BYTES_MIN;
       for (Input input : plan.inputs()) {
@@ -461,7 +462,8 @@ public sealed interface AgreeAlgorithm {
         throw new BadScenarioException(
             "invalid field of the plan: "
                 + plan.settings()
-                + "; 'tolerated' must be at most n, and 'patience' must be positive");
+                + "; 'tolerated' must be at most the number of processes, and the time-out"
+                + " 'patience' must be positive");
       }
       return new Byzantine(
           Names.constant(ByzantineAlgorithm.class, name),

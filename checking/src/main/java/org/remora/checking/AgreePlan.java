@@ -22,7 +22,8 @@ import org.remora.memory.Value;
  * @param priorities the priorities of these proposals; 0 for a proposal without an element in this
  *     list
  * @param byzantine the Byzantine processes and their behaviours
- * @param processCrashes the crash times of processes, in thousandths of the backend's unit of time
+ * @param processCrashes the crash times of processes, in thousandths of a message delay in the
+ *     simulator, and in microseconds on the other backends
  * @param memoryCrashes the crash times of memories, in the same unit
  * @param seed the seed of all random choices
  */

@@ -29,8 +29,9 @@ import org.remora.sim.explore.Property;
  * Byzantine broadcast. In that broadcast, a process confirms the sender's message with a signature,
  * called L1. A set of n − f such signatures is a certificate, called L2.
  *
- * <p>The first f of the n processes are Byzantine, and process 1 has signed two different messages.
- * At any time, a Byzantine process may write any of these values to its registers at any memory:
+ * <p>The first f of the n processes are Byzantine, including the sender, process 1. The sender has
+ * signed two different messages. At any time, a Byzantine process may write any of these values to
+ * its registers at any memory:
  *
  * <ul>
  *   <li>either of the two messages;
@@ -38,8 +39,9 @@ import org.remora.sim.explore.Property;
  *   <li>any L2 certificate made of L1 signatures of Byzantine and correct processes.
  * </ul>
  *
- * <p>When a correct process delivers a message of process 1, the explorer treats that message as
- * the decision of the correct process.
+ * <p>When a correct process delivers a message of the sender, the explorer treats that message as
+ * the decision of that process. So the explorer's check of agreement finds any two correct
+ * processes that deliver different messages.
  */
 public final class BroadcastWorld {
   static final Value A = Value.of("A");

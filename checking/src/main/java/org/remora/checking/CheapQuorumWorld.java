@@ -34,7 +34,7 @@ import org.remora.sim.explore.Property;
  * its registers at any memory:
  *
  * <ul>
- *   <li>a value that the leader has signed, or its own copy of such a value;
+ *   <li>a value that the leader has signed, or a copy of such a value with its own signature added;
  *   <li>a panic flag, which tells the other processes to abort;
  *   <li>a proof of unanimity (the signatures of all processes for one value), once the correct
  *       processes have made their signatures.
@@ -44,11 +44,14 @@ import org.remora.sim.explore.Property;
  * request every legal change of permission. Time-outs may expire at any time.
  *
  * <p>The value that a process reports to the explorer as its decision encodes how Cheap Quorum
- * ended at that process:
+ * ended at that process. The format is {@code decision|abort value:evidence}, with {@code -} for a
+ * part that is missing. The evidence for the abort value is 0 for none, 1 for the signature of the
+ * leader, and 2 for a proof of unanimity. A process keeps running after it has decided, so it may
+ * still abort later. Examples:
  *
  * <ul>
  *   <li>{@code A|-}: it decided A and did not abort.
- *   <li>{@code A|A:2}: it decided A, and aborted with A and a proof of unanimity.
+ *   <li>{@code A|A:2}: it decided A, and later aborted with A and a proof of unanimity.
  *   <li>{@code -|B:0}: it did not decide, and aborted with B and no evidence.
  * </ul>
  */
@@ -114,22 +117,28 @@ public final class CheapQuorumWorld {
     }
     List<Property> properties = new ArrayList<>();
     properties.add(Property.always("agreement", outcomes -> decided(outcomes).size() <= 1));
-    properties.add(Property.always("every abort carries the decision", this::carriesDecision));
     properties.add(
-        Property.always("one proof of unanimity", outcomes -> aborted(outcomes, ":2").size() <= 1));
+        Property.always(
+            "the rule that processes abort only with the decided value", this::carriesDecision));
+    properties.add(
+        Property.always(
+            "the rule that at most one value has a proof of unanimity",
+            outcomes -> aborted(outcomes, ":2").size() <= 1));
     if (serving) {
       int correct = processes - (byzantine == 0 ? 0 : 1);
       properties.add(
           Property.leadsTo(
-              "a process that has decided goes on serving",
+              "the rule that all correct processes abort if one does (even after deciding)",
               outcomes -> abortedCount(outcomes) > 0,
               outcomes -> abortedCount(outcomes) == correct));
     }
-    properties.add(Property.sometimes("the fast path is left", o -> !aborted(o, "").isEmpty()));
+    properties.add(
+        Property.sometimes("a process aborts the fast path", o -> !aborted(o, "").isEmpty()));
     properties.add(Property.sometimes("a process decides", o -> !decided(o).isEmpty()));
     boolean several = processes - instance.faults() > 1;
     if (several) {
-      properties.add(Property.sometimes("one decides and one aborts", CheapQuorumWorld::isMixed));
+      properties.add(
+          Property.sometimes("one process decides and another aborts", CheapQuorumWorld::isMixed));
     }
     if (byzantine == 1) {
       properties.add(Property.sometimes("A is decided", o -> decided(o).contains("A")));
@@ -137,7 +146,7 @@ public final class CheapQuorumWorld {
       if (several) {
         properties.add(
             Property.sometimes(
-                "there are aborts with both values", o -> aborted(o, ":1").size() == 2));
+                "one process aborts with A and another with B", o -> aborted(o, ":1").size() == 2));
       }
     }
     Explorer explorer =

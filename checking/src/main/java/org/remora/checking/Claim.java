@@ -4,13 +4,16 @@ import java.util.List;
 import org.remora.crash.Bounds;
 
 /**
- * The fault tolerance and the costs that are claimed for an algorithm. {@code remora table}
- * compares its measurements with these claims, but fills its cells with measured values only.
+ * The fault tolerance and the costs that are claimed for an algorithm. The command {@code remora
+ * table} compares its measurements with these claims, but fills its cells with measured values
+ * only.
  *
  * @param algorithm the name of the algorithm
  * @param byzantine whether the faults of processes are Byzantine
- * @param processFactor k in n ≥ k·f + 1
- * @param memoryFactor k in m ≥ k·f + 1; 0 if no memory may crash
+ * @param processFactor the factor k in this claim: to tolerate f faulty processes, the algorithm
+ *     needs k·f + 1 processes
+ * @param memoryFactor the factor k in this claim: to tolerate g crashed memories, the algorithm
+ *     needs k·g + 1 memories; 0 if no memory may crash
  * @param delays the number of message delays until a decision in a run without faults
  */
 public record Claim(

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param forCrashes the measurement of the model's crash-tolerant algorithm
  * @param forByzantine the measurement of the model's Byzantine-tolerant algorithm; null if there is
  *     none
- * @param sparse how many crashes are survived if processes share memory only along the edges of a
- *     sparse graph; null if processes share all memories
- * @param scale the runs with growing numbers of processes
+ * @param sparse how many crashes the crash-tolerant algorithm survives if processes share memory
+ *     only along the edges of a sparse graph; null if processes share all memories
+ * @param scale the measurements of the crash-tolerant algorithm for increasing numbers of processes
  */
 public record Column(
     String name,
@@ -81,7 +81,8 @@ public record Column(
                       claim.algorithm(), most, DEGREE, most / 10 * 9),
                   SURVIVED_RUNS,
                   String.format(
-                      "%,d of %,d processes crash, degree %d", most / 10 * 9, most, DEGREE))
+                      "%,d of %,d processes crash in a graph of degree %d",
+                      most / 10 * 9, most, DEGREE))
               : null;
       return new Scale(sizes, survived);
     }
@@ -163,7 +164,8 @@ public record Column(
           lab.survives(
               "check --algorithm hybrid-ben-or" + world + " --faulty-processes " + tolerated,
               lab.runs(false),
-              String.format("%d of %d processes crash, degree %d", tolerated, n, graph[1]));
+              String.format(
+                  "%d of %d processes crash in a graph of degree %d", tolerated, n, graph[1]));
       StringBuilder crashes = new StringBuilder();
       for (int p = 1; p <= n; p++) {
         if (!tolerance.survivors().contains(p)) {

@@ -33,7 +33,8 @@ public final class Connections {
     @Override
     public ProcessContext process(int number) {
       throw new IndexOutOfBoundsException(
-          "this machine only records region definitions, and runs no processes");
+          "internal error: a process was requested from the stub Machine that only counts"
+              + " connections");
     }
 
     @Override

@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The runs behind one measured result in the table that compares the algorithms, and the command
- * that reproduces these runs.
+ * A measured result, and the command that reproduces it. Such results support the cells of the
+ * comparison of algorithms that the command {@code remora table} prints.
  *
  * @param shows a readable description of the result
  * @param command the arguments of the command
@@ -13,7 +13,7 @@ import java.util.List;
  */
 public record Evidence(String shows, List<String> command, boolean holds) {
   /** The end of a description if some runs end without a decision. */
-  static final String ABORTS = "in the others a process aborts";
+  static final String ABORTS = "and in each other run a process aborts";
 
   /** Copies the collections. */
   public Evidence {

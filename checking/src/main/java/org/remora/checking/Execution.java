@@ -237,10 +237,11 @@ public final class Execution {
     }
     if (!preference()) {
       violations.add(
-          "the decision is not among the f + 1 proposals of highest priority " + decisions());
+          "the decision is not among the f + 1 proposals of highest priority; decided "
+              + decisions());
     }
     if (!justice()) {
-      violations.add("a correct process was found guilty of Byzantine behaviour " + reports);
+      violations.add("a correct process was wrongly reported as Byzantine: " + reports);
     }
     return String.join(" ", violations);
   }

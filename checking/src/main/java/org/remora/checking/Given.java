@@ -24,8 +24,10 @@ import org.remora.testing.Flights;
  * @param byzantine the Byzantine processes and their behaviours
  * @param processCrashes the crash times of processes, in thousandths of a message delay
  * @param memoryCrashes the crash times of memories, in the same unit
- * @param graph the graph along which processes share memory
- * @param objects how the consensus objects of Hybrid Ben-Or are implemented
+ * @param graph the graph whose edges say which processes share memory
+ * @param objects how neighbours in that graph agree with each other: by compare-and-swap or with
+ *     registers. It applies to Hybrid Ben-Or, the randomised consensus algorithm that runs over
+ *     such a graph
  * @param sharedCoin whether all processes of Hybrid Ben-Or share one random coin
  * @param beyondBound whether the algorithm is configured for one more Byzantine process than it can
  *     tolerate

@@ -19,15 +19,16 @@ import org.remora.sim.explore.Property;
 
 /**
  * Small systems (worlds) in which the explorer, a model checker, tries all executions of Hybrid
- * Ben-Or. Memory q belongs to process q. Neighbouring processes agree with each other by
- * compare-and-swap on a machine word in a memory. A process gives up if it has not decided after
- * one or two rounds.
+ * Ben-Or. Memory q belongs to process q. A graph says which processes share memory. Neighbours in
+ * that graph agree with each other by compare-and-swap on a machine word in a memory. Each world
+ * has a limit of either one or two rounds. A process gives up if it has not decided within that
+ * limit.
  *
  * <p>An adversary controls the coins. With at most two rounds, only one flip of each coin matters:
  * the flip after the first round. A world uses one of two kinds of coin. A fixed coin always shows
- * the same side. A turning coin changes its side when a timer expires, and the explorer lets that
- * timer expire both before and after the flip. So one world with turning coins covers all outcomes
- * of the flips.
+ * the same side. A turning coin changes its side when a timer expires. The explorer tries both
+ * orders: the timer expires before the flip, or after it. So one world with turning coins covers
+ * all outcomes of the flips.
  */
 public final class HybridWorld {
   private static final Instance INSTANCE = new Instance(1, 64, new Instance.Timing(1, 1, 1, 1));

@@ -11,11 +11,11 @@ import org.remora.memory.Costs;
 import org.remora.testing.Flights;
 
 /**
- * Measures an algorithm by running {@code check} and {@code agree} commands. Each result is
- * recorded with its command line, as {@link Evidence}. This class parses and runs exactly that
- * command line, so a user can repeat the result.
+ * Measures the fault tolerance and the costs of an algorithm, by running the commands {@code remora
+ * check} and {@code remora agree}. Each result is recorded with its command line, as {@link
+ * Evidence}. This class parses and runs exactly that command line, so a user can repeat the result.
  *
- * @param commands parses the arguments of commands
+ * @param commands the parser for these command lines
  * @param seed the first seed of every series of runs
  * @param runs how many runs, each with its own seed, must succeed before a number of faults counts
  *     as tolerated
@@ -126,8 +126,8 @@ public record Laboratory(Commands commands, long seed, int runs) {
         "%s: %s",
         of(faults),
         sample.aborted() == 0
-            ? "all of " + sample.runs() + " runs decide"
-            : sample.decided() + " of " + sample.runs() + " runs decide, " + Evidence.ABORTS);
+            ? "all " + sample.runs() + " runs reached a decision"
+            : sample.decided() + " of " + sample.runs() + " runs decided, " + Evidence.ABORTS);
   }
 
   /** Runs {@code count} seeds. Returns null if one of them fails. */
@@ -137,7 +137,9 @@ public record Laboratory(Commands commands, long seed, int runs) {
     return sample.failure().isPresent()
         ? null
         : new Evidence(
-            what + ": all of " + sample.runs() + " runs decide", campaign(words, count), true);
+            what + ": all " + sample.runs() + " runs reached a decision",
+            campaign(words, count),
+            true);
   }
 
   /** Looks for a run that fails; null if there is none. */

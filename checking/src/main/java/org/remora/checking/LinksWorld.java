@@ -22,13 +22,17 @@ import org.remora.sim.explore.Property;
 /**
  * Small systems (worlds) of three processes in which the explorer, a model checker, tries all
  * executions of trusted links. Over a trusted link, a receiver accepts a message only if the
- * protocol allows the sender to send it. Process 1 is Byzantine and sends one message: either an
- * honest message or a lie. At any time it may write any of these values to its registers:
+ * protocol allows the sender to send it. Processes send by writing to shared registers. A process
+ * confirms a message with a first-level (L1) signature. The L1 signatures of a quorum form a
+ * second-level (L2) certificate.
+ *
+ * <p>Process 1 is Byzantine and sends one message: either an honest message or a lie. At any time
+ * it may write any of these values to its registers:
  *
  * <ul>
  *   <li>either of the two messages;
- *   <li>its signature that confirms either message (an L1 signature);
- *   <li>any certificate (L2) made of that signature and L1 signatures of correct processes.
+ *   <li>its L1 signature of either message;
+ *   <li>any L2 certificate made of that signature and L1 signatures of correct processes.
  * </ul>
  */
 public final class LinksWorld {
@@ -80,7 +84,8 @@ public final class LinksWorld {
         List.of(BareParts.preferenceMessage(A, 0), BareParts.preferenceMessage(B, 1)),
         List.of(
             Property.always(
-                "a priority without evidence is ignored", adopted -> !adopted.containsValue(B)),
+                "the rule that a proposal's priority counts only with evidence",
+                adopted -> !adopted.containsValue(B)),
             Property.sometimesDecided(A)));
   }
 

@@ -15,11 +15,12 @@ import org.remora.testing.Trial;
 import org.remora.testing.Worlds;
 
 /**
- * Searches for violations by running the replicated log in random executions, one per seed. The
- * caller fixes some settings, and all other settings are chosen at random.
+ * Tests the safety and progress of the replicated log in random simulated executions, one per seed.
+ * The caller fixes some settings, and all other settings are chosen at random.
  *
  * @param given the fixed settings
- * @param rule the safety rule that the log breaks on purpose, to test the checks; null for none
+ * @param rule a bug to inject, to test that the checks find it: the log then breaks this safety
+ *     rule; null for none
  * @param enforcement whether memories enforce permissions
  * @param eventsMax the number of events after which a run is given up; 0 for the default
  */

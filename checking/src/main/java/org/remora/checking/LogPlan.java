@@ -24,14 +24,14 @@ import org.remora.testing.Plan;
  * <pre>
  * ring=4           the ring buffer of a memory holds 4 entries
  * window=2         the leader has at most 2 undecided entries
- * partial=2        with 2 undecided entries, the leader writes only full entries
+ * partial=2        with 2 undecided entries, the leader waits until commands fill an entry
  * entry=256        an entry has at most 256 bytes
  * sessions=64      the log keeps 64 client sessions
  * tail=100000      bytes of decided entries that a replica keeps for lagging replicas
  * hold=300000      nanoseconds for which a silent replica may delay reuse of the ring buffer
  * resend=50000     nanoseconds until an undecided command is sent again
  * silence=50000    nanoseconds until an unanswered request goes to another memory or replica
- * places=2         at first the log has room for processes 1 and 2 only
+ * places=2         at first only processes 1 and 2 have a slot in the log's memory region
  * listed=3         process 1 knows all memories; other processes know only memories 1 to 3
  * clients=1        each process has 1 client
  * requests=5       each client sends 5 requests
@@ -45,13 +45,14 @@ import org.remora.testing.Plan;
  *                  requests to reconfigure the log, in the same form
  * </pre>
  *
- * <p>{@link LogSettings} has the details of the settings from {@code ring} to {@code places}.
- * References to processes and memories that do not exist are ignored, because shrinking a
- * counterexample may remove processes and memories from its plan.
+ * <p>{@link LogSettings} has the details of the first ten settings. References to processes and
+ * memories that do not exist are ignored, because shrinking a counterexample may remove processes
+ * and memories from its plan.
  *
  * @param settings the settings of the log
  * @param begin the initial replicas and memories
- * @param clients the number of clients of each process to which the plan gives an input value
+ * @param clients the number of clients per process. A plan can turn off the clients of a process by
+ *     giving that process no input value
  * @param requests the number of requests of each client
  * @param calls the requests that processes send at given times
  * @param changes the reconfigurations that processes request

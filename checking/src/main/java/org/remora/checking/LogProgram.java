@@ -43,10 +43,13 @@ import org.remora.testing.Requirement;
 import org.remora.testing.Run;
 
 /**
- * The replicated log as a program of the testing kit, for simulated runs without Byzantine
- * processes. Each process runs a replica and some clients, which send commands and reads to that
- * replica. For the kit, a process "decides" when all of its clients have their answers. A process
- * has no clients if the plan of the run gives it no input value.
+ * Runs the replicated log in the testing kit, in simulated runs without Byzantine processes. Each
+ * process runs a replica and some clients, which send commands and reads to that replica.
+ *
+ * <p>The kit expects a consensus algorithm, in which each process has an input value and decides.
+ * Here a process "decides" when all of its clients have their answers. Its input value only turns
+ * its clients on: without one, the process sends only the requests that the plan of the run lists
+ * explicitly.
  *
  * <p>{@link #safety} requires that all replicas apply prefixes of one sequence. That sequence
  * contains every acknowledged command, no command twice, and no command that was not sent. Commands
@@ -558,18 +561,19 @@ public final class LogProgram implements Program {
     events.stuck = stopped && mayBeStuck(run);
     if (stopped && !events.stuck) {
       stall =
-          "no progress: applied "
+          "no progress: commands applied per replica "
               + parts.values().stream().map(part -> part.machine.size()).toList()
-              + ", alive "
+              + ", live processes "
               + run.world().alive()
-              + ", requests left "
+              + ", unsent requests per process "
               + parts.values().stream()
                   .map(part -> part.own.stream().mapToInt(client -> client.left).sum())
                   .toList();
     }
     for (Value command : refused) {
       if (journal().contains(command)) {
-        violations.add("a command was refused, but applied: " + command.word());
+        violations.add(
+            "a command was applied although its client was told that it failed: " + command.word());
       }
     }
     if (isSickAmongHealthy(run)) {

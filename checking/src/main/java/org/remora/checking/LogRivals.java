@@ -36,16 +36,20 @@ import org.remora.sim.explore.Property;
  * replicated log. Each replica considers itself the leader, either from the start or once a timer
  * has expired. Permanent rival leaders are the worst case that the leader detector (Ω) can cause.
  *
- * <p>For the explorer, the "decision" of a process is a text that lists everything that its client
- * has seen so far. Some clients only open sessions, because that is the log's simplest command.
- * That command returns the id of the new session. A correct log numbers its sessions consecutively.
- * Two sessions with the same id therefore prove that replicas disagree on the log, whatever the
- * cause.
+ * <p>The explorer checks properties of the decisions of processes, but a log has no single
+ * decision. So each process reports, as its "decision", a text that lists everything that its
+ * client has seen so far.
+ *
+ * <p>Disagreement between replicas can be detected with the log's simplest command, which opens a
+ * client session and returns its id. In some worlds the clients send only that command. A correct
+ * log numbers its sessions consecutively. Two sessions with the same id therefore prove that
+ * replicas disagree on the log, whatever the cause.
  *
  * @param memories the number of memories
  * @param ring the number of entries in the log's ring buffer; see {@link LogSettings}
- * @param window the largest number of undecided entries that a leader may have. The leader may
- *     write each of these entries before it is full
+ * @param window the largest number of undecided entries that a leader may have. An entry holds a
+ *     batch of commands. In these worlds the leader does not wait for a batch to fill up before it
+ *     writes the entry
  * @param messages whether messages between replicas ever arrive. Without them the world is smaller,
  *     and agreement depends on the memories alone anyway
  * @param leads for each process, when it considers itself the leader

@@ -17,16 +17,19 @@ import org.remora.sim.explore.Report;
  * @param memories how many of m memories may crash; null if the algorithm uses none
  * @param agents how many processes and memories may crash in any combination; null if the algorithm
  *     has no common bound for processes and memories
- * @param byzantine how many processes may lie; measured only if the algorithm is designed for crash
- *     faults
- * @param both the runs in which the largest tolerated numbers of processes and of memories fail
- *     together; null if such a run failed, or if the algorithm has only one fault bound
- * @param forced a run with more faults than the bound allows, in which processes disagree. The
- *     algorithm's check of that bound is disabled for this run; null if no such run was found, or
- *     if the algorithm has no such check
+ * @param byzantine how many Byzantine processes an algorithm survives although it is designed for
+ *     crashes only; null for a Byzantine-tolerant algorithm, where {@code processes} gives that
+ *     number
+ * @param both the result of testing both bounds at once: in each run, the largest tolerated numbers
+ *     of processes and of memories fail; null if such a run violated safety or did not terminate,
+ *     or if the algorithm has only one fault bound
+ * @param forced a counterexample that shows that the fault bound is needed: processes disagree in a
+ *     run with more faults than the bound allows. The algorithm's safeguard against that many
+ *     faults is disabled for this run; null if no such run was found, or if the algorithm has no
+ *     such safeguard
  * @param common the runs without faults
- * @param explored the result of trying all executions of the smallest group; null if that is not
- *     done for this algorithm
+ * @param explored the result of trying all executions with two processes and at most one memory;
+ *     null if that is not done for this algorithm
  */
 public record Measurement(
     Claim claim,
@@ -268,7 +271,7 @@ public record Measurement(
     private @Nullable Evidence forced(String size, String mutation, String beyond) {
       return lab.breaks(
           check() + size + " --mutation " + mutation,
-          beyond + ", with the algorithm's check of its bound disabled");
+          beyond + " and with the algorithm's safeguard against that many faults disabled");
     }
 
     List<Laboratory.Agreed> common() {

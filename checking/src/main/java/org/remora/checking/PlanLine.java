@@ -15,8 +15,11 @@ import org.remora.testing.Plan;
 import org.remora.testing.Trial;
 
 /**
- * Parses the line that reproduces an execution: the text of a {@link Plan}, as {@code check} prints
- * it. Release 0.1 and earlier releases printed another syntax, which this class also accepts.
+ * Parses the one-line description of a simulated run into a {@link Plan}. The command {@code remora
+ * check} prints such a line so that the run can be repeated. An example is {@code n=3 m=0 seed=1
+ * flights=one-delay order=in-time faults=- byzantine=- propose=-}.
+ *
+ * <p>Release 0.1 and earlier releases printed another syntax, which this class also accepts.
  * Examples of that older syntax:
  *
  * <pre>

@@ -32,9 +32,10 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "memory",
     description = {
-      "Hosts a memory: regions and their permissions, for authenticated processes.",
-      "It runs until it is interrupted or terminated. Then its contents are lost, unless --store",
-      "keeps them in a file."
+      "Runs a memory server, whose regions authenticated processes read and write.",
+      "Each region has its own permissions. The server runs until it is interrupted or"
+          + " terminated.",
+      "Then its contents are lost, unless --store keeps them in a file."
     },
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
@@ -96,7 +97,8 @@ public final class MemoryCommand implements Callable<Integer> {
       names = "--tls-store",
       paramLabel = "FILE",
       description =
-          "Instead of --key-file: a PKCS #12 file with the certificate of remora:memory:M.")
+          "Instead of --key-file: a PKCS #12 file with a certificate issued to the name"
+              + " remora:memory:M, where M is the number of this memory.")
   private @Nullable Path tlsStore;
 
   @Option(
@@ -117,8 +119,8 @@ public final class MemoryCommand implements Callable<Integer> {
       names = "--private-key",
       paramLabel = "FILE",
       description =
-          "For rdma: the private key of this memory. In a group of N processes, memory M is member"
-              + " N+M.")
+          "For rdma: the private key of this memory. With N processes, the public key of memory"
+              + " M must be key number N+M in the --members file.")
   private @Nullable Path privateKey;
 
   @Option(
@@ -132,8 +134,9 @@ public final class MemoryCommand implements Callable<Integer> {
       names = "--define",
       paramLabel = "ALGORITHM",
       description = {
-        "Creates the regions of this algorithm, such as fast-and-robust, before "
-            + "the host accepts connections. Use it if processes may be Byzantine."
+        "Creates the regions of this algorithm, such as fast-and-robust, before the host accepts"
+            + " connections. Use this option if processes may be Byzantine, so that they cannot"
+            + " create the regions with wrong permissions."
       },
       converter = HostDefined.AlgorithmConverter.class)
   private @Nullable ByzantineAlgorithm define;
@@ -142,31 +145,31 @@ public final class MemoryCommand implements Callable<Integer> {
       names = "--instances",
       paramLabel = "K",
       description =
-          "With --define: creates the regions of consensus instances 1 to K; 1 by " + "default.")
+          "With --define: creates the regions of consensus instances 1 to K. K is 1 by default.")
   private @Nullable Integer instances;
 
   @Option(
       names = "--value-bytes",
       paramLabel = "N",
       description =
-          "With --define: size limit of a value; must be the same as at the processes; 4096 by"
-              + " default.")
+          "With --define: the largest size of a value, in bytes (default 4096). The processes"
+              + " must use the same limit.")
   private @Nullable Integer valueBytes;
 
   @Option(
       names = "--broadcasts",
       paramLabel = "N",
       description =
-          "With --define: limit of messages that a process may broadcast; must be the same as at"
-              + " the processes; 4096 by default.")
+          "With --define: the largest number of messages that each process may broadcast"
+              + " (default 4096). The processes must use the same limit.")
   private @Nullable Integer broadcasts;
 
   @Option(
       names = "--definers",
       paramLabel = "P,..",
       description =
-          "The processes that may define regions; by default all of the group, or none with"
-              + " --define.",
+          "The processes that may create regions in this memory. By default all may. With"
+              + " --define the host creates the regions itself, so by default no process may.",
       converter = MemorySettings.DefinersConverter.class)
   private @Nullable ProcessSet definers;
 
@@ -204,7 +207,8 @@ public final class MemoryCommand implements Callable<Integer> {
       converter = MemorySettings.PolicyConverter.class)
   private Durability.@Nullable Policy fsync;
 
-  @Option(names = "--json", description = "Print JSON objects: one at the start, one at the end.")
+  @Option(names = "--json", description =
+      "Print JSON: one object with the address at start-up, and one with statistics at shutdown.")
   private boolean asJson;
 
   @Override
@@ -253,7 +257,7 @@ public final class MemoryCommand implements Callable<Integer> {
           memory, count, 0, given, authentication(given, count + memory), null);
     }
     if (given.has("processes") && !given.has("define")) {
-      throw new BadInputException("--processes works only with --transport rdma or --define");
+      throw new BadInputException("--processes needs --define or --transport rdma");
     }
     if (given.has("members") || given.has("private-key") || trustEverybody) {
       throw new BadInputException(
@@ -272,7 +276,8 @@ public final class MemoryCommand implements Callable<Integer> {
       throws IOException {
     if (given.has("define")) {
       throw new BadInputException(
-          "--define cannot be combined with --group: the replicas define the log");
+          "--define cannot be combined with --group: the replicas create the regions of the log"
+              + " themselves");
     }
     if (given.has("processes")
         || given.has("members")
@@ -312,7 +317,8 @@ public final class MemoryCommand implements Callable<Integer> {
               KeyFiles.loadPrivate(given.path("private-key")),
               Membership.load(given.path("members"))));
     } catch (IllegalArgumentException e) {
-      throw new BadInputException("member " + self + " of the group: " + e.getMessage());
+      throw new BadInputException(
+          "cannot set up authentication as member " + self + " of the group: " + e.getMessage());
     }
   }
 

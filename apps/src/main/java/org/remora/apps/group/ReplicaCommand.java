@@ -97,8 +97,8 @@ public final class ReplicaCommand implements Callable<Integer> {
       names = "--restore",
       paramLabel = "FILE",
       description = {
-        "Fills the store of a new group from a backup (see 'remora client backup'). Does nothing"
-            + " if that was done before. Fails if the log has other data."
+        "Restores a backup (see 'remora client backup') into the store of a new group. Does"
+            + " nothing if the backup is already restored. Fails if the group holds other data."
       })
   private @Nullable Path restore;
 
@@ -108,7 +108,8 @@ public final class ReplicaCommand implements Callable<Integer> {
           "Stops when its standard input ends, so that it does not outlive its parent process.")
   private boolean untilInputEnds;
 
-  @Option(names = "--json", description = "Prints a JSON object at the start.")
+  @Option(names = "--json", description =
+      "At start-up, prints the replica's number and addresses as a JSON object.")
   private boolean json;
 
   ReplicaCommand() {}

@@ -187,7 +187,7 @@ public final class ReplicaProcess {
 
   /** The line that announces the running replica. */
   public String listens(InetSocketAddress clients) {
-    return "replica " + self + " at " + endpoint() + ", clients at " + clients;
+    return "replica " + self + " at " + endpoint() + ", accepts clients at " + clients;
   }
 
   /** The address of the replica for the other members. */

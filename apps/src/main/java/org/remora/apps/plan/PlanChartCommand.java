@@ -80,14 +80,14 @@ final class PlanChartCommand extends PlanTask {
       universal.add(t.universal());
       rows.append(
           String.format(
-              "degree %d: survives any %d crashes (%s); a certain set of %d crashes stops it%n",
+              "degree %d: survives any %d crashes (%s); some set of %d crashes stops consensus%n",
               degree, t.certified(), t.certifiedBy().text(), t.refuted()));
     }
     XYChart chart =
         new XYChartBuilder()
             .width(900)
             .height(560)
-            .title("Crashes survived among " + nodes + " nodes")
+            .title("Crash tolerance of " + nodes + " nodes")
             .xAxisTitle("links per node")
             .yAxisTitle("crashes")
             .build();
@@ -97,7 +97,7 @@ final class PlanChartCommand extends PlanTask {
         .setChartBackgroundColor(Color.WHITE)
         .setSeriesColors(new Color[] {Color.GRAY, new Color(0xD55E00), new Color(0x0072B2)});
     chart.addSeries("upper bound for all graphs", x, universal);
-    chart.addSeries("known to stop consensus", x, refuted);
+    chart.addSeries("crashes known to stop consensus", x, refuted);
     chart.addSeries("certified", x, certified);
     Terminal.clear(spec.commandLine().getErr());
     if (output.isJson()) {

@@ -36,22 +36,21 @@ import picocli.CommandLine.Option;
     usageHelpWidth = 100,
     footer = {
       "",
-      "Exit code: 0 if a plan is made and, with --failures, certified for that "
-          + "many crashes, 1 if it",
-      "is certified for fewer, 2 for bad usage or bad input.",
+      "Exit code: 0 if a plan is made; 1 if the plan is not proved to survive as many crashes as",
+      "--failures asks for, or exceeds --queue-pair-budget; 2 for bad usage or bad input.",
       "",
       "Examples:",
-      "  A plan, with all its certificates:",
+      "  Plan the links of 1000 nodes, and save the plan with its proofs of crash tolerance:",
       "    remora plan --nodes 1000 --degree 16 --output plan.json",
       "  The smallest degree that is certified to survive any 900 crashes:",
       "    remora plan --nodes 1000 --failures 900",
-      "  What an existing graph survives:",
+      "  Compute how many crashes an existing graph survives:",
       "    remora plan --graph cables.csv",
-      "  Which hosts of a physical network should share memory, and on which ports:",
+      "  Plan which hosts of a physical network share memory, and over which physical ports:",
       "    remora plan --network cables.dot --degree 8 --connections links.csv",
       "  Recompute all that a plan claims:",
       "    remora plan verify plan.json",
-      "  Three more nodes, and what to rewire for them:",
+      "  Add three nodes to a plan, and list the links to change:",
       "    remora plan grow plan.json --add a,b,c --output next.json",
       "    remora plan diff plan.json next.json",
     },
@@ -94,9 +93,9 @@ public final class PlanCommand extends PlanTask {
   @Option(
       names = "--even-spread",
       description =
-          "Spreads each node's neighbours evenly over the other zones, even if the "
-              + "plan is then certified for fewer crashes. All zones must have the same "
-              + "size.")
+          "Spreads each node's neighbours evenly over all zones except its own, even if that"
+              + " lowers the number of crashes that the plan is proved to survive. All zones"
+              + " must have the same size.")
   private boolean evenSpread;
 
   @Option(names = "--graph", paramLabel = "FILE", description = "The graph to audit.")
@@ -107,15 +106,18 @@ public final class PlanCommand extends PlanTask {
       paramLabel = "Q",
       defaultValue = "1",
       description =
-          "How many RDMA queue pairs one link needs: the number of separate access permissions"
-              + " times the number of I/O threads (default 1).")
+          "How many RDMA queue pairs one link needs (default 1). Count one per I/O thread for"
+              + " each access permission that is granted separately: 2 permissions and 4 threads"
+              + " need 8.")
   private int queuePairsPerLink;
 
   @Option(
       names = "--queue-pair-budget",
       paramLabel = "B",
       defaultValue = "0",
-      description = "How many queue pairs a network card may hold.")
+      description =
+          "Limits the RDMA queue pairs per network card, or with --network per port. By default"
+              + " there is no limit.")
   private int queuePairBudget;
 
   @Override

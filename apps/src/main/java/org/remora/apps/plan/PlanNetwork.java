@@ -38,8 +38,9 @@ final class PlanNetwork implements PlanText.Extra {
       names = "--hosts",
       paramLabel = "PATTERN",
       description =
-          "Patterns for the names of the hosts, like 'web*,db?'. By default, hosts "
-              + "are recognised by role, name or number of neighbours.")
+          "Says which devices are hosts rather than switches, by name patterns like 'web*,db?'."
+              + " By default, this is inferred from each device's role, name or number of"
+              + " neighbours.")
   private @Nullable String hosts;
 
   @Option(
@@ -53,8 +54,9 @@ final class PlanNetwork implements PlanText.Extra {
       paramLabel = "FILE.yaml",
       description =
           "Where to write a group file for 'remora memory' and 'remora replica'. Its hosts are"
-              + " chosen so that the group survives the loss of any one device, if the network"
-              + " permits that. With 5 or more hosts, the aim is to survive any two.")
+              + " chosen so that the group survives the loss of any one device (host or switch),"
+              + " if the network permits that. For a group of 5 or more hosts, the aim is to"
+              + " survive the loss of any two devices.")
   private @Nullable Path group;
 
   @Option(
@@ -119,8 +121,9 @@ final class PlanNetwork implements PlanText.Extra {
     if (made.plan().degree() < allowed) {
       PlanText.line(
           out,
-          "           the plan uses only %d of the %d allowed links per host; with all of them,"
-              + " the loss of one device would stop the service",
+          "           the plan uses only %d of the %d allowed links per host: a host waits if it"
+              + " is linked to a lost host, so with all allowed links the loss of one device"
+              + " would stop consensus",
           made.plan().degree(),
           allowed);
     }
@@ -128,8 +131,8 @@ final class PlanNetwork implements PlanText.Extra {
     if (capacity != null) {
       PlanText.line(
           out,
-          "capacity   oversubscribed %.1f to 1 at %s; the loss of %s leaves a switch %.0f%% of its"
-              + " uplinks",
+          "capacity   the highest oversubscription is %.1f to 1, at %s; if %s fails, some switch"
+              + " keeps only %.0f%% of its uplink capacity",
           capacity.oversubscription(),
           capacity.at(),
           capacity.worst(),
@@ -137,10 +140,10 @@ final class PlanNetwork implements PlanText.Extra {
     }
     PlanText.line(
         out,
-        "ports      at most %s at one port: %s%s",
+        "ports      the busiest port carries %s and needs %s%s",
         PlanText.count(made.connections().busiestPort(), "link"),
         PlanText.count(made.connections().busiestPort() * ports.perLink(), "queue pair"),
-        ports.budget() > 0 ? " of " + ports.budget() : "");
+        ports.budget() > 0 ? " of the allowed " + ports.budget() : "");
     if (members != null) {
       PlanText.line(
           out, "group      %s: %s", String.join(", ", members.hosts()), members.outages().text());

@@ -24,8 +24,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * The options that {@code remora plan} shares with its subcommands that make plans: computing time,
- * random seed and output files.
+ * The options common to the command {@code remora plan} and its planning subcommands: computing
+ * time, random seed and output files.
  */
 final class PlanOutput {
   /** The command that has these options. */
@@ -53,8 +53,9 @@ final class PlanOutput {
       names = "--seed",
       paramLabel = "S",
       description =
-          "The seed of an earlier plan, to repeat it: at least 32 random hexadecimal digits. A shorter seed works too, but proofs that rely on a random seed then do "
-              + "not apply.",
+          "The seed for all random choices; by default a new random one. To reproduce a plan,"
+              + " pass its seed. Proofs that rely on a random seed apply only if it has at least"
+              + " 32 random hexadecimal digits.",
       converter = SeedConverter.class)
   private @Nullable Seed seed;
 
@@ -81,8 +82,8 @@ final class PlanOutput {
       paramLabel = "K",
       defaultValue = "0",
       description =
-          "The number of steps in the search for crashes that stop consensus (default: depends on"
-              + " the size of the graph).")
+          "How many steps to search for a small set of nodes whose crash stops consensus. More"
+              + " steps may find a smaller set. The default depends on the size of the graph.")
   private long attackSteps;
 
   private final List<String> notes = new ArrayList<>();
@@ -128,9 +129,9 @@ final class PlanOutput {
         (visited, below) -> {
           if (visited % 5_000_000 == 0) {
             progress(
-                "solving exactly: "
+                "computing the exact crash tolerance: "
                     + visited / 1_000_000
-                    + " million subproblems so far; the crash tolerance is at most "
+                    + " million subproblems so far; it is at most "
                     + below);
           }
           return goOn.goOn(visited, below);

@@ -39,8 +39,9 @@ final class PlanShrinkCommand extends PlanTask {
       required = true,
       paramLabel = "NODE",
       description =
-          "The names of the nodes to take out. Do not choose them by their links: the proof of tolerance needs the "
-              + "remaining links to be random.")
+          "The names of the nodes to take out. Choose them without regard to which nodes they"
+              + " are linked to. Otherwise the remaining links are not random, and the proof of"
+              + " crash tolerance may not hold.")
   private List<String> removed = new ArrayList<>();
 
   @Override

@@ -17,8 +17,8 @@ import org.remora.topology.Tolerance;
 import org.remora.topology.ZoneReport;
 
 /**
- * Writes the report of {@code remora plan}, as text and as JSON. It says which crashes consensus
- * survives if nodes share memory as planned.
+ * Writes the report of the command {@code remora plan}, as text and as JSON. The report says how
+ * many nodes may crash without stopping consensus, if nodes share memory as planned.
  */
 final class PlanText {
   /** The number of names that are printed. Further ones are only counted. */
@@ -44,7 +44,7 @@ final class PlanText {
     int n = plan.graph().nodes();
     line(
         out,
-        "%d nodes, %s, at most %d per node",
+        "%d nodes, %s, at most %d of them per node",
         n,
         count(plan.graph().edges(), "link"),
         plan.graph().maxDegree());
@@ -54,7 +54,7 @@ final class PlanText {
     } else {
       line(
           out,
-          "survives   any %s (%.3f of all nodes), as proved by the certificate '%s'%s",
+          "survives   any %s (a fraction of %.3f of the nodes), as proved by the method '%s'%s",
           crashes(t.certified()),
           t.certified() / (double) n,
           t.certifiedBy().text(),
@@ -67,7 +67,8 @@ final class PlanText {
     if (t.impossible() < n) {
       line(
           out,
-          "impossible for any algorithm with %s or more: two groups of size %d share no memory",
+          "no algorithm survives every set of %s: the survivors could be either of two groups of"
+              + " size %d that share no memory",
           crashes(t.impossible()),
           n - t.impossible());
     }
@@ -89,10 +90,13 @@ final class PlanText {
     if (zones != null) {
       line(
           out,
-          "zones      survives the loss of all processes in any %s%s; %s within a zone; a node"
-              + " has at most %s in any other zone (%d if spread evenly)",
+          "zones      consensus survives the loss of all processes in any %s%s; the plan has %s"
+              + " within a zone; a node has at most %s in any one other zone (%d if spread"
+              + " evenly)",
           count(zones.lossesSurvived(), "zone"),
-          zones.lossesFatal() > 0 ? ", but not in every set of " + zones.lossesFatal() : "",
+          zones.lossesFatal() > 0
+              ? ", but some set of " + count(zones.lossesFatal(), "lost zone") + " stops it"
+              : "",
           count(zones.innerEdges(), "link"),
           count(zones.neighboursInOneZoneMax(), "neighbour"),
           zones.neighboursInOneZoneIdeal());
@@ -118,12 +122,13 @@ final class PlanText {
     boolean[] stuck = stuck(plan);
     List<String> survivors = names(plan, stuck, true);
     if (survivors.isEmpty()) {
-      line(out, "stopped by the crash of all nodes");
+      line(out, "the only known set of crashes that stops consensus is that of all nodes");
       return;
     }
     line(
         out,
-        "stopped by a certain set of %s: %s are only %d of %d nodes, not a majority",
+        "consensus is stopped by one particular set of %s: %s are only %d of %d nodes, not a"
+            + " majority",
         crashes(plan.tolerance().refuted()),
         survivors.size() == 1
             ? "1 survivor and its neighbours"
@@ -141,12 +146,14 @@ final class PlanText {
     }
     line(
         out,
-        "to survive any %s, add %s%s: certified by '%s'; %s",
+        "to survive any %s, add %s%s (proved by the method '%s'); %s",
         crashes(reinforcement.tolerance()),
         links.size() == 1 ? "the link " : links.size() + " links: ",
         String.join(", ", links),
         reinforcement.certifiedBy().text(),
-        reinforcement.fewest() ? "fewer links are not enough" : "fewer links may be enough");
+        reinforcement.fewest()
+            ? "no smaller set of new links achieves that"
+            : "a smaller set of new links may achieve that too");
   }
 
   private static boolean[] stuck(Plan plan) {
@@ -253,7 +260,9 @@ final class PlanText {
     for (Certificate c : certificates) {
       if (c.kind() == kind && c.failureLog2() != Double.NEGATIVE_INFINITY) {
         return String.format(
-            Locale.ROOT, ", which is wrong with a probability of 2^%.0f", c.failureLog2());
+            Locale.ROOT,
+            "; this proof is randomised, with an error probability of at most 2^%.0f",
+            c.failureLog2());
       }
     }
     return "";

@@ -29,7 +29,7 @@ import picocli.CommandLine.Spec;
     name = "verify",
     description = {
       "Recomputes every claim of a JSON plan from its edges alone.",
-      "Exits with 1 if one cannot be confirmed."
+      "Exits with 1 if any claim cannot be confirmed."
     },
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
@@ -49,8 +49,8 @@ final class PlanVerifyCommand extends PlanTask {
       paramLabel = "S",
       defaultValue = "600",
       description =
-          "Time limit for confirming an exact tolerance; after S seconds the claim counts as not"
-              + " confirmed (default 600).")
+          "Time limit for checking the exact crash tolerance that the plan claims. After S"
+              + " seconds, that claim counts as not confirmed (default 600).")
   private int exactSeconds;
 
   @Override
@@ -92,7 +92,7 @@ final class PlanVerifyCommand extends PlanTask {
               Locale.ROOT,
               confirmed
                   ? "all %d claims confirmed, %.2f seconds"
-                  : "not all of %d claims confirmed, %.2f seconds",
+                  : "at least one of %d claims could not be confirmed (took %.2f seconds)",
               checks.size(),
               seconds));
     }

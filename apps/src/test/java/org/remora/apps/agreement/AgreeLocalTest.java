@@ -52,7 +52,9 @@ class AgreeLocalTest {
     assertThat(ran.json())
         .containsEntry("decisions.1", null)
         .containsEntry("elapsedMicros.first", null)
-        .containsEntry("reason", "protected-memory-paxos needs m >= 2f+1 memories: 2 of 3 crashed");
+        .containsEntry(
+            "reason",
+            "protected-memory-paxos needs a live majority of the memories, but 2 of 3 crashed");
   }
 
   @ParameterizedTest

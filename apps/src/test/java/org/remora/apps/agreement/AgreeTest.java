@@ -77,7 +77,8 @@ class AgreeTest {
         .contains(
             "  1        red       –        never",
             "  2        blue      –        never",
-            "  decision   none: protected-memory-paxos needs m >= 2f+1 memories: 2 of 3 crashed",
+            "  decision   none: protected-memory-paxos needs a live majority of the memories,"
+                + " but 2 of 3 crashed",
             "  agreement  holds: nobody decided",
             "  crashed    memory 1 at delay 0, memory 2 at delay 1");
   }
@@ -126,7 +127,9 @@ class AgreeTest {
         .containsEntry("delays.first", null)
         .containsEntry("delays.last", null)
         .containsEntry("crashed.memories.2", 0.25)
-        .containsEntry("reason", "protected-memory-paxos needs m >= 2f+1 memories: 2 of 3 crashed");
+        .containsEntry(
+            "reason",
+            "protected-memory-paxos needs a live majority of the memories, but 2 of 3 crashed");
   }
 
   @ParameterizedTest
@@ -162,10 +165,10 @@ class AgreeTest {
       delimiter = '|',
       textBlock =
           """
-          --algorithm disk-paxos --crash-memory 1@0 --crash-memory 3@0 | disk-paxos needs m >= 2f+1 memories: 2 of 3 crashed
-          --algorithm disk-paxos --memories 1 --crash-memory 1@1 | disk-paxos needs m >= 2f+1 memories: 1 of 1 crashed
-          --algorithm protected-memory-paxos --memories 2 --crash-memory 1@1 | protected-memory-paxos needs m >= 2f+1 memories: 1 of 2 crashed
-          --algorithm aligned-paxos --crash-process 2@0 --crash-memory 1@0 --crash-memory 3@0 | aligned-paxos needs n+m >= 2f+1 agents: 1 of 3 processes and 2 of 3 memories crashed
+          --algorithm disk-paxos --crash-memory 1@0 --crash-memory 3@0 | disk-paxos needs a live majority of the memories, but 2 of 3 crashed
+          --algorithm disk-paxos --memories 1 --crash-memory 1@1 | disk-paxos needs a live majority of the memories, but 1 of 1 crashed
+          --algorithm protected-memory-paxos --memories 2 --crash-memory 1@1 | protected-memory-paxos needs a live majority of the memories, but 1 of 2 crashed
+          --algorithm aligned-paxos --crash-process 2@0 --crash-memory 1@0 --crash-memory 3@0 | aligned-paxos needs a live majority of all processes and memories together, but 1 of 3 processes and 2 of 3 memories crashed
           --algorithm paxos --propose red --crash-process 1@0 | every proposer failed before its value reached another process
           """)
   void withoutADecision(String flags, String reason) {

@@ -183,7 +183,7 @@ final class MemoryCommandTest {
             "memory --number 1 --transport unix --listen tcp:127.0.0.1:0 --key-file " + longKey,
             "--listen: transport unix needs unix:PATH, not tcp:127.0.0.1:0"
           },
-          {"memory --number 1 --processes 2", "--processes works only with --transport rdma"},
+          {"memory --number 1 --processes 2", "--processes needs --define or --transport rdma"},
           {
             "memory --number 1 --instances 2 --listen tcp:127.0.0.1:0 --key-file " + longKey,
             "--define"

@@ -77,7 +77,7 @@ class PlanCommandTest {
                 "--picture",
                 file("a.svg")))
         .isZero();
-    assertThat(out).contains("0 links within a zone", "at most 6 per node");
+    assertThat(out).contains("0 links within a zone", "at most 6 of them per node");
     assertThat(Files.readString(folder.resolve("a.svg"))).startsWith("<svg");
     assertThat(remora("plan", "--graph", file("a.dot"))).isZero();
     assertThat(out).contains("0 links within a zone");
@@ -111,7 +111,7 @@ class PlanCommandTest {
     assertThat(remora("plan", "--graph", file("a.csv"), "--picture", file("a.svg"))).isZero();
     assertThat(out)
         .contains("set of 4 crashes: 1 survivor and its neighbours are only 2 of 5 nodes")
-        .contains("to survive any 4 crashes, add the link a - e: certified by 'exact'")
+        .contains("to survive any 4 crashes, add the link a - e (proved by the method 'exact')")
         .contains("note: 2 nodes have fewer than 2 links\n");
     assertThat(Files.readString(folder.resolve("a.svg"))).contains("add these links");
     assertThat(remora("plan", "--graph", file("a.csv"), "--json")).isZero();

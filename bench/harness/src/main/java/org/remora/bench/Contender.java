@@ -5,10 +5,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A row of the benchmark: a system to measure, and how its JVM is started.
+ * A system that the benchmark measures, and how its JVM is started. Each such system gets a row in
+ * the table of results.
  *
  * @param name the name in the table
- * @param path how a command reaches the replicas, human-readable
+ * @param path a description, for that table, of how a command reaches the replicas
  * @param subject the class name of the {@link Subject}
  * @param classPath the entries of the JVM's class path
  * @param jvmOptions more options of the JVM
@@ -34,7 +35,11 @@ public record Contender(
    */
   public static List<Contender> floors() {
     return List.of(
-        ofOwn("floor: hand-off", "one thread to another", HandOffFloor.class, Map.of()),
+        ofOwn(
+            "floor: hand-off",
+            "between two threads, without replication",
+            HandOffFloor.class,
+            Map.of()),
         ofOwn("floor: TCP echo", "blocking sockets on loopback", EchoFloor.class, Map.of()));
   }
 

@@ -14,15 +14,16 @@ import java.util.Map;
  */
 public enum Peer {
   /** MicroRaft. */
-  MICRORAFT("MicroRaft", "MicroRaft", "objects within one JVM, at the leader"),
+  MICRORAFT("MicroRaft", "MicroRaft", "objects passed within one JVM; measured at the leader"),
   /** JGroups-raft. */
-  JGROUPS_RAFT("JGroups-raft", "JGroupsRaft", "TCP, log in memory, at the leader"),
+  JGROUPS_RAFT("JGroups-raft", "JGroupsRaft", "TCP, in-memory log; measured at the leader"),
   /** Aeron Cluster. */
-  AERON_CLUSTER("Aeron Cluster", "AeronCluster", "UDP, yielding threads, client over UDP"),
+  AERON_CLUSTER("Aeron Cluster", "AeronCluster",
+      "replicas and client over UDP; idle threads yield the CPU"),
   /** SOFAJRaft. */
-  SOFAJRAFT("SOFAJRaft", "SofaJRaft", "TCP, RocksDB without fsync, at the leader"),
+  SOFAJRAFT("SOFAJRaft", "SofaJRaft", "TCP, RocksDB without fsync; measured at the leader"),
   /** Apache Ratis. */
-  RATIS("Apache Ratis", "Ratis", "TCP by Netty, log in memory, at the leader");
+  RATIS("Apache Ratis", "Ratis", "TCP (Netty), in-memory log; measured at the leader");
 
   /** JDK packages that some of the peers access by reflection. */
   private static final List<String> OPENS =

@@ -38,7 +38,8 @@ import org.remora.subjects.LogSubjects.Way;
 
 /**
  * Runs a Byzantine log for the benchmark, in one JVM. The log tolerates one Byzantine replica, so
- * its client waits for two equal answers. The submitting thread also runs the client's event loop.
+ * its client waits for two equal answers. The benchmark's thread that submits the commands also
+ * runs the client's event loop.
  */
 public final class ByzantineSubject implements Subject {
   /** Option key; the value is the name of a {@link Protocol}. */
@@ -91,7 +92,7 @@ public final class ByzantineSubject implements Subject {
   private static Contender contender(String title, Way way, String option, Enum<?> value) {
     return Contender.ofOwn(
         way == Way.LOCAL ? title : title + ", " + Names.of(way),
-        "in one JVM, at a client that trusts no replica",
+        "all in one JVM; measured at a client that waits for two equal answers",
         ByzantineSubject.class,
         Map.of(option, value.name(), WAY, way.name()));
   }

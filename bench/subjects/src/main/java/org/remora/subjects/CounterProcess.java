@@ -84,7 +84,7 @@ public final class CounterProcess implements TrustedCounter, AutoCloseable {
   public Certified certify(Position next, Value message) {
     if (next.compareTo(position) <= 0) {
       throw new IllegalArgumentException(
-          "the counter only moves forwards: it cannot go from " + position + " to " + next);
+          "a trusted counter must increase: it cannot go from " + position + " to " + next);
     }
     try {
       out.writeByte(CERTIFY);

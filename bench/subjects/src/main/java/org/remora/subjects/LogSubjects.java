@@ -3,7 +3,7 @@ package org.remora.subjects;
 import java.util.Map;
 import org.remora.bench.Contender;
 
-/** Creates the benchmark entries for Remora's own replicated log, one for each transport. */
+/** Sets up Remora's own replicated log as a system to benchmark, once for each transport. */
 public final class LogSubjects {
   private LogSubjects() {}
 
@@ -23,7 +23,7 @@ public final class LogSubjects {
       case LOCAL ->
           Contender.ofOwn(
               "Remora, local",
-              "memories in the same JVM, at the leader",
+              "memories in the same JVM; measured at the leader",
               LocalLogSubject.class,
               Map.of());
       case UNIX -> socket("Remora, Unix", "unix");
@@ -34,7 +34,7 @@ public final class LogSubjects {
   private static Contender socket(String name, String way) {
     return Contender.ofOwn(
         name,
-        "memories in JVMs of their own, at the leader",
+        "each memory in its own JVM; measured at the leader",
         SocketLogSubject.class,
         Map.of(SocketLogSubject.TRANSPORT, way));
   }

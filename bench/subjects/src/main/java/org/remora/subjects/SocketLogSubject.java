@@ -19,10 +19,10 @@ import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
 
 /**
- * Runs Remora's log for the benchmark, over sockets: the three replicas run in this JVM, as in
- * every other measured system. Each of the three memories runs in its own JVM. Commands are
- * submitted at the leader. The submitting thread also runs the leader's event loop: it sends, and
- * waits for answers from the sockets.
+ * Runs Remora's log for the benchmark, over sockets. The three replicas run in this JVM, as do
+ * those of the other benchmarked systems. Each of the three memories runs in its own JVM. Commands
+ * are submitted at the leader. The thread that submits them also runs the leader's event loop. So
+ * that thread itself writes to the sockets and waits for the answers.
  */
 public final class SocketLogSubject implements Subject {
   private static final int REPLICAS = 3;

@@ -92,7 +92,7 @@ class RestartTest {
     for (long seed = 1; seed <= 5_000; seed++) {
       Plan plan = broken.plan(seed);
       if (plan.faults().stream().anyMatch(Fault.ProcessRestart.class::isInstance)
-          && broken.run(plan).violation().matches("(?s).*(disagreement|found guilty).*")) {
+          && broken.run(plan).violation().matches("(?s).*(disagreement|wrongly reported).*")) {
         assertThat(Hunt.of(name).run(plan).violation()).isEmpty();
         return;
       }

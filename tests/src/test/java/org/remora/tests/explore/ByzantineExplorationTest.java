@@ -109,7 +109,8 @@ class ByzantineExplorationTest {
     Report report = cheapQuorum(3, 3, 1, null).depthMax(events).bytesMax(8L << 30).run();
     assertThat(report.violation()).isEmpty();
     assertThat(report.neverSeen())
-        .doesNotContain("the fast path is left", "there are aborts with both values");
+        .doesNotContain("a process aborts the fast path",
+            "one process aborts with A and another with B");
     // Cut off at a depth, it is not the same to the state: see Explorer.
     assertThat(report.states()).isCloseTo(states, withPercentage(0.01));
   }
@@ -133,7 +134,7 @@ class ByzantineExplorationTest {
   void aBelievedPriorityIsFound() {
     isFound(
         new LinksWorld(1, Mutation.BELIEVE_PRIORITY).preference(),
-        "a priority without evidence is ignored");
+        "the rule that a proposal's priority counts only with evidence");
   }
 
   @Test
@@ -151,7 +152,8 @@ class ByzantineExplorationTest {
   @ParameterizedTest
   @CsvSource({"PANIC_WITHOUT_REVOKING", "READ_BEFORE_REVOKING"})
   void aBrokenRevocationIsFound(Mutation mutation) {
-    isFound(cheapQuorum(2, 1, 0, mutation), "every abort carries the decision");
+    isFound(cheapQuorum(2, 1, 0, mutation),
+        "the rule that processes abort only with the decided value");
   }
 
   /** Nobody can revoke: then nobody aborts, and what the leader decided stands. */
@@ -161,14 +163,15 @@ class ByzantineExplorationTest {
     assertThat(report.violation()).isEmpty();
     assertThat(report.exhausted()).isTrue();
     assertThat(report.neverSeen())
-        .containsExactly("the fast path is left", "one decides and one aborts");
+        .containsExactly("a process aborts the fast path",
+            "one process decides and another aborts");
   }
 
   @Test
   void countingRefusalsIsFound() {
     isFound(
         new CheapQuorumWorld(2, 1, 0, Mutation.COUNT_REFUSALS).refusing().explorer(),
-        "every abort carries the decision");
+        "the rule that processes abort only with the decided value");
   }
 
   /** Signatures from an earlier run are worth nothing. */
@@ -188,7 +191,7 @@ class ByzantineExplorationTest {
   void aDecidedProcessThatStopsServingIsFound() {
     isFound(
         new CheapQuorumWorld(2, 1, 0, Mutation.STOP_SERVING).serving().explorer(),
-        "a process that has decided goes on serving");
+        "the rule that all correct processes abort if one does (even after deciding)");
   }
 
   /** Three processes, of which the leader is Byzantine. */
@@ -196,7 +199,7 @@ class ByzantineExplorationTest {
   void unanimityOfAllButOneIsFound() {
     isFound(
         cheapQuorum(3, 1, 1, Mutation.UNANIMITY_OF_ALL_BUT_ONE),
-        "every abort carries the decision");
+        "the rule that processes abort only with the decided value");
   }
 
   /** The lower bound: no consensus over static permissions is 2-deciding [ABGMZ19, section 6]. */
@@ -204,7 +207,7 @@ class ByzantineExplorationTest {
   void aMemoryThatIgnoresPermissionsIsFound() {
     isFound(
         cheapQuorum(2, 1, 0, null).enforcement(RegionTable.Enforcement.IGNORED),
-        "every abort carries the decision");
+        "the rule that processes abort only with the decided value");
   }
 
   private static BroadcastWorld broadcast(int processes, int faults, @Nullable Mutation mutation) {
