@@ -78,7 +78,7 @@ public final class Rivals {
             region ->
                 properties.add(
                     Property.sometimesAtMemory(
-                        "process 2 took the permission",
+                        "process 2 acquired the write permission",
                         table -> table.permission(region.id()).mayWrite(2))));
       }
     }

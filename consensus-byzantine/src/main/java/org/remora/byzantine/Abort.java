@@ -8,8 +8,9 @@ import org.remora.memory.Value;
  * priority, and with evidence for that priority.
  *
  * @param value the value
- * @param priority {@link #UNANIMOUS}, {@link #SIGNED} or {@link #BARE}
- * @param evidence the proof of the priority
+ * @param priority from highest to lowest: {@link #UNANIMOUS} if all processes have signed the
+ *     value, {@link #SIGNED} if the leader has signed it, and {@link #BARE} otherwise
+ * @param evidence the signatures that prove the priority; empty for {@link #BARE}
  */
 public record Abort(Value value, int priority, Value evidence) {
   /** T: all processes have signed the value; the evidence is the proof of unanimity. */

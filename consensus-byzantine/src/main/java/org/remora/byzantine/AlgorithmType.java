@@ -11,11 +11,13 @@ import org.remora.memory.ProcessContext;
  * {@link ByzantineAlgorithm}.
  *
  * @param bounds the faults that the algorithm tolerates
- * @param fast whether the algorithm can decide in two message delays. If so, it needs the registers
- *     of Cheap Quorum
- * @param decidesAlways whether all correct processes eventually decide. If so, the algorithm needs
- *     the registers of {@link Broadcast}
- * @param prefersPriority whether the algorithm decides one of the f + 1 inputs of highest priority
+ * @param fast whether the algorithm can decide in two message delays. If so, it runs the fast-path
+ *     protocol {@link CheapQuorum}, and needs shared registers for that protocol
+ * @param decidesAlways whether all correct processes eventually decide. If so, the algorithm sends
+ *     its messages by reliable broadcast ({@link Broadcast}), and needs shared registers for that
+ *     broadcast
+ * @param prefersPriority whether each input has a priority, and the decision is one of the f + 1
+ *     inputs of highest priority. Here f is the number of Byzantine processes to tolerate
  * @param maker creates the participant that runs the algorithm at one process
  * @param mutations the deliberately wrong variants of the algorithm. Each breaks one of its safety
  *     rules

@@ -18,6 +18,10 @@ import org.remora.memory.WriteOnceRegisters;
  * make correct processes deliver different messages under the same sequence number. At most f of
  * the n processes are Byzantine.
  *
+ * <p>Processes communicate through registers, each of which is replicated on all shared memories.
+ * Each process p has a region of registers that only p may write. A read or write is complete once
+ * a majority of the memories has answered.
+ *
  * <p>For the k-th message of sender q, each process p writes three registers. Value[p][k][q] is p's
  * copy of the message. L1[p][k][q] holds a level-1 proof (an L1): p's signature, which confirms
  * that p saw no conflicting message. L2[p][k][q] holds a level-2 proof (an L2): the L1s of n − f
@@ -52,9 +56,10 @@ import org.remora.memory.WriteOnceRegisters;
  * signature at its sender and one more at every process, and the size of an L2 grows with n, not
  * with n².
  *
- * <p>Messages of a sender are delivered in order, without gaps. A sender's next message is not read
- * until {@link #release} is called, so at most one message per sender is stored. Used on the event
- * loop only.
+ * <p>Messages of a sender are delivered in order, without gaps. After a delivery, the user of this
+ * class calls {@link #release} when it is ready for that sender's next message. The next message is
+ * not read before that call, so at most one message per sender is stored. Used on the event loop
+ * only.
  */
 final class Broadcast {
   /**

@@ -5,15 +5,20 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 
 /**
- * The register layout of the broadcast. Each process p has a region that only p writes and all
- * processes read. For the k-th broadcast of each sender q, the region holds three adjacent
- * registers:
+ * The layout of the shared registers that the reliable broadcast ({@link Broadcast}) uses. Each of
+ * the n processes has a region that only this process writes and all processes read. At most f
+ * processes are Byzantine.
  *
- * <pre>
- *   register 3·((k−1)·n + q−1)   +0 Value   q's message k and q's signature, as p copied it
- *                                +1 L1      p's signature: p copied the message and saw no other
- *                                +2 L2      the message and the L1 signatures of n − f processes
- * </pre>
+ * <p>For the k-th message of each sender q, the region of process p holds three adjacent registers.
+ * The first has the number 3·((k−1)·n + q−1). In order, they are:
+ *
+ * <ol>
+ *   <li>Value: p's copy of the message, with q's signature.
+ *   <li>L1, the level-1 proof: p's signature. It confirms that p copied the message and saw no
+ *       conflicting k-th message from q.
+ *   <li>L2, the level-2 proof: the message with the L1 signatures of n − f processes. It proves
+ *       that the message may be delivered.
+ * </ol>
  */
 public final class BroadcastRegisters {
   /** The offset of Value. */

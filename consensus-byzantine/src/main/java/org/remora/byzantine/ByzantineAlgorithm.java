@@ -14,9 +14,10 @@ import org.remora.memory.Value;
 /**
  * The algorithms for Byzantine faults, with the regions that each needs and the methods to run it.
  *
- * <p><b>A restarted process takes no part</b>, because it has forgotten what it signed. It writes
- * nothing, its futures fail with a {@link RestartedException}, and it counts as one of the f faulty
- * processes. {@link ProcessContext#earlierRuns} says whether a process has restarted:
+ * <p><b>A restarted process must not rejoin an instance of agreement</b>, because it has forgotten
+ * what it signed there. A process that stays out for this reason writes nothing, its futures fail
+ * with a {@link RestartedException}, and it counts as one of the f faulty processes. {@link
+ * ProcessContext#earlierRuns} says whether a process has restarted:
  *
  * <ul>
  *   <li>{@code NONE}: this is the first run of the process, and it takes part at once.
@@ -24,10 +25,10 @@ import org.remora.memory.Value;
  *   <li>{@code UNKNOWN}, the default when processes run in separate JVMs: the process first reads
  *       its own registers, which takes one round trip, and takes part if they are empty. A
  *       restarted process can therefore join new instances, but not an instance in which it has
- *       already decided. The read can miss a write from before the restart, if that was the first
- *       write and reached only a minority of the memories. The restarted process may then
- *       contradict that write, like a Byzantine process, and its decision may differ from the
- *       decision of the correct processes.
+ *       already decided. The read can miss a write from before the restart, if that was the
+ *       process's first write in the instance and reached only a minority of the memories. The
+ *       restarted process may then contradict that write, like a Byzantine process, and its
+ *       decision may differ from the decision of the correct processes.
  * </ul>
  *
  * <p>A memory that restarts without its contents counts as crashed for good. A process that is

@@ -5,7 +5,7 @@ import org.remora.crash.Consensus;
 import org.remora.memory.Value;
 
 /**
- * The participant of one correct process in one instance of Byzantine agreement.
+ * A correct process as a participant in one instance of Byzantine agreement.
  *
  * <ul>
  *   <li>Agreement: all correct processes decide the same value, in every execution with at most f
@@ -13,8 +13,8 @@ import org.remora.memory.Value;
  *   <li>Weak validity: if no process is Byzantine, the decision is a value that some process
  *       proposed.
  *   <li>Termination: suppose that all correct processes propose, and that n − f processes and a
- *       majority of the memories are live. Then all correct processes decide once messages and the
- *       answers of memories arrive in time.
+ *       majority of the memories are live. Then all correct processes decide as soon as messages
+ *       and the answers of memories arrive in time.
  * </ul>
  *
  * <p>A participant also serves the other processes before it has proposed and after it has decided,

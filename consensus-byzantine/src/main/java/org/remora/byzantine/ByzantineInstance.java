@@ -9,17 +9,20 @@ import org.remora.memory.ValueWriter;
 /**
  * The parameters of one instance of Byzantine agreement. They must be equal at all its processes.
  *
- * @param number the number of the instance, from 1, unique on its machine. The instance uses 2n+1
- *     consecutive region ids, starting at (2n+1)·number. An instance for crash faults uses the ids
- *     2·number and 2·number + 1. On a machine with both kinds, choose numbers whose region ids do
- *     not overlap
+ * @param number the number of the instance, from 1. It must differ from the numbers of all other
+ *     instances on the same {@link org.remora.memory.Machine Machine}, that is, on the same
+ *     processes and shared memories. The instance uses 2n+1 consecutive region ids, starting at
+ *     (2n+1)·number. An instance for crash faults uses the ids 2·number and 2·number + 1. If both
+ *     kinds share the memories, choose numbers whose region ids do not overlap
  * @param processes n, the number of processes
  * @param faults f, the largest number of Byzantine processes to tolerate
  * @param valueBytes the largest size of a proposed value, in bytes
  * @param broadcastsMax the most messages that one process may broadcast in the instance. After that
  *     it sends nothing more. No process can make another one store more messages than that
  * @param timing the polling intervals and timeouts
- * @param run the name of this run of the group, see {@link #withRun}; empty for none
+ * @param run a name that is included in everything that the processes sign; empty for none. If the
+ *     group starts again on emptied memories, a new name prevents the replay of old signatures. See
+ *     {@link #withRun}
  */
 public record ByzantineInstance(
     int number,
@@ -55,13 +58,12 @@ public record ByzantineInstance(
     Objects.requireNonNull(timing);
     if (run.isBottom()) {
       throw new IllegalArgumentException(
-          "the name of a run may be empty, but must not be Value.BOTTOM");
+          "the parameter 'run' must not be Value.BOTTOM (no value); use Value.EMPTY for no name");
     }
     if (number < 1 || processes < 1 || faults < 0 || valueBytes < 1 || broadcastsMax < 1) {
       throw new IllegalArgumentException(
-          "the parameters number, processes, valueBytes and broadcastsMax must be positive,"
-              + " and faults must"
-              + " not be negative");
+          "'number', 'processes', 'valueBytes' and 'broadcastsMax' must be positive,"
+              + " and 'faults' must not be negative");
     }
   }
 
@@ -217,8 +219,8 @@ public record ByzantineInstance(
       Objects.requireNonNull(paxos);
       if (lookNanos < 1 || lookNanosMax < lookNanos || panicNanos < 1) {
         throw new IllegalArgumentException(
-            "invalid timing: lookNanos and panicNanos must be positive, and "
-                + "lookNanosMax must be at least lookNanos");
+            "invalid timing: lookNanos (the polling interval) and panicNanos (the timeout of the "
+                + "fast path) must be positive, and lookNanosMax must be at least lookNanos");
       }
     }
   }

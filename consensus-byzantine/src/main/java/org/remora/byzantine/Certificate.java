@@ -13,10 +13,10 @@ import org.remora.memory.ValueWriter;
 
 /**
  * Content that several processes have signed, with their signatures. Each signature covers a {@link
- * Statement} that names the content. In {@link Broadcast} a certificate proves that a message may
- * be delivered (an L2 proof). In Cheap Quorum it proves that all processes signed the same value.
- * Its validity depends only on the signatures, not on the process that presents it. The encoding is
- * canonical: processes in increasing order, each once.
+ * Statement} that contains the content's hash. In {@link Broadcast} a certificate proves that a
+ * message may be delivered. In Cheap Quorum, the fast path of Byzantine agreement, it proves that
+ * all processes signed the same value. Its validity depends only on the signatures, not on the
+ * process that presents it. The encoding is canonical: processes in increasing order, each once.
  *
  * @param content the content
  * @param signatures the signature of each process

@@ -20,24 +20,29 @@ import org.remora.memory.WriteOnceRegisters;
  * message delays, with one signature, or aborts. A process panics when it gives up on this
  * algorithm. It then aborts with a value for the backup algorithm.
  *
+ * <p>Processes communicate through registers, each of which is replicated on all shared memories.
+ * Each process q writes its own registers Value[q], Proof[q] and Panic[q]. The leader L proposes in
+ * an additional register, called Value[L] below. Any process may revoke the leader's permission to
+ * write that register.
+ *
  * <p>Below, p is the process that runs the step, and ⊥ is the content of an empty register. A write
  * ends with ack (accepted) or nak (refused). A proof of unanimity is a value with the signatures of
  * all n processes.
  *
  * <pre>
- * leader l:  write Value[l] = sign_l(v)
+ * leader L:  write Value[L] = sign_L(v)
  *            on nak: panic; on ack: decide v, then act as a follower too
- * follower:  poll Value[l] until it is not ⊥; if it is not validly signed by l: panic
- *            write Value[p] = sign_p(Value[l])
- *            poll Value[q] of all q until all n hold p's value, validly signed
+ * follower:  poll Value[L] until it is not ⊥; if it is not validly signed by L: panic
+ *            write Value[p] = sign_p(Value[L])
+ *            poll Value[q] of all q until all n registers hold p's value, validly signed
  *            write Proof[p] = the n signed copies
- *            poll Proof[q] of all q until all n are valid, then decide
+ *            poll Proof[q] of all q until all n proofs are valid, then decide
  *            at every poll: if the timeout has expired, or any q has written Panic[q]: panic
  * panic:     write Panic[p]
- *            on every memory: revoke the leader's right to write, then read Value[l]
+ *            on every memory: revoke the leader's right to write, then read Value[L]
  *            wait for a majority of memories
  *            if Value[p] was written: abort with it, and with Proof[p] if that was written
- *            else if one value validly signed by l was read: abort with it
+ *            else if one value validly signed by L was read: abort with it
  *            else abort with p's own input
  * </pre>
  *
@@ -54,9 +59,9 @@ import org.remora.memory.WriteOnceRegisters;
  * A proof of another value would need the signatures of the correct processes, and they sign only
  * one value.
  *
- * <p><b>Revocation and read must happen at the same memory.</b> An acknowledged revocation at
- * memories 1 and 2 says nothing about memory 3: the leader may still write there after another
- * process has read memory 3.
+ * <p><b>A process in panic must revoke the permission at each memory that it reads.</b> An
+ * acknowledged revocation at memories 1 and 2 says nothing about memory 3: the leader may still
+ * write there after another process has read memory 3.
  *
  * <p>Used on the event loop only.
  */

@@ -11,7 +11,7 @@ import org.remora.memory.Region;
  * <pre>
  *   leader's region   0  Value  the leader's signed value; any process may revoke write permission
  *   p's region        0  Panic  written if p panics (gives up on Cheap Quorum)
- *                     1  Value  the leader's value with its signature, and p's signature
+ *                     1  Value  the leader's value, signed by the leader and by p
  *                     2  Proof  the value, signed by all processes: a proof of unanimity
  * </pre>
  */

@@ -9,9 +9,12 @@ import org.remora.memory.Region;
 /**
  * Checks whether this process has already taken part in an instance of Byzantine agreement, in an
  * earlier run before a restart. The check reads the process's own regions at a majority of the
- * memories. A memory that has answered this read executes no more operations of the earlier run. A
- * run can decide only after writing to a majority, and any two majorities share a memory. So if the
- * check finds no write, the earlier run has not decided, and never will.
+ * memories. Before a memory executes the first operation of a new run, it fences off the earlier
+ * runs: it refuses their operations for good. So the earlier run can no longer write to a memory
+ * that has answered this read.
+ *
+ * <p>A run can decide only after writing to a majority, and any two majorities share a memory. So
+ * if the check finds no write, the earlier run has not decided, and never will.
  */
 final class EarlierWrites {
   private final List<MajorityReader> readers = new ArrayList<>();

@@ -9,14 +9,18 @@ import org.remora.memory.Value;
 
 /**
  * Fast &amp; Robust [ABGMZ19, section 4.2]: Byzantine agreement that decides in 2 message delays in
- * the common case. It needs n ≥ 2·f + 1 processes. It runs {@link CheapQuorum} first. A process
- * that gives up on Cheap Quorum ("panics") continues with Preferential Paxos. There, a value has
- * the highest priority if it comes with the signatures of all processes (a proof of unanimity). It
- * has the second highest if it comes with the leader's signature only.
+ * the common case. It needs n ≥ 2·f + 1 processes.
+ *
+ * <p>It first runs {@link CheapQuorum}, a fast path in which one process is the leader and the
+ * others are followers. A process may give up on the fast path ("panic"), for example after a
+ * timeout. Cheap Quorum then aborts at that process and returns a value. The process proposes that
+ * value in Preferential Paxos, a backup algorithm that prefers values of high priority. There, a
+ * value has the highest priority if it comes with the signatures of all processes (a proof of
+ * unanimity). It has the second highest if it comes with the leader's signature only.
  *
  * <pre>
  * propose(v):  run Cheap Quorum on v
- *              if it decides: decide; keep serving, and keep polling for panics
+ *              if it decides: decide; keep taking part, and keep polling for others' panics
  *              if it aborts with (value, priority, evidence): run Preferential Paxos on that
  * </pre>
  *
@@ -25,8 +29,8 @@ import org.remora.memory.Value;
  * <ul>
  *   <li>If that process is a follower, every correct process that aborts has a proof of unanimity
  *       for v. No other value has such a proof.
- *   <li>If that process is the leader, every correct process that aborts has v with at least the
- *       leader's signature. No other value has that signature.
+ *   <li>If that process is the leader, every correct process that aborts has v, signed by the
+ *       leader and perhaps by others. No other value has the leader's signature.
  * </ul>
  *
  * <p>Either way an input with another value has a lower priority than the input of every correct

@@ -7,7 +7,8 @@ package org.remora.byzantine;
  *
  * @param process the Byzantine process
  * @param guilt the kind of violation
- * @param round the number of the broadcast with the violation; 0 where none applies
+ * @param round the sequence number of the Byzantine process's broadcast message that shows the
+ *     violation; 0 if the violation is not in such a message
  */
 public record Finding(int process, Guilt guilt, long round) {
   /** Violations that a correct process never commits. */

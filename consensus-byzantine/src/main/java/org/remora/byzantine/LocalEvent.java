@@ -7,8 +7,9 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * An event that is not caused by a message, such as a proposal or a change of leader. Paxos and
- * Preferential Paxos use these events when they run over {@link TrustedLinks}.
+ * A local input to a protocol, as opposed to a received message. Examples are the application's
+ * call to propose a value, and a change of leader. Paxos and Preferential Paxos use these events
+ * when they run over {@link TrustedLinks}.
  */
 sealed interface LocalEvent {
   /** Ω names a leader; 0 for none. */

@@ -1,8 +1,8 @@
 package org.remora.byzantine;
 
 /**
- * The reason why a process gave up on Cheap Quorum ("panicked"). Cheap Quorum is the fast path of
- * Fast &amp; Robust.
+ * The reason why a process gave up on the fast path of Byzantine agreement ("panicked"). The fast
+ * path is the protocol Cheap Quorum, which the algorithm Fast &amp; Robust tries first.
  */
 public enum PanicReason {
   /** The leader's value did not come in time. */

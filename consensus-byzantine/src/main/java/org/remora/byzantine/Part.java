@@ -12,8 +12,9 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 
 /**
- * The base class for one process's participant in any of the Byzantine algorithms. It handles the
- * application's calls, and holds the future of the decision and the {@link Report}.
+ * The base class for one process's side of a Byzantine agreement algorithm. It handles the
+ * application's calls. It also holds the process's {@link Report}, and a {@code CompletableFuture}
+ * for the decision.
  */
 abstract class Part implements ByzantineConsensus {
   final ProcessContext process;

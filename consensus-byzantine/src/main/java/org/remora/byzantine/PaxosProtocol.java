@@ -9,7 +9,8 @@ import org.remora.memory.Value;
 
 /**
  * Adapts the crash-tolerant Paxos of {@code org.remora.crash} to the interface {@link Protocol}.
- * Robust Backup runs that Paxos unchanged [ABGMZ19, section 4.1].
+ * The algorithm Robust Backup [ABGMZ19, section 4.1] makes that Paxos tolerate Byzantine faults
+ * without changing it: processes replay and check each other's steps.
  */
 final class PaxosProtocol implements Protocol {
   private final ByzantineInstance instance;
@@ -68,7 +69,7 @@ final class PaxosProtocol implements Protocol {
     CompletableFuture<Void> told = decision.thenAccept(decided);
     if (told.isCompletedExceptionally()) {
       throw new IllegalStateException(
-          "Paxos has failed, or the callback for its decision threw an exception");
+          "unexpected exception in Paxos, or in the callback for its decision");
     }
   }
 }

@@ -8,8 +8,10 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
- * Runs Preferential Paxos [ABGMZ19, section 4.2] at one process. This Byzantine agreement decides
- * one of the f + 1 inputs of highest priority. {@link PreferentialProtocol} has the algorithm.
+ * Runs Preferential Paxos [ABGMZ19, section 4.2] at one process. In this Byzantine agreement
+ * algorithm, each process proposes a value with a priority. The decision is one of the f + 1
+ * proposals of highest priority, where f is the number of Byzantine processes to tolerate. {@link
+ * PreferentialProtocol} has the algorithm.
  */
 final class PreferentialPaxos extends Part {
   /** Believes the priorities that processes claim. */

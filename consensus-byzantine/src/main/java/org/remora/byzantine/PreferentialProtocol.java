@@ -9,8 +9,12 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 
 /**
- * Preferential Paxos [ABGMZ19, section 4.2]: Paxos that prefers inputs of high priority. To T-send
- * and T-receive is to send and receive over {@link TrustedLinks}.
+ * Preferential Paxos [ABGMZ19, section 4.2]: Paxos that prefers inputs of high priority. Each input
+ * comes with evidence for its priority, such as signatures.
+ *
+ * <p>Below, T-send and T-receive mean send and receive over {@link TrustedLinks}. On these links
+ * each sender also reports its events, such as the messages that it has received. Receivers replay
+ * those events to check the sender.
  *
  * <pre>
  * propose(v, priority, evidence) at p:

@@ -3,9 +3,12 @@ package org.remora.byzantine;
 import org.remora.memory.Value;
 
 /**
- * The rule that checks the evidence for a priority in Preferential Paxos. Every process applies it
- * to every input, including its own input. All processes must get the same result, so the rule must
- * be a pure function.
+ * Checks the priority of an input to Preferential Paxos, an agreement algorithm that prefers inputs
+ * of high priority. Each input claims a priority and carries evidence for that claim, such as
+ * signatures. This rule says whether the evidence is valid.
+ *
+ * <p>Every process applies the rule to every input, including its own input. All processes must get
+ * the same result, so the rule must be a pure function.
  */
 @FunctionalInterface
 public interface PriorityRule {

@@ -3,8 +3,10 @@ package org.remora.byzantine;
 import org.remora.memory.Value;
 
 /**
- * A deterministic algorithm that runs on a {@link ReplayedProcess}. This interface passes local
- * events to the algorithm. A local event is any input other than a message, such as a proposal.
+ * A deterministic algorithm that other processes can replay, to check the steps of the process that
+ * runs it. The algorithm gets its messages and timers from a {@link ReplayedProcess}. It gets all
+ * other inputs, such as the application's proposal, through {@link #local}. Those inputs are called
+ * local events.
  */
 interface Protocol {
   /**

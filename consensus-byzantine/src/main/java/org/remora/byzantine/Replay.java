@@ -9,9 +9,10 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 
 /**
- * One copy of the protocol state of a process p. The events of p are its only input. Process p
- * feeds its own copy as the events happen. Every other process keeps a copy for p too, and feeds it
- * the events that p reports. It can then check that p sent the right messages.
+ * One copy of the protocol state of a process p. The copy changes only through p's events: received
+ * messages, expired timers, and local inputs such as a proposal. Process p feeds its own copy as
+ * the events happen. Every other process keeps a copy for p too, and feeds it the events that p
+ * reports. It can then check that p sent the right messages.
  */
 final class Replay {
   private final ReplayedProcess process;

@@ -110,7 +110,8 @@ final class ReplayedProcess implements ProcessContext {
 
   @Override
   public Memory memory(int number) {
-    throw new IndexOutOfBoundsException("a replayed algorithm must not access memories");
+    throw new IndexOutOfBoundsException(
+        "an algorithm that other processes check by replaying it must not access shared memory");
   }
 
   @Override
@@ -130,7 +131,8 @@ final class ReplayedProcess implements ProcessContext {
 
   @Override
   public Signer signer() {
-    throw new IllegalStateException("a replayed algorithm must not sign");
+    throw new IllegalStateException(
+        "an algorithm that other processes check by replaying it must not create signatures");
   }
 
   @Override

@@ -8,13 +8,15 @@ import org.remora.memory.Value;
  * Describes how an instance of Byzantine agreement went at one process.
  *
  * @param path whether the fast path (Cheap Quorum) or the backup algorithm decided
- * @param panic why the process left Cheap Quorum; null if it did not, or if the algorithm has no
- *     Cheap Quorum
+ * @param panic the reason why the process gave up on Cheap Quorum; null if it did not, or if the
+ *     algorithm has no Cheap Quorum
  * @param abort the value that Cheap Quorum aborted with; null if it did not abort, or had no value
- * @param fastDecision the decision of Cheap Quorum; ⊥ if none
- * @param backupDecision the decision of the backup; ⊥ if none, or if it did not run
- * @param findings the proofs that other processes are Byzantine
- * @param exhausted whether the process has sent as many messages as the instance allows
+ * @param fastDecision the decision of Cheap Quorum; {@link Value#BOTTOM} if there is none
+ * @param backupDecision the decision of the backup algorithm; {@link Value#BOTTOM} if there is
+ *     none, or if that algorithm did not run
+ * @param findings the violations by which this process has found other processes to be Byzantine
+ * @param exhausted whether the process has reached the instance's limit on messages, {@link
+ *     ByzantineInstance#broadcastsMax}
  */
 public record Report(
     Path path,

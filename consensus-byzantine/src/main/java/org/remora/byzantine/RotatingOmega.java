@@ -11,8 +11,9 @@ import org.remora.memory.ProcessContext;
  * neither extend its turn nor take another's.
  *
  * <p>If processes start within a time d of each other, they agree on the leader for most of every
- * turn that is much longer than d. They decide once a correct process has a turn that is long
- * enough for a decision. Used on the event loop only.
+ * turn that is much longer than d. The consensus algorithm that uses this detector terminates as
+ * soon as a correct process gets a turn that is long enough for a decision. Used on the event loop
+ * only.
  */
 public final class RotatingOmega implements Omega {
   private static final int DOUBLINGS_MAX = 20;

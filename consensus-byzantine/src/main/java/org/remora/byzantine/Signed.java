@@ -8,8 +8,9 @@ import org.remora.memory.ValueWriter;
 
 /**
  * A piece of content with one signature. The signature covers a {@link Statement}, which holds the
- * content's hash and its context, such as the instance. The broadcast and Cheap Quorum store this
- * record in their Value registers.
+ * content's hash and its context, such as the number of the consensus instance. The reliable
+ * broadcast ({@link Broadcast}) and the fast path of agreement ({@link CheapQuorum}) write this
+ * record to shared registers.
  *
  * @param content the content
  * @param signature the signature

@@ -6,9 +6,10 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * The message that a signature covers. It is never the content alone: it also names the place where
- * the content belongs, so that a signature made in one place is invalid in any other. The diagram
- * shows the encoding, with byte offsets on top. The first field is the fixed text "Remora".
+ * The message that a signature covers. Besides the content's hash, it includes the context: the
+ * protocol, the consensus instance, a process and a round. So a signature cannot be replayed in
+ * another context. The diagram shows the encoding, with byte offsets on top. The first field is the
+ * fixed text "Remora".
  *
  * <pre>
  *   0       6      7          11        15      23                55       87
@@ -17,12 +18,13 @@ import org.remora.memory.ValueWriter;
  *   +-------+------+----------+---------+-------+-----------------+--------+
  * </pre>
  *
- * <p>The domain names the group, the algorithm and the run ({@link ByzantineAlgorithm#domain}). It
- * is omitted if neither the group nor the run has a name. That is the case in simulations, where
- * signatures are valid in one simulation only.
+ * <p>The domain identifies the group of processes, the algorithm and the run ({@link
+ * ByzantineAlgorithm#domain}). A group begins a new run when it starts again on emptied memories.
+ * The domain is omitted if neither the group nor the run has a name. That is the case in
+ * simulations, where signatures are valid in one simulation only.
  *
  * @param kind the purpose of the signature: which protocol and which kind of register it is for
- * @param instance the number of the instance
+ * @param instance the number of the consensus instance
  * @param subject the process whose broadcast, proposal or request the statement is about; 0 if none
  * @param round the number of the broadcast, epoch, request or log entry; 0 if none
  * @param content the content

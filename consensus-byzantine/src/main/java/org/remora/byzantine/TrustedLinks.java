@@ -15,14 +15,16 @@ import org.remora.memory.Value;
  * slow, or choose its input and its timing. The papers call their operations T-send and T-receive
  * [CJKR12; ABGMZ19, section 4.1].
  *
- * <p>A process broadcasts the messages of its protocol together with a report of its events since
- * its last broadcast, such as the messages that it received. A receiver accepts a broadcast of a
- * sender q if both checks pass:
+ * <p>A process sends the messages of its protocol by broadcast. One broadcast may bundle messages
+ * for several processes. It also reports the sender's events since the sender's last broadcast,
+ * such as the messages that the sender received. A receiver accepts a broadcast of a sender q if
+ * both checks pass:
  *
  * <ol>
- *   <li>The receiver has itself accepted every message that q reports as received. Each of these
- *       messages contains something for q, and q reports them in order. If such a message is
- *       missing, the receiver waits for it. If it can no longer arrive, q is Byzantine.
+ *   <li>The receiver has itself accepted every broadcast that q reports as received. Each of these
+ *       broadcasts must contain a protocol message addressed to q, and q must report them in order.
+ *       If such a broadcast is missing, the receiver waits for it. If it can no longer arrive, q is
+ *       Byzantine.
  *   <li>The receiver replays q's protocol on the reported events. The replay must send exactly the
  *       reported messages. Otherwise q is Byzantine.
  * </ol>
@@ -36,9 +38,9 @@ import org.remora.memory.Value;
  *
  * <p><b>Memory use is bounded.</b> Once a sender is found Byzantine, its messages are dropped, as
  * if it had crashed. At most one message per sender waits to be accepted, and the sender's next
- * message is not read meanwhile. Messages to a process are also stored until that process reports
- * them as received; the instance's limit on messages bounds their number. Used on the event loop
- * only.
+ * message is not read meanwhile. For the replay, every receiver also stores the messages addressed
+ * to each process, until that process reports them as received. The instance's limit on messages
+ * bounds their number. Used on the event loop only.
  */
 final class TrustedLinks {
   private final ProcessContext process;
@@ -110,7 +112,7 @@ final class TrustedLinks {
   /** Passes a local event to this process's protocol, and records it. */
   void local(Value what) {
     if (!own().local(what)) {
-      throw new IllegalArgumentException("not a local event of this protocol: " + what);
+      throw new IllegalArgumentException("the protocol does not accept this local input: " + what);
     }
     tell(new Event.Local(what));
   }

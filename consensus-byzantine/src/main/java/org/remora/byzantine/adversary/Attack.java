@@ -17,9 +17,9 @@ import org.remora.memory.Value;
  * @param omega the leader detector (Ω) that the process may use
  * @param input the value that the process tries to get decided
  * @param other a second value, which the process uses to make conflicting statements
- * @param accomplices all Byzantine processes, including this one. They use each other's signers,
- *     and a signer may only be used on the event loop of its process. So if each process has its
- *     own event loop, the list must contain only this process
+ * @param accomplices the Byzantine processes whose signers this process may use, including itself.
+ *     A signer may only be used on the event loop of its process, so list only processes that share
+ *     this process's event loop
  */
 public record Attack(
     ByzantineAlgorithm algorithm,

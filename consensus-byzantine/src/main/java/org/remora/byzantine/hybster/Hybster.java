@@ -13,18 +13,20 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * A log replicated by the Hybster protocol. It uses message passing only, and tolerates f Byzantine
- * replicas of n ≥ 2f + 1, as long as no attacker controls a {@link TrustedCounter}. It is made to
- * be compared with a {@link ByzantineLog}: state machines, clients and settings are the same.
+ * A log replicated by the Hybster protocol. It uses message passing only. Each replica has a {@link
+ * TrustedCounter}, which certifies the replica's messages and never uses a counter value twice. As
+ * long as no attacker controls a counter, the log tolerates f Byzantine replicas of n ≥ 2f + 1.
+ * This log is made to be compared with a {@link ByzantineLog}: state machines, clients and settings
+ * are the same.
  *
  * <p>A replica that restarts without its state fetches the state from the others. Its counter must
  * keep its value across the restart. The replica counts as one of the f faulty replicas until a
  * stable checkpoint covers every batch of requests that its counter has certified. A stable
  * checkpoint is a state that a quorum of replicas has signed.
  *
- * @param log the settings, equal at all replicas and clients. {@link ByzantineLog#ring} is the
- *     number of batches that the leader orders at the same time. Further requests wait and share a
- *     batch
+ * @param log the settings, equal at all replicas and clients. Here the setting {@link
+ *     ByzantineLog#ring} limits how many batches the leader has in progress at the same time.
+ *     Requests that arrive at that limit wait, and then go into one batch
  */
 public record Hybster(ByzantineLog log) {
   private static final Value NAME = Value.of("Hybster ".getBytes(StandardCharsets.US_ASCII));
@@ -78,9 +80,9 @@ public record Hybster(ByzantineLog log) {
       ProcessContext process, StateMachine machine, TrustedCounter counter, Rules rules) {
     if (process.processes() != log.processes()) {
       throw new IllegalArgumentException(
-          "a log of "
+          "the log is configured for "
               + log.processes()
-              + " replicas cannot run on a machine of "
+              + " replicas, but the group has "
               + process.processes()
               + " processes");
     }

@@ -7,8 +7,9 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * A {@link TrustedCounter} that authenticates its certificates with a secret key. All counters of
- * one log share that key. A counter is as trustworthy as the program that holds the object: a
+ * A {@link TrustedCounter} that binds each counter value to one message with a message
+ * authentication code (HMAC). That code serves as the certificate for the message. All counters of
+ * one log share the secret key. A counter is as trustworthy as the program that holds the object: a
  * program that can read the key can forge certificates. A counter in the same JVM as its replica is
  * good enough for benchmarks and crash tests. To protect against a Byzantine replica, the counter
  * must run in a separate process that the replica cannot control.

@@ -1,7 +1,8 @@
 package org.remora.byzantine.hybster;
 
 /**
- * The rules that the safety of Hybster rests on, each with its reason. Safety also needs the {@link
+ * The safety rules of {@link Hybster}, a Byzantine fault-tolerant replication protocol with trusted
+ * counters. Each rule comes with its reason. Besides these rules, safety needs a correct {@link
  * TrustedCounter}. Tests break the rules one by one, and must find a violation each time.
  */
 class Rules {

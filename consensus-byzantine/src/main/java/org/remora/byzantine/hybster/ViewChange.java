@@ -18,10 +18,11 @@ import org.remora.memory.ValueWriter;
  * the process may have helped to commit. An unbroken chain of certificates from the process's
  * {@link TrustedCounter} proves that no batch is left out.
  *
- * @param content the encoded {@link Content}, which stays the same until the process joins a later
- *     view
- * @param chain every certificate that the counter has made since the process left its last view.
- *     The last certificate is for this view change
+ * @param content the encoded {@link Content}: those batches, and the stable checkpoint of the
+ *     process. It stays the same until the process joins a later view
+ * @param chain every certificate that the counter has made since the process left the last view in
+ *     which it took part. If the views after that one never began, the chain spans several view
+ *     changes. The last certificate is for this view change
  */
 record ViewChange(Value content, List<Link> chain) {
   /** The purpose of a certificate. */
@@ -50,7 +51,8 @@ record ViewChange(Value content, List<Link> chain) {
           return purpose;
         }
       }
-      throw new MalformedValueException("a certificate has an unknown purpose code: " + code);
+      throw new MalformedValueException(
+          "a view change contains a certificate of unknown type " + code);
     }
 
     /** The message that the counter certifies. */

@@ -29,7 +29,8 @@ import org.remora.memory.ValueWriter;
 public record Membership(List<PublicKey> keys) {
   private static final int PROCESSES_MAX = 4096;
   private static final String NOT_OF_PRIME_ORDER =
-      "is not of prime order, so Ed25519 providers could disagree on its signatures";
+      "is not of prime order, so Ed25519 providers could disagree on its signatures;"
+          + " generate a new key";
 
   /**
    * Checks the keys.
@@ -110,7 +111,7 @@ public record Membership(List<PublicKey> keys) {
             file
                 + ": "
                 + keys.size()
-                + " processes are listed, but there is no key of process "
+                + " processes are listed, but there is no public key for process "
                 + process);
       }
       inOrder.add(key);

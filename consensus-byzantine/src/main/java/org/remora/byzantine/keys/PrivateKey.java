@@ -27,7 +27,8 @@ public final class PrivateKey {
    */
   public static PrivateKey ofSeed(byte[] seed) {
     if (seed.length != Ed25519.KEY_BYTES) {
-      throw new IllegalArgumentException("a seed must have 32 bytes, not " + seed.length);
+      throw new IllegalArgumentException(
+          "the seed of an Ed25519 private key must have 32 bytes, not " + seed.length);
     }
     return new PrivateKey(seed.clone());
   }
@@ -55,6 +56,6 @@ public final class PrivateKey {
   /** Shows only the public key. */
   @Override
   public String toString() {
-    return "the private key of " + publicKey();
+    return "the private key for public key " + publicKey();
   }
 }

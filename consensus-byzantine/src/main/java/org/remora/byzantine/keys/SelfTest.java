@@ -81,11 +81,11 @@ final class SelfTest {
         return "it accepts an invalid signature";
       }
       if (candidate.verify(PUBLIC_KEY, MESSAGE, WITH_TORSION)) {
-        return "it accepts a signature whose R is not of prime order";
+        return "it accepts a signature whose curve point R is not of prime order";
       }
       for (byte[] signature : S_TOO_LARGE) {
         if (candidate.verify(OTHER_KEY, OTHER_MESSAGE, signature)) {
-          return "it accepts a signature whose S is too large";
+          return "it accepts a signature whose scalar S is not below the group order";
         }
       }
       if (!Arrays.equals(candidate.sign(SEED, MESSAGE), SIGNATURE)

@@ -11,13 +11,13 @@ import org.remora.memory.Value;
 
 /**
  * The first steps of a process in a new epoch of the Byzantine log. An epoch is a period with one
- * leader. The process reads what earlier epochs left in the memories: certificates for prefixes of
- * the log ({@link Mark}), and entries in a leader's ring buffer. It reports the result to the new
- * leader.
+ * leader. The process reads what earlier epochs left in the memories: entries in a leader's ring
+ * buffer, and certificates. A certificate is a set of signatures over a prefix of the log; each
+ * process publishes one in its {@link Mark}. The process reports the result to the new leader.
  *
- * <p>The process reads a majority of the memories, and these memories already refuse all operations
- * of earlier epochs. Every earlier decision was written to a majority too. Any two majorities share
- * a memory, so the process misses no decision.
+ * <p>The process reads a majority of the memories. A memory answers these reads only after it has
+ * begun to refuse all operations of earlier epochs. Every earlier decision was written to a
+ * majority too. Any two majorities share a memory, so the process misses no decision.
  */
 final class Arrival {
   private final Core core;

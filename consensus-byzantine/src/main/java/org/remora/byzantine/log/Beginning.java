@@ -10,9 +10,9 @@ import org.remora.byzantine.log.History.Node;
 import org.remora.memory.ProcessSet;
 
 /**
- * Computes the prefix of the log that a new leader must start from. The input is the reports that
- * processes send when they enter that leader's epoch ({@link Input}). All processes compute the
- * same prefix from the same reports.
+ * Computes the prefix of the log that a new leader must start from. When a process enters that
+ * leader's epoch (its period as leader), the process sends a report, an {@link Input}. The prefix
+ * is computed from these reports. All processes compute the same prefix from the same reports.
  */
 final class Beginning {
   private Beginning() {}

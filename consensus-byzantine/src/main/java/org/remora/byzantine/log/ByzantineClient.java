@@ -186,18 +186,20 @@ public final class ByzantineClient {
       throw new IllegalArgumentException("only the administrator can end the log");
     }
     if (!successor.predecessor().equals(proofs.identity())) {
-      throw new IllegalArgumentException("the given log is not a successor of this client's log");
+      throw new IllegalArgumentException(
+          "the given log cannot continue this client's log: its settings do not name this"
+              + " client's log as predecessor");
     }
     if (successor.entryBytes() < log.entryBytes()) {
       throw new IllegalArgumentException(
-          "unanswered requests are sent again to the successor log, so the "
-              + "successor's entryBytes must be at least "
+          "the successor log's entryBytes must be at least "
               + log.entryBytes()
               + " bytes, not "
-              + successor.entryBytes());
+              + successor.entryBytes()
+              + ", because unanswered requests are sent again to that log");
     }
     if (ending != null) {
-      throw new IllegalStateException("this client has already asked to end the log");
+      throw new IllegalStateException("this client has already called end() on this log");
     }
     Value next = successor.identity(group);
     Value content = new Successor(next, note).encode();
@@ -220,7 +222,7 @@ public final class ByzantineClient {
             state -> {
               if (rules.beginsWhereNamed() && !state.names(next)) {
                 throw new IllegalStateException(
-                    "the log has already ended, with a different successor");
+                    "the log was already handed over to a successor other than the given log");
               }
               return state;
             });
@@ -270,7 +272,7 @@ public final class ByzantineClient {
       ByzantineLog successor, Signer signer, Clock clock, Connections connections) {
     if (ending != null) {
       throw new IllegalStateException(
-          "a client that has asked to end the log cannot continue in the successor log: use a"
+          "this client has called end() and cannot be reused: for the next log, create a"
               + " new client with a higher session number");
     }
     if (closed) {
@@ -309,10 +311,12 @@ public final class ByzantineClient {
   private boolean isPossible(Value content, CompletableFuture<Value> result) {
     if (content.isBottom() || content.length() > log.clientBytes()) {
       throw new IllegalArgumentException(
-          "a request must not be Value.BOTTOM, and may have at most "
-              + log.clientBytes()
-              + " bytes, not "
-              + content.length());
+          content.isBottom()
+              ? "a request must not be Value.BOTTOM (no value)"
+              : "a request may have at most "
+                  + log.clientBytes()
+                  + " bytes, not "
+                  + content.length());
     }
     // The replicas accept no numbers far beyond an unanswered one.
     if (closed) {
@@ -483,7 +487,8 @@ public final class ByzantineClient {
                     "the replicas refused the request: " + reply.content().asText()));
         case LATER, SUCCEEDED ->
             throw new AssertionError(
-                "internal error: replies of the kinds LATER and SUCCEEDED are not results");
+                "internal error: a reply of kind LATER (ask again) or SUCCEEDED (the log has a"
+                    + " successor) was treated as the result of a request");
       }
     }
   }

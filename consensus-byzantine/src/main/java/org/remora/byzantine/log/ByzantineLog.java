@@ -42,12 +42,12 @@ import org.remora.memory.ValueWriter;
  * @param checkpointEvery the number of entries from one checkpoint to the next. At a checkpoint
  *     each replica signs a snapshot of its state machine. Once n − f replicas have signed the same
  *     snapshot, the checkpoint is stable, and entries before it may be discarded
- * @param entriesMax the most entries after the last stable checkpoint. A replica keeps about twice
- *     that many entries, so that a replica slightly behind needs no snapshot
- * @param checkpointBytes limits a replica's memory use. A checkpoint is also made once the entries
- *     since the last one have this many bytes, or as many as that one's state if it is larger. A
- *     replica keeps about four times as many bytes of entries, and twice {@code checkpointBytes} of
- *     waiting requests
+ * @param entriesMax the maximum number of entries after the last stable checkpoint. A replica keeps
+ *     about twice that many entries, so that a replica slightly behind needs no snapshot
+ * @param checkpointBytes limits a replica's memory use. A checkpoint is also made when the entries
+ *     since the last checkpoint reach a size limit. That limit is {@code checkpointBytes} or the
+ *     size of the last snapshot, whichever is larger. The entries that a replica keeps take about
+ *     four times that limit. Its waiting requests take about twice {@code checkpointBytes}
  * @param chunkBytes the size of the chunks in which a snapshot is sent
  * @param clients the number of {@link ByzantineClient}s, at most {@value #CLIENTS_MAX}. Client k
  *     signs as process n + k
@@ -111,7 +111,15 @@ public record ByzantineLog(
       throw new IllegalArgumentException(
           "invalid settings of the log: ring must be at least 2, entryBytes at least "
               + 2 * REQUEST_BYTES
-              + ", and patienceNanos at least 1; the run name must not be Value.BOTTOM");
+              + ", and patienceNanos (the timeout) at least 1, and 'run' must not be"
+              + " Value.BOTTOM; the given values are "
+              + ring
+              + ", "
+              + entryBytes
+              + ", "
+              + patienceNanos
+              + " and "
+              + (run.isBottom() ? "Value.BOTTOM" : "a valid name"));
     }
     if (checkpointEvery < 1 || entriesMax / 2 < checkpointEvery || chunkBytes < 1) {
       throw new IllegalArgumentException(
@@ -512,28 +520,30 @@ public record ByzantineLog(
       ProcessContext process, StateMachine machine, Rules rules, @Nullable FinalState beginning) {
     if (process.processes() != processes) {
       throw new IllegalArgumentException(
-          "a log of "
+          "the log is configured for "
               + processes
-              + " replicas cannot run on a machine of "
+              + " replicas, but the group has "
               + process.processes()
               + " processes");
     }
     if (process.memories() == 0 || !process.memory(1).supportsFences()) {
       throw new IllegalArgumentException(
-          "this machine's memories do not support fences, which a Byzantine log "
-              + "needs to lock out replaced leaders");
+          "a Byzantine log needs shared memories that can fence off (lock out) replaced leaders,"
+              + " but this backend provides none");
     }
     Value before = beginning == null ? Value.EMPTY : beginning.identity();
     if (!before.equals(predecessor)) {
       throw new IllegalArgumentException(
           predecessor.length() == 0
-              ? "this log has no predecessor, so it must start without an initial state"
+              ? "an initial state was given, but this log has no predecessor log to continue"
               : "this log has a predecessor, and must start from the predecessor's final state");
     }
     if (beginning != null
         && rules.beginsWhereNamed()
         && !beginning.names(identity(process.signer().group()))) {
-      throw new IllegalArgumentException("the given final state names another log as successor");
+      throw new IllegalArgumentException(
+          "this log cannot start from the given state: the predecessor log has ended with a"
+              + " state that names another log as its successor");
     }
     return new ByzantineReplica(process, new Core(this, process, machine, rules, beginning));
   }

@@ -12,17 +12,17 @@ import org.remora.byzantine.log.Message.Kind;
 import org.remora.memory.Value;
 
 /**
- * The checkpoints that replicas sign at regular intervals in the log, and at the end of the log. A
- * checkpoint identifies the state after one entry. It is stable once n − f replicas have signed it.
- * At least one of those replicas is correct and has that state, so entries before the checkpoint
- * may be discarded. The correct replicas alone are enough to make a checkpoint stable, whatever the
- * others do.
+ * The checkpoints that replicas sign periodically, and at the end of the log. A checkpoint
+ * identifies the state after one entry. It is stable once n − f replicas have signed it. At least
+ * one of those replicas is correct and has that state, so entries before the checkpoint may be
+ * discarded. The correct replicas alone are enough to make a checkpoint stable, whatever the others
+ * do.
  *
- * <p>A checkpoint is due after every {@link ByzantineLog#checkpointEvery} entries, and after an
- * <em>interval</em> of bytes of entries. The interval is {@link ByzantineLog#checkpointBytes}, or
- * the size of the last checkpoint's state if that is larger, so that snapshots never cost much more
- * than the entries between them. Both follow from the log alone, so all replicas choose the same
- * entries.
+ * <p>A checkpoint is due after every {@link ByzantineLog#checkpointEvery} entries. It is also due
+ * when the entries since the last checkpoint reach a size limit, called the <em>interval</em> in
+ * this class. That limit is {@link ByzantineLog#checkpointBytes} or the size of the last snapshot,
+ * whichever is larger. So snapshots never cost much more than the entries between them. Both
+ * triggers depend only on the log, so all replicas make their checkpoints at the same entries.
  */
 final class Checkpoints {
   private final Core core;

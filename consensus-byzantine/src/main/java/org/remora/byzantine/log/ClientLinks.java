@@ -11,8 +11,9 @@ import org.remora.memory.Value;
 
 /**
  * Connects a {@link ByzantineClient} to the replicas by message links. The client and the replicas
- * must be processes of the same abstract machine: processes 1 to n are the replicas, and client k
- * is process n + k. An object of this class is used on the client's event loop only.
+ * must belong to the same {@link org.remora.memory.Machine Machine}, so that they share one
+ * numbering of processes. Processes 1 to n are the replicas, and client k is process n + k. An
+ * object of this class is used on the client's event loop only.
  */
 public final class ClientLinks implements ByzantineClient.Connections {
   private static final int CHANNEL = 5;

@@ -8,8 +8,8 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 
 /**
- * Answers the requests of {@link ByzantineClient}s at one replica. A malformed or forged request
- * changes nothing here: its sender gets a refusal.
+ * Answers client requests at one replica of the Byzantine log. The client's side is {@link
+ * ByzantineClient}. A malformed or forged request is refused, and changes no state.
  */
 final class Clients {
   private final Core core;
@@ -69,7 +69,7 @@ final class Clients {
     }
     boolean manages = operation.kind() == Kind.END || operation.kind() == Kind.FETCH;
     if (manages && client != log.administrator()) {
-      return "only the administrator may end the log or fetch its final state";
+      return "only the administrator may end the log for good or fetch its final state";
     }
     return proofs.isProven(request) ? null : "client " + client + " has not signed this request";
   }

@@ -11,8 +11,8 @@ import org.remora.memory.ValueWriter;
 /**
  * An entry of the Byzantine log.
  *
- * @param leader the leader that made the entry. Requests without a signature come from that leader
- *     itself
+ * @param leader the leader that made the entry. A request normally carries its sender's signature.
+ *     A request without one counts as this leader's own
  * @param requests the requests, in the order in which they are applied
  */
 record Entry(int leader, List<Request> requests) {

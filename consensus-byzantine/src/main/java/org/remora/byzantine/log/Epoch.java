@@ -4,8 +4,10 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessSet;
 
 /**
- * The work of one process in one epoch (a period with one leader). The work depends on the
- * process's role in the epoch. All of this work ends with the epoch.
+ * Holds one process's state for one epoch (a period with one leader), and passes the epoch's
+ * messages to the process's role. The process is either the {@link Leader}, or an {@link Active}
+ * process that signs the leader's entries, or it only follows the log. The role ends with the
+ * epoch.
  */
 final class Epoch {
   private final Core core;
@@ -122,7 +124,8 @@ final class Epoch {
           shares.add(from, message.point(), message.signature());
         }
       }
-      default -> throw new AssertionError("this message does not belong to an epoch: " + message);
+      default ->
+          throw new AssertionError("an Epoch does not handle this kind of message: " + message);
     }
   }
 

@@ -2,8 +2,12 @@ package org.remora.byzantine.log;
 
 /**
  * Reports that {@link org.remora.crash.log.StateMachine#apply} threw an exception on this command,
- * at every replica. The message names only the class of that exception. The original exception is
- * not available to a client, nor at a replica that received the result in a snapshot.
+ * at every replica.
+ *
+ * <p>If the command was submitted at a replica that then applied it, the caller gets the original
+ * exception instead. This exception stands in where the original is not available: at a client, and
+ * at a replica that received the command's result in a snapshot. It has no cause, and its message
+ * names only the class of the original exception.
  */
 public final class FailedCommandException extends RuntimeException {
   private static final long serialVersionUID = 1;

@@ -13,7 +13,7 @@ import org.remora.memory.Value;
  * successor, begins with this state. The final state contains the application's state and the
  * sessions of all clients.
  *
- * <p>The signatures prove that the state is authentic, however it reaches the replicas of the
+ * <p>The signatures prove that the state is authentic, no matter how it reaches the replicas of the
  * successor. Each of those replicas needs the final state at every start, so keep the state as long
  * as the successor runs.
  */
@@ -67,7 +67,8 @@ public final class FinalState {
                 Rules.KEPT);
     if (state == null) {
       throw new IllegalArgumentException(
-          "the given parts are not a valid final state of the given log");
+          "the given data is not the state with which the given log ended: it is malformed, lacks"
+              + " valid signatures, or is from another log or an earlier checkpoint");
     }
     return state;
   }

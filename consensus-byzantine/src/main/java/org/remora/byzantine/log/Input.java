@@ -17,9 +17,10 @@ import org.remora.memory.ValueWriter;
  * @param process the process that reports
  * @param certificate the highest certificate that the process found. A certificate has f + 1
  *     signatures over a prefix of the log. Certificates are ordered by epoch, then by index
- * @param last the end of the tail. The tail is the longest sequence of entries that follows the
- *     certified prefix and was signed in the certificate's epoch by that epoch's leader. If the
- *     tail is empty, this is the end of the certified prefix
+ * @param last identifies the last entry of the tail, by index, hash and epoch. The tail consists of
+ *     the entries that follow the certified prefix without a gap. Only entries that the leader of
+ *     the certificate's epoch signed in that epoch count. If the tail is empty, {@code last}
+ *     identifies the last entry of the certified prefix
  * @param proof that leader's signature over {@code last}; empty if the tail is empty
  * @param stable the proof of the newest stable checkpoint that the process knows, as returned by
  *     {@link Checkpoints#proof}. The tail may reach only a limited number of entries beyond that

@@ -14,8 +14,10 @@ import org.remora.memory.Value;
 /**
  * Behaviours of a Byzantine replica, for tests and benchmarks. Each behaviour runs the correct
  * program, and alters that program's actions or adds further actions. A behaviour runs on any
- * backend, and takes all random choices from the process's source of randomness. In the testing
- * kit, call {@link #start} from the code that you give the kit for a Byzantine process.
+ * backend, and takes all random choices from the process's source of randomness.
+ *
+ * <p>To use a behaviour with Remora's testing kit, call {@link #start} in the function that you
+ * pass to {@code org.remora.testing.Behaviour.of}.
  */
 public enum Liar {
   /**

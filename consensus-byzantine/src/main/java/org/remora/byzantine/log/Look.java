@@ -13,14 +13,15 @@ import org.remora.memory.Value;
  * epochs:
  *
  * <ul>
- *   <li>Later epochs have decided nothing, because the memories that answer are still in this
- *       epoch.
- *   <li>A decision of this epoch is stored at a majority of the memories, either as a certificate
- *       in a {@link Mark} or as an entry in the leader's ring buffer. A look reads both the marks
- *       and the ring buffer at a majority.
+ *   <li>Later epochs have decided nothing. A decision there needs a majority of the memories to
+ *       have moved to that epoch, but the majority that answers is still in this epoch.
+ *   <li>A decision of this epoch is stored at a majority of the memories, in one of two forms. It
+ *       is either an entry in the leader's ring buffer, or a certificate: f + 1 signatures over a
+ *       prefix of the log. Each process stores its latest certificate in a record called its {@link
+ *       Mark}. A look reads both the ring buffer and the marks at a majority.
  *   <li>Decisions of earlier epochs are in the prefix of the log with which this epoch began. The
- *       epoch's first certificate proves that prefix. So a look that finds no certificate of this
- *       epoch has no result.
+ *       epoch's first certificate proves that prefix. Without a certificate of this epoch the
+ *       length of that prefix is unknown, so the look ends without a result.
  * </ul>
  *
  * <p>Successive looks reuse one {@code Look} object and its two readers: one for the marks and one

@@ -8,9 +8,10 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The highest certificate of a process, as the process publishes it in a register at every memory.
- * A certificate consists of the signatures of f + 1 processes over a prefix of the log. {@link
- * OwnMark} writes these registers, and {@link Marks} reads them.
+ * The record in which a process publishes the highest certificate that it has, in a register at
+ * every memory. A certificate consists of the signatures of f + 1 processes over a prefix of the
+ * log, all from one epoch (a period with one leader). Certificates are ordered by epoch, then by
+ * the length of the prefix. {@link OwnMark} writes these registers, and {@link Marks} reads them.
  *
  * @param certificate the highest certificate that the process has written
  * @param point the prefix of the log that the certificate is for

@@ -11,9 +11,14 @@ import org.remora.memory.OwnSlot;
 import org.remora.memory.Value;
 
 /**
- * Reads the highest certificate that each process has published ({@link Mark}). The read needs
- * answers from a majority of the memories, and all of those memories must be in the same epoch (a
- * period with one leader).
+ * Finds the highest valid certificate that any process has published in the memories. A certificate
+ * consists of f + 1 signatures over a prefix of the log, all from one epoch (a period with one
+ * leader). Certificates are ordered by epoch, then by the length of the prefix. Each process
+ * publishes its highest one in a record called its {@link Mark}. A process reads the marks to learn
+ * how far the log may have been decided.
+ *
+ * <p>An object of this class reads in one given epoch, and needs answers from a majority of the
+ * memories. A memory that is in another epoch refuses the read, and is asked again later.
  */
 final class Marks {
   private final Core core;

@@ -12,16 +12,18 @@ import org.remora.memory.OwnSlot;
 import org.remora.memory.Value;
 
 /**
- * Writes this process's mark at every memory. The mark holds the highest certificate that the
- * process has written there, and the proof of the newest stable checkpoint ({@link Checkpoints}). A
- * certificate has f + 1 signatures over a prefix of the log, all from one epoch (a period with one
- * leader). A prefix is decided once a majority of the memories has a certificate of one epoch for
- * that prefix or for a longer prefix.
+ * Writes this process's {@link Mark}, a small record at every memory. The mark holds the highest
+ * certificate that the process has written there, and the proof of the newest stable checkpoint
+ * (see {@link Checkpoints}).
+ *
+ * <p>A certificate has f + 1 signatures over a prefix of the log, all from one epoch (a period with
+ * one leader). A prefix is decided once a majority of the memories hold certificates that cover it,
+ * that is, for this prefix or a longer one. These certificates must all be from the same epoch.
  *
  * <p>A leader may append only a limited number of entries beyond a stable checkpoint. To move that
  * limit, it must first write the proof of a newer checkpoint into its mark at a majority of the
- * memories. The next epoch must find that proof. So a process never replaces the checkpoint in its
- * mark by an older one, even after a restart.
+ * memories. The processes that read the marks at the start of the next epoch must find that proof.
+ * So a process never replaces the checkpoint in its mark by an older one, even after a restart.
  *
  * <p>At each memory at most one write is in flight, across all epochs. The mark has two registers,
  * which are written in turn: if a write leaves one register partly written, the other register

@@ -144,7 +144,7 @@ class KeysTest {
     "'1 KEY1\n2 KEY1', 'line 2: this key already belongs to process 1'",
     "'1 ?', 'line 1: the key is not Base64'",
     "'1 AAAA', 'line 1: not an Ed25519 public key'",
-    "'1 KEY1\n3 KEY2', '2 processes are listed, but there is no key of process 2'",
+    "'1 KEY1\n3 KEY2', '2 processes are listed, but there is no public key for process 2'",
     "'# nobody', 'no process'",
   })
   void anErrorInAMembershipNamesTheLine(String content, String message) throws IOException {
