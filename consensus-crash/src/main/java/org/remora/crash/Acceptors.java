@@ -19,10 +19,14 @@ import org.remora.memory.Value;
  * <p>The proposer of a restarted process still works, but must not reuse a proposal number. An
  * acceptor may have promised or accepted that number before the restart. So the proposer first asks
  * each acceptor for the highest number that the acceptor knows. It asks with a prepare message
- * whose number is below all real proposal numbers. Such a message is always rejected and changes
- * nothing. Its number is random, so that a late answer to a message from before the restart cannot
- * be mistaken for a new answer. Once an acceptor has answered, no message from before the restart
- * reaches it any more. So its answer covers every old number that it will ever see.
+ * whose number is negative, and thus below all real proposal numbers. Such a message is always
+ * rejected and changes nothing. The negative number is chosen at random, so that a late answer to a
+ * message from before the restart cannot be mistaken for a new answer.
+ *
+ * <p>Once an acceptor has received a message of the restarted process, the backend refuses that
+ * process's messages from before the restart ({@link ProcessContext#earlierRuns}). So the
+ * acceptor's answer covers every proposal number from before the restart that the acceptor will
+ * ever see.
  */
 final class Acceptors {
   private final Links links;

@@ -12,13 +12,13 @@ import org.remora.memory.Value;
 
 /**
  * Aligned Paxos [ABGMZ19, section 5.2]: both the n processes and the m memories vote, and are
- * called agents. A decision needs a majority of the n + m agents, in any mix. So all memories may
- * crash, or most processes, as long as a majority of the agents is alive. A decision takes 2
- * network delays in the common case.
+ * called agents. A decision needs a majority of the n + m agents, in any mix. As long as a majority
+ * of the agents is alive, it does not matter which agents crash: they may include all memories, or
+ * most processes. A decision takes 2 network delays in the common case.
  *
  * <p>Each memory holds a {@link Slot} per process: (minProposal, accepted proposal, value). Below,
- * ⊥ means no value, a nak is a memory's refusal, and "current" is the value that process p
- * proposes.
+ * – means no accepted proposal, ⊥ means no value, a nak is a memory's refusal, and "current" is the
+ * value that process p proposes.
  *
  * <pre>
  * process p makes an attempt with the number "proposal":
@@ -35,9 +35,11 @@ import org.remora.memory.Value;
  *     when a majority of all agents has accepted, decide current
  * </pre>
  *
- * <p>Two majorities share an agent. If that agent is a process, its acceptor keeps the promise; if
- * it is a memory, the argument of {@link ProtectedMemoryPaxos} holds there. Proposal numbers are
- * unique across both kinds of agents.
+ * <p>Two majorities share an agent. If that agent is a process, its acceptor keeps the promise. If
+ * it is a memory, a rival must take the write permission there before it reads. So either p's write
+ * of phase 2 came first and the rival reads it, or that write gets a nak. {@link
+ * ProtectedMemoryPaxos} has the full proof. Proposal numbers are unique across both kinds of
+ * agents.
  */
 final class AlignedPaxos extends SingleDecree {
   /** Processes and memories vote alike. */

@@ -19,8 +19,8 @@ import org.remora.memory.Region;
  *
  * <ul>
  *   <li>{@link #DISK_PAXOS} and {@link #PROTECTED_MEMORY_PAXOS} recover all that they need from the
- *       memories. A process needs longer for its first decision, unless it is known never to have
- *       run before.
+ *       memories. If a process may have run before, its first decision takes longer: it first reads
+ *       its old state from the memories, and never skips phase 1.
  *   <li>In {@link #PAXOS} and {@link #ALIGNED_PAXOS}, a majority of agents decides. The agents are
  *       the processes and, in Aligned Paxos, also the memories. A restarted process has forgotten
  *       its promises, so it proposes and learns, but no longer votes: it counts as a crashed agent.
@@ -30,15 +30,18 @@ import org.remora.memory.Region;
  * if it runs in its own JVM and may be restarted. Safety then never depends on timing. Without the
  * file, {@code earlierRuns} is {@link EarlierRuns#UNKNOWN}, and a process asks the other agents
  * whether it has taken part before. It votes only when a majority, itself included, has answered,
- * and it waits up to 3 seconds for the rest. It fails to detect its restart only if every agent
- * that knew it before the restart is silent for that long or has restarted too. Two values may then
- * be decided. In Paxos this needs a majority of the processes to be restarted or silent; in Aligned
- * Paxos one silent process can be enough. A process without a file cannot tell this case from a
- * first start with a minority down, where it must vote.
+ * and it waits up to 3 seconds for the rest.
+ *
+ * <p>Without the file, a process misses its own restart only if every agent that knew it before the
+ * restart is silent for those 3 seconds or has restarted too. Two values may then be decided. In
+ * Paxos this needs a majority of the processes to be restarted or silent; in Aligned Paxos one
+ * silent process can be enough. The process cannot simply refuse to vote: to it, such a restart
+ * looks like a first start with a minority down, where it must vote.
  *
  * <p>A memory that restarts without its contents counts as crashed for good. A process that is
- * started afterwards cannot detect the loss, and must not join the instance. A host with an {@link
- * org.remora.memory.disk.IncarnationFile} refuses such a restart.
+ * started afterwards cannot detect the loss, and must not join the instance. If the memory's host
+ * has an {@link org.remora.memory.disk.IncarnationFile}, it refuses to start a memory that has lost
+ * its contents.
  */
 public enum CrashAlgorithm {
   /** Paxos over messages: n ≥ 2·f_P + 1. */

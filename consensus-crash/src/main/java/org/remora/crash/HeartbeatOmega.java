@@ -37,21 +37,23 @@ import org.slf4j.LoggerFactory;
  * process clears the flag, all detectors, including its own, count it as alive only once its score
  * has risen again.
  *
- * <p>With {@link Settings#calm} the detector adapts to the machine. Each process then has a timeout
- * of its own ({@link #patience}): it is suspected once its counter has been still for that many
- * periods.
+ * <p>If an interval called the calm time is set ({@link Settings#calm}), the detector adapts to the
+ * load. It then keeps a timeout for each monitored process ({@link #patience}). The timeout sets
+ * how fast that process's score falls: from the maximum, the score reaches the lower threshold once
+ * the counter has stood still for the timeout. Below, a pause is a time in which a counter stands
+ * still.
  *
  * <ul>
  *   <li>The shortest timeout, in periods, is the highest score minus the lower threshold. The
  *       longest timeout is {@value #PATIENCE_MAX} times the shortest.
- *   <li>A process starts with the longest timeout, also after a restart: code that is not yet
- *       compiled often pauses.
- *   <li>After a silence of a live process, its timeout grows to twice that silence, but at most
- *       doubles in one step. If this process's own timer fires late, that counts as a silence of
- *       all others too: they often share its machine.
- *   <li>Whenever a configured interval, the calm time, has passed, the timeout halves. But it does
- *       not fall below twice the longest silence in that interval. Each false suspicion of a
- *       process doubles its calm time, at most {@value #MISTAKES_MAX} times.
+ *   <li>The timeout for a process starts as the longest one, also after a restart of that process:
+ *       a JVM often pauses before its JIT compiler has warmed up.
+ *   <li>When a live process has paused, its timeout grows to twice the length of the pause, but at
+ *       most to twice its previous value. If this process's own timer fires late, that counts as a
+ *       pause of all others too, because they often run on the same computer.
+ *   <li>Each time the calm time has passed, the timeout halves. But it does not fall below twice
+ *       the longest pause in that time. Each false suspicion of a process doubles its calm time, at
+ *       most {@value #MISTAKES_MAX} times.
  * </ul>
  *
  * <p>So there are few false suspicions on a busy machine, and on an idle machine a silent process
@@ -64,9 +66,11 @@ import org.slf4j.LoggerFactory;
  * periods, whatever its timeout.
  *
  * <p>Algorithms that tolerate the loss of all memories, or use no memories, send the counters by
- * message too. Costs per process and period: one write and one read per memory, or two of each in a
- * group to which processes were added, and one broadcast if messages are used. While a memory does
- * not answer, one operation is pending there, and no further operations are sent to it.
+ * message too. In each period, a process sends one write and one read to each memory, and one
+ * broadcast if messages are used. If processes were added to the group later, there is a second
+ * region of counters. The original processes use both regions, which doubles their writes and
+ * reads. While a memory does not answer, one operation is pending there, and no further operations
+ * are sent to it.
  */
 public final class HeartbeatOmega implements Omega {
   private static final Logger LOG = LoggerFactory.getLogger(HeartbeatOmega.class);
@@ -295,8 +299,11 @@ public final class HeartbeatOmega implements Omega {
           || upAt > scoreMax
           || first < 0) {
         throw new IllegalArgumentException(
-            "the heartbeat settings need 0 <= downAt < upAt <= scoreMax, a positive period,"
-                + " calmNanos >= 0 and first >= 0");
+            "invalid heartbeat settings: "
+                + ("downAt = " + downAt + ", upAt = " + upAt + " and scoreMax = " + scoreMax)
+                + " must satisfy 0 <= downAt < upAt <= scoreMax; "
+                + ("periodNanos = " + periodNanos + " must be positive; ")
+                + ("calmNanos = " + calmNanos + " and first = " + first + " must not be negative"));
       }
     }
 

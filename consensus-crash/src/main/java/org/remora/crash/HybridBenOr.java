@@ -49,14 +49,15 @@ import org.remora.memory.Value;
  * propose v only.
  *
  * <p>Values. The paper's algorithm is binary; this implementation agrees on arbitrary bytes. A
- * consensus object holds only a 64-bit word. So an estimate represents a value by the <i>id</i> of
- * its proposer. Estimates are compared by the bytes that their ids stand for. Before a process
- * proposes an id to an object in q's memory, it writes the bytes to the register VALUES[q][id], so
- * that every process that learns the id there finds its bytes. Several processes may write that
- * register, but all write the same bytes. A message carries the bytes of each id that its sender
- * names for the first time. The receiver counts a message once the bytes of all its ids are known.
- * The coin picks one of the known values. If v had a majority in phase R of a round, every process
- * that ends the round knows v, so the coin can always pick it.
+ * consensus object holds only a 64-bit word. So an estimate holds an <i>id</i> in place of a value:
+ * the id of the process that proposed the value. Estimates are compared by the values that their
+ * ids stand for. Before a process proposes an id to an object in q's memory, it writes the id's
+ * value to the register VALUES[q][id]. So every process that learns the id there also finds the
+ * value. Several processes may write that register, but all write the same value. When a sender
+ * names an id for the first time, its message also carries the id's value. The receiver counts a
+ * message once it knows the values of all ids in it. The coin picks one of the known values. If v
+ * had a majority in phase R of a round, every process that ends the round knows v, so the coin can
+ * always pick it.
  *
  * <p>Every process must take part: a process without a proposal adopts the first value that it
  * receives. A process that decides broadcasts the decision and stops. Each receiver broadcasts it
@@ -65,15 +66,16 @@ import org.remora.memory.Value;
  * accessible. If a neighbour's memory does not answer, a process no longer votes, and can only
  * learn the decision from others.
  *
- * <p><b>After a restart</b> a process has forgotten its estimate and the bytes of its id. It no
- * longer votes, counts as crashed in the condition above, and asks the others for the decision. A
- * process that has decided answers; the others broadcast the decision when they reach it.
+ * <p><b>After a restart</b> a process has forgotten its estimate and the value that its id stands
+ * for. It no longer votes, counts as crashed in the condition above, and asks the others for the
+ * decision. A process that has decided answers; the others broadcast the decision when they reach
+ * it.
  *
- * <p>If the backend cannot tell whether process p has {@linkplain ProcessContext#earlierRuns run
- * before}, p reads VALUES[q][p] for all q in N[p] when it joins. A register that is not empty
- * proves a restart. Otherwise p writes a placeholder to all these registers, and only then takes
- * part. No process mistakes the placeholder for the bytes of id p, because those bytes overwrite
- * the placeholder before the id is proposed in that memory.
+ * <p>If the backend cannot tell whether process p has run before ({@link
+ * ProcessContext#earlierRuns}), p reads VALUES[q][p] for all q in N[p] when it joins. A register
+ * that is not empty proves a restart. Otherwise p writes a placeholder to all these registers, and
+ * only then takes part. No process mistakes the placeholder for the value of id p, because that
+ * value overwrites the placeholder before the id is proposed in that memory.
  */
 final class HybridBenOr implements Consensus {
   /** One live process can suffice, and no memory may crash. The graph sets the exact bound. */
@@ -483,7 +485,11 @@ final class HybridBenOr implements Consensus {
 
     private void refused() {
       fail(
-          "memory " + memory.number() + " denied access to neighbouring process " + process.self());
+          "memory "
+              + memory.number()
+              + " refused an operation of process "
+              + process.self()
+              + ", although the graph gives that process access to it");
     }
   }
 }

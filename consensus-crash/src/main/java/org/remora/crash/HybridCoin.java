@@ -4,8 +4,10 @@ import org.remora.memory.Coin;
 import org.remora.memory.Value;
 
 /**
- * The coin of Hybrid Ben-Or. After a round without a result, it picks a process's next estimate
- * among the values that the process knows. Agreement and validity hold whatever it picks.
+ * The random choice ("coin") of the consensus algorithm Hybrid Ben-Or. If a process sees no value
+ * with a majority in a round, the coin picks the value that the process proposes in the next round.
+ * It picks at random among the values that the process knows. Agreement and validity hold whatever
+ * it picks.
  */
 public final class HybridCoin {
   /**

@@ -13,8 +13,9 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * One instance of Hybrid Ben-Or: the parameters that all its processes share, and its installation
- * on a machine. The machine has as many memories as processes, and memory q belongs to process q.
+ * Holds the parameters that all processes of one Hybrid Ben-Or instance share, and installs the
+ * instance on a backend ({@link Machine}). There is one memory per process: memory q belongs to
+ * process q.
  *
  * <p>Every memory holds two regions, open only to its process and that process's neighbours. One
  * region has a register per process, for the bytes of that process's proposal. The other region
@@ -51,9 +52,9 @@ public final class HybridInstance {
             "the number of rounds must be positive, and small enough that their "
                 + "registers fit in one region; got "
                 + rounds
-                + " rounds among "
+                + " rounds, for a memory that "
                 + members
-                + " neighbours");
+                + " processes share");
       }
       Permission permission =
           new Permission(ProcessSet.none(), ProcessSet.none(), neighbourhoods.set(q));
@@ -178,7 +179,8 @@ public final class HybridInstance {
     if (processes != expected || memories != expected) {
       throw new IllegalArgumentException(
           String.format(
-              "a graph of %d processes does not fit a machine of %d processes and %d memories",
+              "the graph has %d nodes and needs one process and one memory for each,"
+                  + " but there are %d processes and %d memories",
               expected, processes, memories));
     }
   }
@@ -221,7 +223,11 @@ public final class HybridInstance {
     Runnable refused =
         () ->
             failed.accept(
-                "memory " + neighbour + " denied access to neighbouring process " + process.self());
+                "memory "
+                    + neighbour
+                    + " refused an operation of process "
+                    + process.self()
+                    + ", although the graph gives that process access to it");
     if (!rules.usesConsensusObjects()) {
       return new PlainWords(process.memory(neighbour), region);
     }
@@ -246,8 +252,9 @@ public final class HybridInstance {
               refused,
               () ->
                   failed.accept(
-                      "the processes that share a memory did not agree before the registers of "
-                          + "their consensus object ran out"));
+                      "the randomised consensus among the processes that share a memory reached its"
+                          + " fixed limit of attempts without a decision."
+                          + " ConsensusObjects.COMPARE_AND_SWAP has no such limit"));
     };
   }
 }

@@ -6,8 +6,9 @@ import org.remora.memory.Value;
 /**
  * The parameters of one consensus instance. All its processes must use the same parameters.
  *
- * @param number the number of the instance, from 1, unique on its machine. The ids of the
- *     instance's memory regions and message channels are derived from this number
+ * @param number the number of the instance, from 1. No other instance that uses the same processes
+ *     and memories may have this number. The ids of the instance's memory regions and message
+ *     channels are derived from this number
  * @param valueBytes the largest size of a proposed value, in bytes
  * @param timing how long to wait before trying or asking again
  */

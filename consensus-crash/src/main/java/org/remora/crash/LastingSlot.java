@@ -13,23 +13,24 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * Manages this process's {@link Slot} at every memory. It preserves all values that the process
- * accepted in earlier runs. A run lasts from one start of the process to its end. A slot is stored
- * in two registers.
+ * Keeps this process's Paxos state at every memory, so that the values it has accepted survive its
+ * restarts. That state is a {@link Slot}: the promised proposal number and the accepted value. A
+ * slot is stored in two registers, which are written alternately. A run lasts from one start of the
+ * process to its end.
  *
  * <p>An earlier run may have decided a value without telling any other process. Then only this
- * process's own slots hold the value, at a majority of the memories. So a run that may not be the
- * first reads its own registers at a memory before it writes there ({@link #recall}). From then on,
- * the memory rejects operations of the earlier run, so the contents read are final. Three rules
- * follow:
+ * process's own slots hold the value, at a majority of the memories. So if the process might have
+ * restarted, it reads its own registers at a memory before it writes there ({@link #recall}). A
+ * memory that has served one operation of a new run rejects all operations of earlier runs. So the
+ * contents read are final. Three rules follow:
  *
  * <ul>
  *   <li>The next write does not go to the register with the newest content: if the write were
  *       interrupted halfway, that content would be lost.
- *   <li>Each promise of the current run repeats the value that earlier runs accepted at that
- *       memory. But the current run may drop a value that it accepted itself in an abandoned
- *       attempt. Such a value was not decided, because only the current run could have counted the
- *       acknowledgements.
+ *   <li>Each promise that the current run writes to a memory also carries the value that earlier
+ *       runs accepted at that memory. But the current run may drop a value that it accepted itself
+ *       in an abandoned attempt. Such a value was not decided, because only the current run could
+ *       have counted the acknowledgements.
  *   <li>The proposal numbers of earlier runs are not used again, see {@link SafetyRules#isUsed}.
  * </ul>
  */

@@ -7,10 +7,10 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * A deliberately broken implementation of {@link AgreedWords}, used only to test checkers. A
- * process writes its proposal to an ordinary register, reads the register back, and treats the
- * value read as agreed. A later proposal overwrites the register, so two processes can get
- * different values.
+ * A deliberately broken way to agree on a 64-bit value through shared memory ({@link AgreedWords}),
+ * used only to test checkers. A process writes its proposal to an ordinary register, reads the
+ * register back, and treats the value read as agreed. A later proposal overwrites the register, so
+ * two processes can get different values.
  */
 final class PlainWords implements AgreedWords {
   private final Memory memory;

@@ -14,8 +14,8 @@ import org.remora.memory.Value;
  * crash.
  *
  * <p>Each memory holds a {@link Slot} per process: (minProposal, accepted proposal, value). Below,
- * ⊥ means no value, a nak is a memory's refusal, and "current" is the value that process p
- * proposes.
+ * – means no accepted proposal, ⊥ means no value, a nak is a memory's refusal, and "current" is the
+ * value that process p proposes.
  *
  * <pre>
  * process p makes an attempt with the number "proposal":
@@ -40,8 +40,9 @@ import org.remora.memory.Value;
  * permission, it finds (b, b, v) in p's slot, or a value accepted under a number between b and b',
  * which by induction is v too.
  *
- * <p>Phase 2 runs at a memory only after phase 1 has ended there. This also holds for a memory that
- * finishes phase 1 later than the majority: a higher number read there ends the attempt, too.
+ * <p>A slow memory may still be in phase 1 when the majority has finished it. That memory gets the
+ * write of phase 2 only after it has finished phase 1. If its slots show a higher proposal number,
+ * p gives up the attempt.
  */
 final class ProtectedMemoryPaxos extends SingleDecree {
   /** One process at a time may write. */

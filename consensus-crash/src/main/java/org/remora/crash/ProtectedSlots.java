@@ -15,14 +15,18 @@ import org.remora.memory.Value;
 
 /**
  * Uses one memory as a Paxos acceptor, as Protected Memory Paxos does [ABGMZ19, algorithm 6]. The
- * memory's region holds a {@link Slot} per process. All processes may read the region, but only one
- * may write to it. Any process may make itself that writer.
+ * memory's region holds a {@link Slot} per process, with the proposal number that the process has
+ * promised and the value that it has accepted. All processes may read the region, but only one may
+ * write to it. Any process may make itself that writer.
  *
- * <p>A slot is two registers written in turn ({@link OwnSlot}). On a memory whose writes are not
- * atomic, a revoked permission can cut a write short. That must not destroy the number that the
- * slot promised before: a rival with a lower number would go on, unaware of the promise. The older
- * register may still hold a value accepted under an earlier number. Adopting that value is safe,
- * like adopting any other accepted value.
+ * <p>On a memory whose writes are not atomic, revoking the permission can interrupt a write. That
+ * must not destroy the slot's previous promise. Otherwise a proposer with a lower proposal number
+ * would miss the promise and continue. So a slot has two registers, and writes alternate between
+ * them ({@link OwnSlot}). An interrupted write then leaves the previous promise intact in the other
+ * register.
+ *
+ * <p>The register that was not written last may still hold a value that was accepted under an
+ * earlier proposal number. Adopting that value is safe, like adopting any other accepted value.
  */
 final class ProtectedSlots {
   private final int self;

@@ -11,12 +11,13 @@ import org.remora.memory.Value;
 
 /**
  * A wait-free consensus object from registers alone, for memories without compare-and-swap. It is
- * randomised, because no deterministic solution exists. It runs in turns. Each turn uses a
- * conciliator [Chor, Israeli, Li 1994; Aspnes, <i>A modular approach to shared-memory
- * consensus</i>, 2012] and an adopt-commit object [Gafni 1998], each with fresh registers, among
- * the m processes that share the memory (the members). The conciliator tries to give all members
- * the same value, through a register C that is empty (⊥) at first. The adopt-commit object checks
- * whether that succeeded, through two arrays A and B with a register per member.
+ * randomised, because no deterministic solution exists. It runs in rounds, called turns here to
+ * tell them from the rounds of Hybrid Ben-Or. Each turn uses a conciliator [Chor, Israeli, Li 1994;
+ * Aspnes, <i>A modular approach to shared-memory consensus</i>, 2012] and an adopt-commit object
+ * [Gafni 1998], each with fresh registers, among the m processes that share the memory (the
+ * members). The conciliator tries to give all members the same value, through a register C that is
+ * empty (⊥) at first. The adopt-commit object checks whether that succeeded, through two arrays A
+ * and B with a register per member.
  *
  * <pre>
  * member i proposes v:
@@ -31,14 +32,14 @@ import org.remora.memory.Value;
  *                    else if one of them is sure, v ← its value
  * </pre>
  *
- * <p>Agreement. (1) In one turn, only one value is ever sure. If two members write different values
- * to A, the one that writes second reads the other's value and is not sure. So two members that are
- * both sure have the same value. (2) If member i agrees on u in a turn, all others leave that turn
- * with u. A member that writes B before i reads B has written (u, sure), or else i would have read
- * something unsure. A member that writes B later also reads B later: it finds i's (u, sure), and by
- * (1) no other sure value. (3) If all enter a turn with u, only u is written to C, so the
- * conciliator returns u and the turn agrees on u. By (2) and (3), all agree on the value that the
- * first member agreed on. Validity: only proposed values are written.
+ * <p>Agreement. (1) In one turn, only one value is ever marked as sure. If two members write
+ * different values to A, the one that writes second reads the other's value and is not sure. So two
+ * members that are both sure have the same value. (2) If member i agrees on u in a turn, all others
+ * leave that turn with u. A member that writes B before i reads B has written (u, sure), or else i
+ * would have read something unsure. A member that writes B later also reads B later: it finds i's
+ * (u, sure), and by (1) no other sure value. (3) If all enter a turn with u, only u is written to
+ * C, so the conciliator returns u and the turn agrees on u. By (2) and (3), all agree on the first
+ * value that any member agreed on. Validity: only proposed values are written.
  *
  * <p>Termination. If C is written only once before all members have read it, all enter the
  * adopt-commit object with one value and agree. A scheduler that does not see the coins lets that

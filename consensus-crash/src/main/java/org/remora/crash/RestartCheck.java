@@ -32,16 +32,23 @@ import org.slf4j.LoggerFactory;
  *     p has stopped waiting for the remaining agents, at the latest after WAIT_NANOS
  * </pre>
  *
- * <p>Safety. A vote of an earlier run matters only as a part of some proposer's quorum. A run
- * handles no message from a process until that process has answered the run's Hello, and so knows
- * the run. So if the proposer was another process, that proposer knows the earlier run. If the
- * earlier run was itself the proposer, quorum − 1 other agents voted for it. Each of these agents
- * is a process that knows the run, or a memory in which the run wrote its slot. In both cases
- * quorum − 1 agents had answered the earlier run before it voted, and the processes among them know
- * it. In Paxos all those agents are processes. The check misses the earlier run only if each of
- * them has restarted or is silent. Together with p, which has restarted too, they are a quorum. So
- * in Paxos the check misses a run that voted only if a majority of the processes has restarted or
- * is silent.
+ * <p>Safety. An agent <i>knows</i> a run if it is a process that has received the run's Hello, or a
+ * memory in which the run has written its slot. The claim: if a vote of an earlier run mattered,
+ * other agents know that run. A vote matters only as a part of some proposer's quorum, so there are
+ * two cases:
+ *
+ * <ul>
+ *   <li>The proposer was another process. A run handles no message from a process until that
+ *       process has answered the run's Hello. So the proposer knows the earlier run.
+ *   <li>The proposer was the earlier run itself. Then quorum − 1 other agents voted for it, and
+ *       each of them knows the run.
+ * </ul>
+ *
+ * <p>For Paxos the guarantee is stronger: the check misses a run that voted only if a majority of
+ * the processes has restarted or is silent. Proof: before the earlier run voted, quorum − 1 other
+ * agents had answered it. In Paxos all of them are processes, so they know the run. The check
+ * misses the run only if each of them has restarted or is silent. Together with p, which has
+ * restarted too, they are a quorum.
  *
  * <p>Limit. The check misses an earlier run if all agents that know the run have restarted too, or
  * are silent for {@link #WAIT_NANOS} while quorum − 1 others answer. Process p cannot tell that
@@ -191,8 +198,8 @@ final class RestartCheck {
     overdue = true;
     if (!hasQuorum()) {
       LOG.warn(
-          "process {} does not vote in instance {} until a majority has answered it."
-              + " It has no answer from {}",
+          "process {} does not vote in instance {} until a majority has answered"
+              + " whether it took part there before. There is no answer yet from {}",
           process.self(),
           instance.number(),
           silent());
@@ -209,9 +216,9 @@ final class RestartCheck {
     }
     LOG.warn(
         "process {} assumes that it has not voted in instance {} before, but {} did not confirm"
-            + " that. If the process has restarted, two values may be decided."
-            + " To rule that out, start the process with earlierRuns(StartFile.record(path)):"
-            + " after a restart it then votes in no instance",
+            + " this (no answer). If the process has restarted, two values may be decided."
+            + " To rule that out, start it with earlierRuns(StartFile.record(path)),"
+            + " so that it detects a restart and no longer votes",
         process.self(),
         instance.number(),
         silent());

@@ -8,10 +8,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records whether a process may vote in a consensus instance. It must not if it voted there before
- * a restart ({@link SafetyRules#mayVote}). If the backend cannot tell whether the process has
- * restarted, the algorithm searches for traces of an earlier run. The process delays its votes
- * until that search ends.
+ * Records whether a process may vote in a consensus instance. It must not vote if it already voted
+ * in that instance before a restart ({@link SafetyRules#mayVote}). If the backend cannot tell
+ * whether the process has restarted, the algorithm searches the memories, or asks the other
+ * processes, for signs that this process took part before. The process delays its votes until that
+ * search ends.
  */
 final class RightToVote {
   private static final Logger LOG = LoggerFactory.getLogger(RightToVote.class);

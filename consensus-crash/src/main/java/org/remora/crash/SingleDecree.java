@@ -14,8 +14,9 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
- * The base class of the four Paxos variants. It repeats their attempts to decide, and lets all
- * processes learn the decision. Ω is the leader detector ({@link Omega}).
+ * The base class of the four Paxos variants. Each variant implements one attempt to decide, which
+ * consists of Paxos's phases 1 and 2. This class repeats the attempts, and lets all processes learn
+ * the decision. Ω is the leader detector ({@link Omega}).
  *
  * <pre>
  * when process p proposes a value, it repeats until there is a decision:
@@ -31,9 +32,14 @@ import org.remora.memory.Value;
  * leader finds the accepted value. A leader that is asked makes attempts even if it has nothing to
  * propose. Such an attempt either finds an accepted value or ends without a decision.
  *
- * <p>A process that may have run before never skips phase 1, reads its own registers before it
- * writes to them ({@link LastingSlot}), and uses no proposal number of an earlier run ({@link
- * SafetyRules#isUsed}).
+ * <p>A process that may have restarted takes three precautions:
+ *
+ * <ul>
+ *   <li>It always runs phase 1, even where a first attempt could otherwise skip it.
+ *   <li>If it keeps its Paxos state in the memories, it reads that state before it overwrites it
+ *       ({@link LastingSlot}).
+ *   <li>It uses no proposal number from before the restart ({@link SafetyRules#isUsed}).
+ * </ul>
  */
 abstract class SingleDecree implements Consensus {
   final ProcessContext process;

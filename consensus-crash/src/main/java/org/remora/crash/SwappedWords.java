@@ -5,8 +5,9 @@ import org.remora.memory.Memory;
 import org.remora.memory.Region;
 
 /**
- * Implements each consensus object of {@link AgreedWords} as a 64-bit word that is 0 at first. A
- * process proposes by compare-and-swap from 0 to its value, so the first proposal wins for good.
+ * Implements an array of one-shot consensus objects ({@link AgreedWords}) with compare-and-swap.
+ * Each object is one 64-bit word in a memory, and is 0 at first. A process proposes by
+ * compare-and-swap from 0 to its value, so the first proposal wins for good.
  */
 final class SwappedWords implements AgreedWords {
   private final Memory memory;

@@ -176,7 +176,9 @@ class HybridBenOrTest {
         .hasMessage("a graph needs at least one process");
     HybridInstance instance = HybridInstance.of(Instance.of(1), Neighbourhoods.complete(3));
     assertThatThrownBy(() -> instance.install(SimWorld.of(3, 2).build()))
-        .hasMessage("a graph of 3 processes does not fit a machine of 3 processes and 2 memories");
+        .hasMessage(
+            "the graph has 3 nodes and needs one process and one memory for each,"
+                + " but there are 3 processes and 2 memories");
     assertThatThrownBy(() -> instance.withRounds(0))
         .hasMessageContaining("their registers fit in one region");
     assertThatThrownBy(

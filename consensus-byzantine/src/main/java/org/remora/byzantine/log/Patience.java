@@ -5,8 +5,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 
 /**
- * The timeout after which this process votes to leave an epoch (a period with one leader). The
- * timer runs while one of these conditions holds:
+ * The timeout after which this process votes to leave an epoch (a period with one leader). In each
+ * epoch, a fixed set of f + 1 processes must sign the leader's entries. The timer runs while one of
+ * these conditions holds:
  *
  * <ul>
  *   <li>this process knows of something that is not decided here: a request, a proposal, or an
@@ -21,9 +22,10 @@ import org.remora.memory.Clock;
  * silent or ignore some requests, or another process may withhold its signature.
  *
  * <p>After half of the timeout the process tries to catch up by itself and sends its requests to
- * all others. After the whole timeout it votes to leave the epoch. The sets of signers repeat in a
- * cycle of epochs ({@link ActiveSets}). The timeout doubles with every such cycle that passes
- * without a decision.
+ * all others. After the whole timeout it votes to leave the epoch.
+ *
+ * <p>The set of signers changes from epoch to epoch, and rotates through all possible sets ({@link
+ * ActiveSets}). The timeout doubles after each full rotation without a decision.
  */
 final class Patience {
   private static final int DOUBLINGS_MAX = 10;

@@ -5,8 +5,9 @@ package org.remora.byzantine.log;
  * values, at most one takes effect.
  *
  * @param sender the replica or client
- * @param session the session of a client; 0 for a replica, which uses the same range of request
- *     numbers before and after a restart
+ * @param session the session of a client; 0 for a replica, which has no sessions. So a request from
+ *     before a restart of the replica and one from after it count as the same if their numbers are
+ *     equal
  * @param number the request's number in that session, from 1
  */
 record Place(int sender, long session, long number) {

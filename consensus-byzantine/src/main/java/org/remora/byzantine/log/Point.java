@@ -6,9 +6,10 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * Identifies a prefix of the log by its last index, its hash, and an epoch (a period with one
- * leader). Processes sign points. A point with the signatures of f + 1 processes is published in a
- * {@link Mark}.
+ * Identifies a prefix of the log, in the form in which processes sign it. A point consists of the
+ * last index of the prefix, its hash, and the epoch (a period with one leader) in which it is
+ * signed. The signatures of f + 1 processes over a point form a certificate. A process publishes
+ * its highest certificate in a register at every memory ({@link Mark}).
  */
 record Point(long epoch, long index, Value hash) {
   static final int BYTES = 2 * Long.BYTES + History.HASH_BYTES;

@@ -7,9 +7,9 @@ import org.remora.byzantine.log.History.Node;
 
 /**
  * Handles the entries that the current leader proposes, at a process that is not the leader. One
- * proposal is accepted for each index. Its entry is appended to the history (the prefix of the log)
- * that the proposal extends. If this process does not hold that history yet, the proposal waits
- * until the history arrives.
+ * proposal is accepted for each index. A proposal contains an entry, and names the prefix of the
+ * log that the entry extends. If this process holds that prefix, it appends the entry to it.
+ * Otherwise the proposal waits until the prefix arrives.
  */
 final class Proposals {
   private final Core core;

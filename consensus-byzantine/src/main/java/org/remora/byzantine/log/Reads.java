@@ -8,13 +8,14 @@ import org.remora.memory.Clock;
 import org.remora.memory.Value;
 
 /**
- * Serves linearizable reads. For each group of queries that arrive together, one {@link Look} finds
- * the highest log index that may have been decided. That search begins after the queries have
- * arrived. The queries are answered once this process has applied all entries up to that index.
+ * Serves linearizable reads. For each group of queries that arrive together, this process reads a
+ * majority of the memories ({@link Look}), to find the highest log index that may have been
+ * decided. It begins to read only after the queries have arrived. The queries are answered once
+ * this process has applied all entries up to that index.
  *
  * <p>A lying leader can write entries that will never be decided, so that the index is never
  * reached. Therefore, if an answer takes too long, or the leader's epoch ends, the queries are
- * ordered in the log like a command.
+ * appended to the log like commands.
  */
 final class Reads {
   private final Core core;

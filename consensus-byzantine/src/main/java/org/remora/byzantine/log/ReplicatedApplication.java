@@ -83,7 +83,7 @@ public final class ReplicatedApplication {
       ByzantineLog log, ProcessContext process, StateMachine machine, Consumer<Throwable> failed) {
     if (log.administrator() > 0 || log.predecessor().length() > 0) {
       throw new IllegalArgumentException(
-          "PBFT and Hybster do not support the settings administrator and predecessor");
+          "PBFT and Hybster do not support the settings 'administrator' and 'predecessor'");
     }
     this.log = log;
     clock = process.clock();

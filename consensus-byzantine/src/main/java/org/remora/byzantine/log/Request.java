@@ -5,18 +5,19 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * A request of a replica or a client to apply a command.
+ * A request to apply a command. Its sender is a replica or a client.
  *
  * @param client the sender: the number of a replica, or n + k for client k
- * @param run if the sender is a replica, a random number that it generated at its start. This
- *     number is needed because a restarted replica may reuse request numbers. If the sender is a
- *     client, the number of its session
+ * @param run distinguishes the sender's runs or sessions. A client puts the number of its session
+ *     here. A replica puts a random number here that it generated at its start, because it may
+ *     reuse request numbers after a restart
  * @param number the request's number among the requests of the replica or session, starting at 1; 0
  *     for a client's query that is not ordered in the log
- * @param answered a request number. The sender has received the answers to all requests with the
- *     same {@code run} up to that number, so those answers may be discarded
- * @param command if the sender is a replica, its command, or ⊥ for a request that takes a place in
- *     the log but does nothing. If the sender is a client, an {@link Operation}
+ * @param answered the request number up to which the sender has received all answers for this
+ *     {@code run}. Those answers may be discarded
+ * @param command the payload. A client sends an {@link Operation}. A replica sends a command for
+ *     the state machine, or ⊥ (no value) for a request that takes a place in the log but does
+ *     nothing
  * @param signature the sender's {@link RequestSignature} over the other fields. It is empty if the
  *     sender is the leader that makes the log entry, because that leader signs the whole entry
  */

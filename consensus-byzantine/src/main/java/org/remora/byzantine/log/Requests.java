@@ -23,10 +23,12 @@ import org.remora.memory.Value;
  * processes. If another sender's request is not decided in time, this process forwards it to the
  * leader.
  *
- * <p>The requests that arrive from one process or client may take {@link ByzantineLog#waitingBytes}
- * here; further ones are refused. A forwarded request counts for the process that forwards it, so
- * that its sender cannot make the leader refuse it. This process sends at most half as many bytes
- * ahead, and the next requests when earlier ones are applied.
+ * <p>Each other process and each client has a quota of {@link ByzantineLog#waitingBytes} bytes for
+ * the pending requests that arrive from it. Once the quota is full, further requests from that
+ * source are refused. A forwarded request is charged to the quota of the forwarding process. So the
+ * original sender cannot make the leader refuse the request by filling its own quota. This process
+ * keeps the requests that it has sent within half a quota, and sends more as earlier ones are
+ * applied.
  */
 final class Requests {
   private static final int SPREADS_APART_MAX = 16;

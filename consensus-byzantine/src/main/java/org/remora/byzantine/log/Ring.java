@@ -10,9 +10,11 @@ import org.remora.memory.Value;
 /**
  * Writes the leader's log entries into its ring buffer at every memory. At most one write is in
  * flight for each position of a ring buffer, even across changes of leader. Entries may therefore
- * queue up for a slow memory. A queued entry is dropped once a certificate covers it, because it is
- * then decided without this write. The certificate consists of f + 1 signatures, and must be stored
- * at a majority of the memories ({@link OwnMark}).
+ * queue up for a slow memory.
+ *
+ * <p>A queued entry is dropped once it is decided without this write. That is the case when f + 1
+ * processes have signed a prefix of the log that includes the entry, and their signatures are
+ * stored at a majority of the memories ({@link OwnMark}).
  */
 final class Ring {
   private final Core core;

@@ -1,8 +1,8 @@
 package org.remora.byzantine.log;
 
 /**
- * The rules that the log's safety rests on, each with its reason. A {@link BrokenRule} replaces
- * exactly one of them, and the checkers must detect the resulting violation.
+ * The safety rules of the Byzantine log, each with its reason. To test the checkers, a {@link
+ * BrokenRule} disables exactly one rule. The checkers must then detect a safety violation.
  */
 class Rules {
   /** No rule is broken. */

@@ -11,9 +11,11 @@ import org.remora.memory.Value;
  * Collects signatures over a prefix of the log until they form a certificate. In each epoch (a
  * period with one leader), a fixed set of f + 1 processes signs, and a certificate needs all of
  * them. The signatures are verified only when the certificate is made. For each log index, only the
- * first signature from each process counts. A signature is dropped if its index is far from the
- * last entry that is decided, certified or part of the epoch's initial prefix ({@link
- * Epoch#settled}).
+ * first signature from each process counts.
+ *
+ * <p>To bound memory use, signatures are kept only for indexes near {@link Epoch#settled}: from one
+ * length of the leader's ring buffer below that index to three lengths above it. An entry is
+ * settled if it is decided, has a certificate, or was carried over from earlier epochs.
  */
 final class Shares {
   private final Core core;

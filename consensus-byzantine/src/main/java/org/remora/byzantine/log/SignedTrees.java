@@ -16,8 +16,9 @@ import org.remora.memory.Value;
  * successful check are cached. Checking the next request of the same tree then computes one or two
  * hashes instead of the whole path.
  *
- * <p>All processes must reach the same result, so the result must not depend on the cache.
- * Therefore the part of a path that is not hashed again is still compared with the cached hashes.
+ * <p>All processes must reach the same result, so the result must not depend on the cache. So on a
+ * cache hit, the rest of the request's path must still equal the cached hashes. Otherwise a forged
+ * path would pass here, but fail at a process that has not cached the tree.
  */
 final class SignedTrees {
   private static final int REMEMBERED_MAX = 64;

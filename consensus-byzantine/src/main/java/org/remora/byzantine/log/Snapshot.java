@@ -12,8 +12,9 @@ import org.remora.memory.ValueWriter;
 
 /**
  * The replicated state after a log entry, in chunks of bounded size. The state consists of several
- * parts, and each chunk belongs to one part. The first byte of a chunk says whether it is the last
- * chunk of that part.
+ * parts: first the table of applied requests, then the parts that the application's state machine
+ * supplies. Each part is split into chunks. The first byte of a chunk says whether it is the last
+ * chunk of its part.
  */
 final class Snapshot {
   private static final int MORE = 0;

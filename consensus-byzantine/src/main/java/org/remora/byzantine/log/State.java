@@ -313,7 +313,9 @@ final class State {
       case QUESTION -> machine.query(operation.content());
       case COMMAND -> execute(index, operation.content());
       case END -> end(index, request.client() - log.processes(), operation.content());
-      case FETCH -> throw new MalformedValueException("a FETCH request must not appear in the log");
+      case FETCH ->
+          throw new MalformedValueException(
+              "the replicated log contains a client's FETCH request, which must bypass the log");
     };
   }
 
@@ -325,7 +327,8 @@ final class State {
   private Value end(long index, int client, Value content) {
     Successor next = Successor.decode(content);
     if (next == null || (client != log.administrator() && rules.endsForTheAdministrator())) {
-      throw new MalformedValueException("only the administrator can end the log");
+      throw new MalformedValueException(
+          "only the administrator can close the log permanently, and it must name a successor log");
     }
     successor = next;
     end = index;

@@ -5,10 +5,11 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * The log that continues with the final state of another log that has ended.
+ * Identifies the new log that starts from the final state of an ended log.
  *
- * @param identity the successor's {@link ByzantineLog#identity}, which covers its replicas, their
- *     keys, f and its unique name ({@link ByzantineLog#run})
+ * @param identity the successor's {@link ByzantineLog#identity}: a hash of its settings, which
+ *     include its replicas, their keys, f, and the unique name given in the setting {@link
+ *     ByzantineLog#run}
  * @param note tells clients where to find the successor
  */
 record Successor(Value identity, Value note) {

@@ -5,9 +5,9 @@ import org.remora.memory.Memory;
 import org.remora.memory.Value;
 
 /**
- * Sends memory writes that are tagged with the number of an epoch (a period with one leader). A
- * memory refuses such a write while the memory is in another epoch. Each write is repeated until it
- * takes effect or this process leaves the epoch.
+ * Sends memory writes that are tagged with the number of an epoch (a period with one leader). Each
+ * memory stores its current epoch number, and refuses a write whose tag differs from that number.
+ * Each write is repeated until it takes effect or this process leaves the epoch.
  */
 final class Tagged {
   private final Core core;

@@ -20,8 +20,8 @@ import org.remora.memory.Value;
  * Simulates a Byzantine replica that signs conflicting statements, for tests. Several copies of the
  * correct program, the twins, run on one process with the same key. They contradict each other as
  * leader, as co-signer of another leader's entries, and as sender of requests. Their writes and
- * messages may also be lost, late, damaged, or replaced by earlier ones, differently for each
- * memory and process.
+ * messages may also be dropped, delayed, corrupted, or replaced by earlier ones. Each receiving
+ * memory or process may see different faults.
  */
 final class Twin extends ForwardingProcess {
   /** The state that the twins of a process share. */

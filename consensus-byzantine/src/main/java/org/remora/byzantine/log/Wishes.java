@@ -10,9 +10,10 @@ import org.remora.memory.Value;
 
 /**
  * Handles the votes to move to a later epoch, that is, to another leader. Such a vote is called a
- * wish, and is sent to the memories. A memory moves to an epoch once it has wishes for that epoch
- * from f + 1 processes. This process stays in its current epoch until it sees that some memory has
- * moved on.
+ * wish, and is sent to the memories. Each memory stores a current epoch number, and refuses
+ * operations of other epochs. Once a memory has wishes for a later epoch from f + 1 processes, it
+ * raises its number to that epoch. This process stays in its current epoch until it sees a higher
+ * number at some memory.
  */
 final class Wishes {
   private final Core core;

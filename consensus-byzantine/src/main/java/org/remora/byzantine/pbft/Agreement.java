@@ -23,8 +23,8 @@ import org.remora.memory.Value;
 
 /**
  * PBFT at one replica, in the variant of [Castro, Liskov, TOCS 2002] that orders batches of
- * requests without signatures. Links authenticate their senders. A view change needs no signed
- * proof for a batch: instead, f + 1 processes must report that they accepted the batch.
+ * requests without signatures. Messages travel over authenticated channels. A view change needs no
+ * signed proof for a batch: instead, f + 1 replicas must report that they accepted the batch.
  *
  * <p>A view is a period with one leader. Below, v is the number of a view, and k is the index of a
  * batch. A quorum is more than (n + f) / 2 replicas.
@@ -42,7 +42,7 @@ import org.remora.memory.Value;
  *   when a request has waited too long at a replica, or f + 1 replicas want a higher view:
  *     the replica sends VIEW_CHANGE(v, prepared batches, accepted batches) to all
  *   the new leader sends NEW_VIEW(v, the VIEW_CHANGE messages of a quorum)
- *   every replica computes the initial batches of v from those messages
+ *   from those messages, every replica computes the batches that v carries over from earlier views
  *     ({@link ViewChange#beginning}), and orders these batches again
  * </pre>
  */

@@ -17,16 +17,16 @@ import org.remora.memory.ValueWriter;
  * A log replicated by PBFT. It uses message passing only, and tolerates f Byzantine replicas of n ≥
  * 3f + 1. It is made to be compared with a {@link ByzantineLog}: state machines, clients and
  * settings are the same. Use {@code ByzantineLog} where memories with permissions are available: it
- * tolerates as many faults with fewer replicas, and fewer delays.
+ * tolerates as many faults with fewer replicas, and fewer message delays per decision.
  *
  * <p>A replica that restarts without its state fetches the state from the others. But the replica
  * may contradict what it sent before. So it counts as one of the f faulty replicas until a stable
  * checkpoint covers every batch of requests that the replica had voted for. A stable checkpoint is
  * a state that a quorum of replicas has signed.
  *
- * @param log the settings, equal at all replicas and clients. {@link ByzantineLog#ring} is the
- *     number of batches that the leader orders at the same time. Further requests wait and share a
- *     batch
+ * @param log the settings, equal at all replicas and clients. PBFT has no ring buffer, and uses the
+ *     setting {@link ByzantineLog#ring} as the limit on the batches in flight. At that limit,
+ *     further requests wait and are combined into a later batch
  */
 public record Pbft(ByzantineLog log) {
   private static final Value NAME = Value.of("PBFT ".getBytes(StandardCharsets.US_ASCII));
@@ -41,11 +41,12 @@ public record Pbft(ByzantineLog log) {
   public Pbft {
     if (log.processes() < 3 * log.faults() + 1) {
       throw new IllegalArgumentException(
-          log.processes()
-              + " processes do not tolerate "
+          "without shared memory, tolerating f = "
               + log.faults()
-              + " Byzantine processes without shared memory: that needs n ≥ 3f + 1 = "
-              + (3 * log.faults() + 1));
+              + " Byzantine processes needs at least "
+              + (3 * log.faults() + 1)
+              + " processes (3f + 1), but there are only "
+              + log.processes());
     }
     ViewProtocol.checkNewView(
         log.processes(), Agreement.changeBytesMax(log), "a smaller entriesMax");
@@ -91,9 +92,9 @@ public record Pbft(ByzantineLog log) {
   ViewReplica join(ProcessContext process, StateMachine machine, Rules rules) {
     if (process.processes() != log.processes()) {
       throw new IllegalArgumentException(
-          "a log of "
+          "the log is configured for "
               + log.processes()
-              + " replicas cannot run on a machine of "
+              + " replicas, but the group has "
               + process.processes()
               + " processes");
     }

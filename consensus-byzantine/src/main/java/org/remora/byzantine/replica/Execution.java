@@ -23,8 +23,8 @@ import org.remora.memory.Value;
  * the state. If this replica lacks batches or a snapshot, this class fetches them from the other
  * replicas. The class has a message channel of its own.
  *
- * <p>A checkpoint is stable once a quorum of replicas has signed it. Then correct replicas have
- * that state, and nobody needs the messages about the batches up to the checkpoint.
+ * <p>A checkpoint is stable once a quorum of replicas has signed it. Then at least one correct
+ * replica has that state, and nobody needs the messages about the batches up to the checkpoint.
  */
 public final class Execution {
   private static final int CHANNEL = 2;

@@ -82,11 +82,11 @@ public abstract class ViewProtocol implements Execution.Protocol {
   public static void checkNewView(int changes, long changeBytes, String remedy) {
     if (changeBytes < 0 || changeBytes > MESSAGE_BYTES_MAX / changes - FRAME_BYTES) {
       throw new IllegalArgumentException(
-          "a new leader sends one message that contains the view changes of "
-              + changes
-              + " replicas. With these settings that message may have more than "
+          "with these settings, a new leader's NEW_VIEW message may exceed the limit of "
               + MESSAGE_BYTES_MAX
-              + " bytes, which is too long to send. Choose "
+              + " bytes, because it contains the VIEW_CHANGE messages of "
+              + changes
+              + " replicas. Choose "
               + remedy);
     }
   }

@@ -10,7 +10,8 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
- * One replica of a log that a {@link ViewProtocol} orders.
+ * One replica of a Byzantine log whose entries are ordered by a view-based protocol such as PBFT
+ * ({@link ViewProtocol}).
  *
  * <p>All methods may be called from any thread. Futures complete on the process's event loop.
  * Callbacks on them must be short and must not block on another future of this replica: that

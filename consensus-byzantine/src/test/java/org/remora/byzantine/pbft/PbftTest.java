@@ -170,7 +170,7 @@ class PbftTest {
   void threeReplicasDoNotTolerateALiar() {
     assertThatThrownBy(() -> new Pbft(ByzantineLog.of(0, 3)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("n ≥ 3f + 1 = 4");
+        .hasMessageContaining("needs at least 4 processes (3f + 1), but there are only 3");
   }
 
   @Test

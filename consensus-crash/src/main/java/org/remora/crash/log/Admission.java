@@ -7,13 +7,13 @@ import org.remora.memory.Run;
 /**
  * Decides when a starting replica may take part in the log. A replica with wrong settings could
  * diverge from the others. So it applies no entries, not even those on its own disk, until a
- * majority of the memories has accepted its settings.
+ * majority of all configured memories has accepted its settings.
  *
- * <p>That majority may be out of reach, because spare memories and memories that have left the log
- * need not run. The replica cannot exclude them yet: only the log says which memories are members.
- * So after {@link #WAIT_NANOS} a replica also starts if some memories have accepted its settings
- * and none has refused them. It leads only when a majority of the member memories has accepted its
- * settings.
+ * <p>That majority may be out of reach. Not every configured memory is a member of the log: spare
+ * memories and removed memories may be switched off. The replica cannot leave them out of the count
+ * yet, because only the log's entries say which memories are members. So after {@link #WAIT_NANOS}
+ * a replica also starts if some memories have accepted its settings and none has refused them. It
+ * leads only when a majority of the member memories has accepted its settings.
  */
 final class Admission {
   /** The replica, as far as this part needs it. */

@@ -118,7 +118,10 @@ final class Appends {
     }
     if (waitingForRoom.size() >= settings.queueCommands()) {
       core.overloaded(
-          result, settings.queueCommands() + " commands already wait for room in the session");
+          result,
+          "command rejected: the session has too many unanswered commands, and "
+              + settings.queueCommands()
+              + " more are already queued");
       return;
     }
     Waiting waiting = new Waiting(payload, result);
@@ -181,7 +184,10 @@ final class Appends {
     LocalSession.Pending added = session.add(kind, payload, result);
     if (added == null) {
       core.overloaded(
-          result, settings.sessionCommands() + " commands of the session are unanswered");
+          result,
+          "command rejected: the session has reached its limit of "
+              + settings.sessionCommands()
+              + " unanswered commands");
     } else {
       if (session.id != 0) {
         push(session, added);

@@ -1,15 +1,16 @@
 package org.remora.crash.log;
 
 /**
- * Records the claims of leaders about decisions. A claim (b, d) means that the leader with proposal
- * number b has reported all entries up to index d as decided.
+ * Lets a replica tell whether an entry that it reads from a memory is decided. For that, it records
+ * the leaders' claims about decisions. A claim (b, d) means that the leader with proposal number b
+ * has reported all entries up to index d as decided.
  *
  * <p>Given such a claim, a stored entry with index i ≤ d holds the decided batch of commands if its
  * proposal number is at least b. Proof: let b0 be the proposal number under which i was decided. If
- * leader b decided i, then b0 = b. Otherwise i was decided before that leader's term, and b0 is
- * less than b, because a leader's number exceeds the numbers of all decisions that it knew of. In
- * both cases b0 ≤ b. Every proposal for i under b0 or a higher number carries the batch decided
- * under b0.
+ * the claim's leader decided i itself, then b0 = b. Otherwise i was decided before that leader's
+ * term. Then b0 is less than b, because a leader's proposal number is higher than that of every
+ * decision it knew of. In both cases b0 ≤ b. Every proposal for i under b0 or a higher number
+ * carries the batch decided under b0.
  *
  * <p>A stored entry with a proposal number below b may hold a different batch: the leader may have
  * adopted a newer entry from another memory, and not yet have written it to this memory.

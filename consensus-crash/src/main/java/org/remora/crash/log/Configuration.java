@@ -14,19 +14,19 @@ import org.remora.memory.ValueWriter;
  * The members of a log: its replicas and its memories.
  *
  * <p>A memory that restarts without its contents is a new {@linkplain Memory#incarnation
- * incarnation}, and is not a member until an entry of the log adds it. A single entry replaces the
- * lost incarnation by the new one. After such a change, a majority of the old member memories need
- * not overlap with a majority of the new member memories. The change is safe anyway: the old
- * members decide that entry, and no later entry is proposed before that decision. So a leader that
- * decides later entries with the new members knows the log up to that entry, and needs nothing that
- * the lost memory held. A leader that acquires the write permission at a majority of the old
- * members finds the entry, and starts again with the new members.
+ * incarnation}, and is not a member until an entry of the log adds it. One log entry both removes
+ * the lost incarnation and adds the new one. After such a change, a majority of the old member
+ * memories need not overlap with a majority of the new member memories. The change is safe anyway:
+ * the old members decide that entry, and no later entry is proposed before that decision. So a
+ * leader that decides later entries with the new members knows the log up to that entry, and needs
+ * nothing that the lost memory held. A leader that acquires the write permission at a majority of
+ * the old members finds the entry, and starts again with the new members.
  *
  * @param index the index of the entry that set this configuration; 0 for the initial configuration.
  *     The configuration applies to all entries after this index
  * @param replicas the processes that replicate the state machine and may lead
- * @param memories the memories in use, including the memories that {@linkplain #deciding count
- *     towards a majority}
+ * @param memories the member memories, and the memories that have yet to join. Only the members
+ *     count towards a majority ({@link #deciding})
  * @param incarnations the incarnation of each memory that is a member, starting with memory 1; 0 if
  *     no incarnation of that memory is a member. Empty if memories never restart. Also empty before
  *     the log's first entry, which records the initial incarnations

@@ -11,20 +11,28 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * Detects replicas that diverge because a command failed at some replicas only. Every replica keeps
- * a running total: the number of failed commands, and a hash that identifies them. It reports each
- * change of its total to the others.
+ * Detects replicas that diverge because a command failed at some replicas only. A command fails if
+ * the state machine's {@code apply} throws. Every replica keeps a digest of all failed commands,
+ * called its total, which combines their count and a hash of their positions in the log. The
+ * replica reports each change of its total to the others, and remembers the last {@value
+ * #CHANGES_MAX} changes.
  *
  * <p>Suppose two replicas had equal totals before a command, and have different totals after it.
- * Then the command failed at only one of them. That replica stops, because it lacks the command's
- * effect. So all remaining replicas agree, and at least one remains. Only the first difference
- * counts, because a wrong state makes other commands fail later.
+ * Then the command failed at only one of them. The replica at which it failed stops, because it
+ * lacks the command's effect. So all remaining replicas agree, and at least one remains. Only the
+ * first difference counts, because a wrong state makes other commands fail later.
  *
- * <p>Only the fact of a failure is compared. A state machine that gives different results, or whose
- * failed command has changed the state, is not detected. A difference at a command also goes
- * undetected in two more cases: the total has changed more than {@value #CHANGES_MAX} times since
- * that command, or all other replicas that remembered the total at that command have crashed. A
- * replica does not take back the answers that it gave before it learned of the difference.
+ * <p>Replicas compare only whether a command failed. So these cases go undetected:
+ *
+ * <ul>
+ *   <li>The state machine gives different results at different replicas.
+ *   <li>A command changes the state before it fails.
+ *   <li>The total has changed more than {@value #CHANGES_MAX} times since the command at which the
+ *       replicas differ.
+ *   <li>All other replicas that remembered their total at that command have crashed.
+ * </ul>
+ *
+ * <p>A replica does not take back the answers that it gave before it learned of the difference.
  */
 final class Failures {
   /** The replica, as far as this part needs it. */
@@ -184,7 +192,8 @@ final class Failures {
       changes.put(reader.takeLong(), reader.takeLong());
     }
     if (changes.isEmpty()) {
-      throw new MalformedValueException("the totals of failed commands are missing");
+      throw new MalformedValueException(
+          "a malformed snapshot: its section on failed commands is empty");
     }
     return changes;
   }

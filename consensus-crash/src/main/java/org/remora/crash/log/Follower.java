@@ -10,8 +10,9 @@ import org.remora.memory.Value;
  * Learns decided entries while this replica does not lead. It polls one memory, called its home,
  * starting at the first index that it has not learned. It polls often while new entries arrive, and
  * less often while the log is idle. The follower switches to another memory if its home is silent,
- * or lacks entries that a leader has reported as decided. {@link Claims} shows which entries are
- * decided; one register of one memory is enough for that.
+ * or lacks entries that a leader has reported as decided. One memory is enough, because the
+ * follower can tell that an entry is decided from the entry's proposal number and the leaders'
+ * reports. The class {@link Claims} has the proof.
  *
  * <p>A memory stores entries in a ring buffer. If a later entry has overwritten the entry that this
  * replica needs next, the replica has fallen behind. It then fetches the missing entries from

@@ -6,23 +6,25 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 
 /**
- * The format versions of everything that the log writes. Release 0.1 writes version 1, and so does
- * this release. Release 0.1 had no field for a version. So the version is stored in the unused high
- * bits of another field, as listed below. These bits hold the version minus 1, and are therefore 0
- * in version 1.
+ * The format versions of everything that the log writes. This release writes version 1, which is
+ * the format of release 0.1. That format has no separate field for a version. So the version is
+ * stored in the unused high bits of another field, as listed below. These bits hold the version
+ * minus 1, and are therefore 0 in version 1.
  *
  * <pre>
  *   entry      the first byte of its index
- *   promise    the first byte of its field "from"
+ *   promise    the first byte of the log index in it ({@link Promise#from})
  *   snapshot   the first byte of its configuration's index
- *   command    the high 3 bits of its kind; this covers the payload of the log's own commands, too
+ *   command    the high 3 bits of its kind. For the log's internal commands, such as a change of
+ *              members, this is also the version of the payload
  *   message    the high 3 bits of its kind
  * </pre>
  *
  * <p>A replica reports a version or a kind that it does not know. If that version or kind is in a
  * message, the replica ignores the message. If it is in an entry or a promise, the replica stops,
- * because it cannot obey what it cannot read. Release 0.1 misreads the version bits of a newer
- * entry or promise as a very high index, and writes nothing.
+ * because it cannot obey what it cannot read. Release 0.1 does not know the version bits, and
+ * misreads those of a newer entry or promise as a very high index. It then writes nothing, so it
+ * does not damage the log.
  *
  * <p>So a release may write a newer version, or another kind of command, only when all members know
  * it. Either one release learns to read the new format and the next release writes it, or an

@@ -12,33 +12,35 @@ import org.slf4j.LoggerFactory;
 /**
  * Uses the replicas' own state to continue the log after a majority of the memories have lost their
  * contents. A memory that restarts empty counts as a different memory, called a new incarnation.
- * The log names the incarnations that may store its entries; below, these are its members.
+ * The log names the incarnations that may store its entries; below, these are its member memories.
  *
- * <p>After such a loss, too few of the old members are left to decide anything, and decided entries
- * may be in no memory. But a command is answered only by a replica that has applied it. So all
- * replicas together know every answered command, if none of them has lost its state. The replica
- * that the leader detector names, called the founder, collects that knowledge:
+ * <p>After such a loss, too few of the old member memories are left to decide anything, and decided
+ * entries may be in no memory. But a command is acknowledged to a client only by a replica that has
+ * applied it. So all replicas together know every acknowledged command, if none of them has lost
+ * its state. The replica that the leader detector names, called the founder, collects that
+ * knowledge:
  *
  * <pre>
  * 1. the founder asks every other replica to join its attempt, with proposal number b (Gather)
- * 2. a replica joins if it sees the loss too and has not answered a higher proposal number:
+ * 2. a replica joins if it sees the loss too and has not joined under a higher proposal number:
  *      it ends its own attempt, learns no more entries from the memories,
  *      and reports its last entry (Gathered)
  * 3. replicas that are behind fetch the missing entries, until all have the same last entry M
  * 4. when all replicas have reported M for b, and none has lost its state:
  *      the founder acquires the write permission at a majority of the present incarnations,
- *      and proposes an entry M + 1 that makes the present incarnations the members
+ *      and proposes an entry M + 1 that makes the present incarnations the member memories
  * </pre>
  *
- * <p>Why this is safe. No answered command is after M: the old members decide nothing more, and a
- * replica that has joined learns only entries that another replica knows. Entries after M that the
- * memories still hold were never applied, so they may be left out.
+ * <p>Why this is safe. Every acknowledged command has an index of at most M: the old member
+ * memories decide nothing more, and a replica that has joined learns only entries that another
+ * replica knows. Entries after M that the memories still hold were never applied, so they may be
+ * left out.
  *
- * <p>Two founders cannot continue the log differently at M + 1. Each needs the answer of the other,
- * and a replica that answers ends its own attempt. It does not matter whether entries written by
- * that attempt are found later, because nobody has acted on them. If the founder crashes after
- * entry M + 1 was decided, the next leader need not ask anybody: a majority of the present
- * incarnations holds that entry, which names the members (see {@link Term}).
+ * <p>Two founders cannot continue the log differently at M + 1. Each needs the other to join its
+ * attempt, and a replica that joins ends its own attempt. It does not matter whether entries
+ * written by that attempt are found later, because nobody has acted on them. If the founder crashes
+ * after entry M + 1 was decided, the next leader need not ask anybody: a majority of the present
+ * incarnations holds that entry, which names the member memories (see {@link Term}).
  */
 final class Founding {
   /** The replica, as far as this part needs it. */
@@ -207,11 +209,10 @@ final class Founding {
     } else if (!told && now - leavesSince >= WHOLE_NANOS) {
       told = true;
       LOG.warn(
-          "replica {}: replicas were added to this group, so it must have had a log."
-              + " But no memory or"
-              + " replica reports that log. Start a replica that still has its store."
-              + " To begin an empty log, run: remora client"
-              + " accept-loss",
+          "replica {} cannot find this group's log: no memory or replica reports it. A log must"
+              + " have existed, because replicas were added to the group. Start a replica that"
+              + " still has its store on disk. To begin an empty log instead, run:"
+              + " remora client accept-loss",
           core.process().self());
     }
     return false;
@@ -248,9 +249,9 @@ final class Founding {
     if (!joined) {
       joined = true;
       LOG.warn(
-          "replica {}: a majority of the memories {} has lost its contents. The log "
-              + "will continue from the state that the replicas hold, once all of the "
-              + "replicas {} agree",
+          "replica {}: a majority of the memories (out of {}) has lost its contents. The log "
+              + "will continue from the state that the replicas hold, once the replicas {} "
+              + "are all running and have caught up with each other",
           core.process().self(),
           core.configuration().deciding(),
           core.configuration().replicas());
@@ -311,8 +312,8 @@ final class Founding {
             });
     if (!silent.isEmpty()) {
       LOG.warn(
-          "replica {}: the log waits for replicas {}, which may know commands that no other"
-              + " replica knows. Start those replicas, with their stores if they have any",
+          "replica {}: the log waits for replicas {}, which may hold the only copy of some"
+              + " commands. Start those replicas, each with its store on disk if it has one",
           core.process().self(),
           silent);
     } else if (!restarted.isEmpty()) {

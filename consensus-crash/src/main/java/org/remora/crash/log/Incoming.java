@@ -90,7 +90,7 @@ final class Incoming {
         at += Integer.BYTES;
         if (missing < -1) {
           throw new MalformedValueException(
-              "a part of the snapshot has an invalid length: " + missing);
+              "the length field of a part of the snapshot has the invalid value " + missing);
         }
         if (missing <= 0) {
           add(missing == 0 ? Value.EMPTY : Value.BOTTOM);

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
 /**
- * Holds the pending commands of one client session: this replica was asked to append them, and has
- * not yet seen them applied. The commands are sent repeatedly until they are applied.
+ * Holds the pending commands of one client session. A command is pending if it was submitted at
+ * this replica, and this replica has not yet seen it applied. Pending commands are resent to the
+ * leader until they are applied.
  */
 final class LocalSession {
   private final int commandsMax;

@@ -22,13 +22,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica of the log, on its process's event loop. It holds the state learned so far, and
- * dispatches messages. While the replica leads, it also holds the current {@link Term}. {@link
- * Appends} and {@link Reads} hold the pending requests. Such helper classes see this class only
- * through small interfaces ({@link LogContext}).
+ * Implements one replica of the log, and runs on the event loop of its process. It holds the state
+ * learned so far, and dispatches messages. While the replica leads, it also holds the current
+ * {@link Term}. The helper classes {@link Appends} and {@link Reads} hold the pending requests.
+ * Helper classes see this class only through small interfaces ({@link LogContext}).
  *
- * <p>New decisions come from one source at a time. While this replica has a term, they come from
- * that term. Otherwise they come from the {@link Follower} and from state transfers.
+ * <p>New decisions come from one source at a time. While this replica leads, they come from its own
+ * term. Otherwise its {@link Follower} object reads them from a memory, or another replica sends
+ * them.
  */
 final class LogCore
     implements Admission.Owner,
@@ -1083,7 +1084,7 @@ final class LogCore
   }
 
   static String endOf(Throwable why) {
-    return "its process has ended: " + UserMachine.text(why);
+    return "the replica's process has ended: " + UserMachine.text(why);
   }
 
   /** Drains: rejects new commands, waits a bounded time for pending ones, and closes. */

@@ -8,8 +8,8 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The messages between replicas. Safety depends on only one part of their content: the statements
- * about which entries are decided ({@link Claims}).
+ * The messages between replicas. Safety depends on only one part of their content: the claims that
+ * entries are decided ({@link Claims}).
  */
 sealed interface LogMessage {
   /**

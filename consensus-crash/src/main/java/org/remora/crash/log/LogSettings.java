@@ -5,16 +5,16 @@ import java.util.Objects;
 /**
  * The settings of a log. All its replicas must have the same settings, except for the timing.
  *
- * @param number the number of the log, from 1, unique on its machine among logs and instances of
- *     consensus. The ids of the log's memory region and message channel are derived from this
- *     number
+ * @param number the number of the log, from 1. No other log or consensus instance that uses the
+ *     same processes and memories may have this number. The ids of the log's memory region and
+ *     message channel are derived from this number
  * @param ring R: the minimum number of recent entries that the ring buffer of a memory holds. A
  *     replica that lags by more entries may need a snapshot
  * @param window W: the maximum number of entries that the leader has proposed but not yet decided;
  *     must not exceed R
- * @param partialEntries the number of undecided entries at which the leader stops proposing partly
- *     filled entries. Commands then wait until they fill a whole entry, or until fewer entries are
- *     undecided
+ * @param partialEntries controls batching: an entry holds a batch of commands. While this many
+ *     entries are undecided, the leader proposes only full entries. Commands then wait until they
+ *     fill an entry, or until fewer entries are undecided
  * @param entryBytes the largest size of an entry, with its commands and their headers; a command
  *     has at most {@link #commandBytes}
  * @param queueCommands how many commands may wait at the leader for room in the window; if the
@@ -28,9 +28,9 @@ import java.util.Objects;
  *     snapshot are in flight at once
  * @param snapshotBytesMax the largest snapshot that a replica accepts
  * @param timing the intervals and timeouts
- * @param processes how many processes of the machine have a slot in the log's region, from process
- *     1 on; 0 for all. Another process gets a slot when it becomes a replica ({@link
- *     Replica#change}); even then, this setting keeps the value that the log began with
+ * @param processes processes 1 to this number get space in the log's memory region from the start;
+ *     0 means all processes. Any other process gets space when it becomes a replica ({@link
+ *     Replica#change}). Adding a replica does not change this setting
  */
 public record LogSettings(
     int number,

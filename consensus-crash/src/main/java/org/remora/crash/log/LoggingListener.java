@@ -42,7 +42,7 @@ public final class LoggingListener implements ReplicaListener {
   @Override
   public void configurationChanged(Configuration configuration) {
     LOG.info(
-        "replica {}: members are replicas {} and memories {} from entry {} on",
+        "replica {}: the group consists of replicas {} and memories {}, from log entry {} on",
         self,
         configuration.replicas(),
         configuration.deciding(),
@@ -78,8 +78,8 @@ public final class LoggingListener implements ReplicaListener {
   @Override
   public void leftBehind(int replica, long applied) {
     LOG.warn(
-        "replica {} no longer waits for replica {}, which was at entry {} and may "
-            + "have crashed. The lagging replica may need a snapshot to catch up",
+        "replica {} no longer keeps old entries for replica {}, which was at entry {} and may "
+            + "have crashed. If it returns, it may need a snapshot to catch up",
         self,
         replica,
         applied);
@@ -104,7 +104,8 @@ public final class LoggingListener implements ReplicaListener {
     if (why.isEmpty()) {
       LOG.info("replica {} writes to its store again", self);
     } else {
-      LOG.warn("replica {} cannot write to its store, and yields leadership: {}", self, why);
+      LOG.warn(
+          "replica {} cannot write to its store on disk, and yields leadership: {}", self, why);
     }
   }
 

@@ -10,10 +10,10 @@ import java.util.Objects;
  *
  * @param loss what was lost
  * @param replicas the member replicas
- * @param entries the index of the last log entry in each process's state, starting with process 1;
- *     −1 for a process that did not answer or is not a member
- * @param incomplete the replicas that have restarted and may have lost their most recent entries:
- *     they may have answered commands that no other replica knows
+ * @param entries for each process, the index of the last log entry in its state; element 0 is for
+ *     process 1. The index is −1 if the process did not answer or is not a member
+ * @param incomplete the replicas that have restarted and may have lost their most recent entries.
+ *     They may have acknowledged commands to clients that no other replica knows
  * @param emptiedMemories the memories that have lost their contents
  * @param silentMemories the other memories that did not answer
  */

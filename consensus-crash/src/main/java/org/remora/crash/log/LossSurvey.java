@@ -9,10 +9,11 @@ import org.remora.memory.Outcome;
 import org.remora.memory.ProcessSet;
 
 /**
- * Collects the data for a {@link LossReport}: asks every replica for its last entry, and checks
- * which memories answer. Unlike {@link Survey} it needs no leader. It changes nothing at the
- * replicas or memories. If a report is requested while a survey is running, the caller gets the
- * result of that survey.
+ * Finds out how much of the log is left, for example after a majority of the memories has lost its
+ * contents. It asks every replica for its last entry, and checks which memories answer. The result
+ * is a {@link LossReport}. Unlike the log's ordinary status query ({@link Survey}), this survey
+ * needs no leader. It changes nothing at the replicas or memories. If a report is requested while a
+ * survey is running, the caller gets the result of that survey.
  */
 final class LossSurvey {
   /**

@@ -14,10 +14,9 @@ import org.remora.memory.Value;
  * different memory, called a new incarnation. For each memory, this class connects to the
  * incarnation that the log lists as a member.
  *
- * <p>Where memories can restart without their contents, the log's first entry names the
- * incarnations that the log begins with. Later entries name each incarnation that replaces another.
- * A process that has not learned the first entry uses the incarnations that answer, until it finds
- * that entry.
+ * <p>If memories can restart without their contents, the log's first entry names the incarnations
+ * that the log begins with. Later entries name each incarnation that replaces another. Until a
+ * replica has learned the first entry, it uses whichever incarnations answer.
  */
 final class Memories {
   private final Stream.Owner core;

@@ -7,12 +7,13 @@ import org.remora.memory.Value;
  * Chooses which replicas the leader notifies of a decision at once. These are the replicas that
  * have sent it a command and wait for the result. They get the decided entries in a message, and so
  * can answer their clients without reading a memory. The other replicas are notified later, so that
- * they do not compete with them for the processor. This class affects only speed: if a notification
- * is lost, the replica reads a memory instead.
+ * they do not compete with the waiting replicas for CPU time. This class affects only speed: if a
+ * notification is lost, the replica reads a memory instead.
  *
- * <p>Commands are numbered in the order in which they enter the leader's queue, which is the order
- * in which they get into entries. If the leader puts a command of its own ahead of the queued
- * commands, a replica may be notified one entry too early.
+ * <p>To know which entry holds a replica's command, this class numbers the commands as they enter
+ * the leader's queue. They get into entries in the same order. If the leader puts a command of its
+ * own ahead of the queued commands, a replica may be notified one entry too early. That costs only
+ * time.
  */
 final class News {
   /**
