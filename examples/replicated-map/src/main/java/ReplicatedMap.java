@@ -71,7 +71,7 @@ record ReplicatedMap(Map<String, String> map) implements StateMachine {
     try {
       replica.read(Value.of("")).get(300, SECONDS);
     } catch (TimeoutException e) {
-      System.err.println("gave up: start replicas 1, 2 and 3 with the same directory and secret");
+      System.err.println("timed out: start replicas 1, 2 and 3 with the same directory and secret");
       System.exit(1);
     }
     System.out.println("ready: type KEY=VALUE to write, or KEY to read");

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An atomic register that many processes read and write, kept on a majority of memories that may
- * crash (m ≥ 2·f_M + 1) [ABD; ABGMZ19, section 4.1].
+ * crash [ABD; ABGMZ19, section 4.1]. To tolerate f crashed memories, it needs at least 2f + 1
+ * memories.
  *
  * <p>Each written value gets a <em>stamp</em>, a logical timestamp that orders the writes. A memory
  * cannot compare stamps, so it could not stop an older write from overwriting a newer write. Each
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Both operations first read all slots on a majority of the memories, to find the pair with the
  * highest stamp. A write then stores its value, with a higher stamp, in the process's own slot on a
- * majority. A read instead copies the pair that it found into that slot, and then returns the
- * value.
+ * majority. A read instead copies the pair that it found into the process's own slot on a majority,
+ * and then returns the value.
  *
  * <p>A restarted process continues with its slot. Before its first write to a memory, the process
  * reads its slot there, so that it never replaces the stored pair by a lower pair. The process may
@@ -30,9 +31,9 @@ import org.jspecify.annotations.Nullable;
  * lost its contents cannot detect that, and must not use the register.
  *
  * <p>For crash faults only: a Byzantine process could use any stamp. Operations are queued and run
- * one after the other. Each takes 4 delays, but a read takes only 2 if it finds the highest pair on
- * a majority already. The first write to the slot takes 2 more delays, unless the process is known
- * not to have run before. Used on the event loop only.
+ * one after the other. Each takes two round trips (4 network delays), but a read takes only one if
+ * it finds the highest pair on a majority already. The first write to the slot takes one more round
+ * trip, unless the process is known not to have run before. Used on the event loop only.
  */
 public class AtomicRegister {
   private static final int STAMP_BYTES = Long.BYTES + Integer.BYTES;

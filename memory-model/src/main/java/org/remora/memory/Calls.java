@@ -8,8 +8,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a task from another thread on a process's event loop, and returns its result as a future. If
- * the process ends first, the future fails, so that no caller waits forever. Thread-safe.
+ * Lets any thread submit a task to a process's event loop, and get the result as a future. If the
+ * process ends first, the future fails, so that no caller waits forever. Thread-safe.
  */
 public final class Calls {
   private final ProcessContext process;

@@ -2,9 +2,9 @@ package org.remora.memory;
 
 /**
  * Says whether a process has run before, as far as the backend knows. A process that restarts with
- * the same process number has lost its state, but its writes to memories and its promises to other
- * processes remain. A restarted process must therefore not behave as if it took part for the first
- * time.
+ * the same process number has lost its state. But its earlier writes are still in the memories, and
+ * other processes still rely on its earlier promises. A restarted process must therefore not behave
+ * as if it took part for the first time.
  */
 public enum EarlierRuns {
   /**

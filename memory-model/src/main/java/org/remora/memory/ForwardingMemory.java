@@ -4,10 +4,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of a memory that forwards every call to another client, unless a subclass overrides the
- * method. {@link ForwardingProcess} does the same for a process. {@link #readRangeFrom} calls
- * {@link #readRange} of this client, so that a subclass sees every read. Used on the event loop
- * only.
+ * A wrapper that delegates every call to another {@link Memory}, unless a subclass overrides the
+ * method. The exception is {@link #readRangeFrom}: it calls the wrapper's own {@link #readRange},
+ * so that a subclass sees every read. {@link ForwardingProcess} is the same kind of wrapper for a
+ * process. Used on the event loop only.
  */
 public class ForwardingMemory implements Memory {
   /** The client to which this one forwards. */

@@ -12,13 +12,14 @@ import org.jspecify.annotations.Nullable;
  * the register on purpose, or it has crashed or lost its permission in the middle of a write. Such
  * an interrupted write was never acknowledged.
  *
- * <p>So a register that is being overwritten may read as ⊥ although its old value was acknowledged,
- * and may stay ⊥ forever. If an algorithm's safety needs the old value until the new one is
- * acknowledged, the algorithm must use an {@link OwnSlot}.
+ * <p>An overwrite can tear a register whose old value was acknowledged. That register may then read
+ * as ⊥, and stays ⊥ forever if the write never finishes. If an algorithm's safety needs the old
+ * value until the new one is acknowledged, the algorithm must use an {@link OwnSlot}, which writes
+ * two registers alternately.
  *
- * <p>The regions of the underlying memory must come from {@link #framed}, which adds room for the
- * frames. Regions of 8-byte words need no frames, because such words are never torn. Used on the
- * event loop only.
+ * <p>Define the regions of the underlying memory with the descriptors returned by {@link #framed},
+ * which adds room for the frames. Regions of 8-byte words need no frames, because such words are
+ * never torn. Used on the event loop only.
  */
 public final class FramedMemory implements Memory {
   private final Memory memory;

@@ -3,8 +3,9 @@ package org.remora.memory;
 import java.util.Optional;
 
 /**
- * A running memory host, over any transport. An application controls a memory through this
- * interface, just as it controls a process through a {@link Node}. Thread-safe.
+ * A running server that holds one memory and serves it to processes, over any transport. Through
+ * this interface an application defines regions in the memory, checks whether the server has
+ * failed, and stops it. Thread-safe.
  */
 public interface Host extends AutoCloseable {
   /** The number of the memory, from 1. */

@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * operation in flight at this memory has ended. If the memory never answers, those operations never
  * start.
  *
- * <p>An operation that ends as {@link Outcome#UNKNOWN} is submitted again. That is harmless: the
- * first submission can no longer take effect, and no other operation of this process is in flight
- * at this memory.
+ * <p>An operation that ends as {@link Outcome#UNKNOWN} is submitted again. That outcome means that
+ * the first submission has either taken effect already or never will. So it cannot take effect
+ * late. Repeating it is harmless, because no other operation of this process is in flight at this
+ * memory.
  *
  * <p>Used on the event loop only.
  */
@@ -111,7 +112,7 @@ public final class Lane {
   private void occupy() {
     if (inFlight) {
       throw new IllegalStateException(
-          "a lane runs one operation at a time, but another is still in flight at "
+          "cannot start an operation: the previous one of this Lane is still in flight at "
               + "memory "
               + number());
     }

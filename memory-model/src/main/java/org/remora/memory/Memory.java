@@ -14,11 +14,12 @@ import org.jspecify.annotations.Nullable;
  * memory, not even one that was in flight.
  *
  * <p>Concurrent operations take effect in any order, even two of the same process. To enforce an
- * order, wait for the completion ({@link Lane}).
+ * order, wait for the completion of one operation before you submit the next. The class {@link
+ * Lane} helps with that.
  *
  * <p>The methods throw {@link IllegalArgumentException} or {@link IndexOutOfBoundsException} for a
  * register that the region does not have or a value that the register cannot hold, before anything
- * is sent. They are called on the event loop only.
+ * is sent. Call the methods on the event loop only.
  */
 public interface Memory {
   /** The number of this memory, from 1. */
@@ -102,7 +103,10 @@ public interface Memory {
    */
   default void wish(Region region, long epoch, WordCompletion completion) {
     throw new UnsupportedOperationException(
-        "memory " + number() + " does not support regions with the policy LegalChange.Fenced");
+        "memory "
+            + number()
+            + " does not support regions that check the epoch of each operation"
+            + " (LegalChange.Fenced): test supportsFences() before this call");
   }
 
   /**
@@ -116,7 +120,10 @@ public interface Memory {
    */
   default Memory at(long epoch) {
     throw new UnsupportedOperationException(
-        "memory " + number() + " does not support regions with the policy LegalChange.Fenced");
+        "memory "
+            + number()
+            + " does not support regions that check the epoch of each operation"
+            + " (LegalChange.Fenced): test supportsFences() before this call");
   }
 
   /** Whether this memory offers {@link #wish} and {@link #at}. */

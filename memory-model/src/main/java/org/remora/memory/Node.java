@@ -4,8 +4,9 @@ import java.util.Optional;
 
 /**
  * One running process of a group, over any transport. A node is a {@link ProcessContext}, so an
- * algorithm can run on it. A node is also a {@link Machine} with only this process, so the
- * algorithm's memory regions can be defined through it. Thread-safe.
+ * algorithm can run on it. A node also implements {@link Machine}, the interface through which the
+ * algorithm's memory regions are defined. That interface gives access to no process but this one.
+ * Thread-safe.
  */
 public interface Node extends ProcessContext, Machine, AutoCloseable {
   /**

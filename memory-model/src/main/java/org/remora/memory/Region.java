@@ -6,15 +6,16 @@ import java.util.function.Function;
 /**
  * Describes a region: a named set of registers in one memory that share one permission. The
  * memory's host defines the region from this descriptor. A process passes the same descriptor to
- * the operations of {@link Memory} to address the region. For an operation, the host uses only the
- * {@link #id} and does not trust the other fields.
+ * the operations of {@link Memory} to address the region. When the host executes an operation, it
+ * looks the region up by {@link #id} and uses its own stored definition. It does not trust the
+ * other fields of the process's descriptor.
  *
  * @param id the number of the region, unique in its memory, at least 0, and small: hosts keep an
  *     array of regions
  * @param name the region's name in traces
  * @param registers the number of registers, numbered from 0
  * @param registerBytes the largest content of one register, in bytes
- * @param words whether every register is one word of 8 bytes, which starts at 0 and supports
+ * @param words true if every register is a 64-bit number that starts at 0 and supports
  *     compare-and-swap
  * @param initial the permission at the start
  * @param legalChange the policy that decides on changes of the permission
@@ -54,7 +55,7 @@ public record Region(
     }
     if (words && registerBytes != Long.BYTES) {
       throw new IllegalArgumentException(
-          "a region of words needs registers of 8 bytes, not " + registerBytes);
+          "a region for atomic 64-bit words needs 8-byte registers, not " + registerBytes);
     }
     if (legalChange instanceof LegalChange.Fenced fence && registers % fence.processes() != 0) {
       throw new IllegalArgumentException(
@@ -122,7 +123,9 @@ public record Region(
   public void checkFenced() {
     if (!(legalChange instanceof LegalChange.Fenced)) {
       throw new IllegalArgumentException(
-          "region " + name + " does not have the policy LegalChange.Fenced");
+          "this operation needs a region with the permission policy LegalChange.Fenced, but region "
+              + name
+              + " has another policy");
     }
   }
 

@@ -3,29 +3,32 @@ package org.remora.memory;
 import java.util.Comparator;
 
 /**
- * One run of a process, from its start to its end. Two runs of one process must never work at the
+ * Identifies one run of a process, which lasts from a start of the process to its end. This <em>run
+ * id</em> consists of an epoch and a session number. Two runs of one process must never work at the
  * same time. Permissions name processes, not runs, so they cannot enforce this rule: an older run
  * that was only paused could still write with the rights of the newer run. The hosts that serve the
  * memories enforce the rule as follows.
  *
- * <p><b>Order.</b> Runs are ordered by {@link #epoch}, then by {@link #session}, which is generated
- * at random once per run. So the order is total, the same at every host, and valid even if clocks
- * are wrong. "Larger" and "smaller" below refer to this order.
+ * <p><b>Order.</b> Run ids are ordered by {@link #epoch}, then by {@link #session}, which is
+ * generated at random once per run. So the order is total, the same at every host, and valid even
+ * if clocks are wrong. "Larger" and "smaller" below refer to this order.
  *
- * <p><b>Fence.</b> For each process, a host remembers the largest run that the host has admitted,
- * and refuses every smaller run from then on. The host records the run before it confirms the
- * connection to the process; a durable host records the run in its journal file. So no smaller run
- * can disturb what a run has done at a host, as long as the host keeps the memory's contents. A
- * host that has lost the contents has forgotten the run as well. But that host then reports a new
- * incarnation number, which tells every process that the old contents are gone.
+ * <p><b>Fence.</b> For each process, a host remembers the largest run id that it has admitted, and
+ * refuses every smaller id from then on. The host records the id before it confirms the connection
+ * to the process; a durable host records the id in its journal file. So a run with a smaller id
+ * cannot disturb what the admitted run has done at a host, as long as the host keeps the memory's
+ * contents. A host that has lost the contents has forgotten the id as well. But that host then
+ * reports a new incarnation number, which tells every process that the old contents are gone.
  *
- * <p><b>Choice of the epoch.</b> A process that starts takes the wall clock as its epoch. It sends
- * no operation and no message until more than half of the memories have admitted it, or {@link
- * #SETTLING_NANOS} have passed. If a host refuses the run during this wait, the host replies with
- * the epoch that it has recorded. The process then takes a larger epoch and connects to all hosts
- * again. That is safe because the run has had no effect yet: it might as well have been started at
- * that moment. After the wait the epoch stays fixed, and a refusal means that a newer run was
- * started. The refused run then ends.
+ * <p><b>Choice of the epoch.</b> A process that starts takes the wall clock as its epoch. It then
+ * waits until more than half of the hosts have admitted its run id, but at most for {@link
+ * #SETTLING_NANOS}. During this wait it sends no operation and no message. If a host refuses the id
+ * during this wait, the host replies with the epoch that it has recorded. The process then takes a
+ * larger epoch and connects to all hosts again. That is safe because the run has had no effect yet,
+ * so changing its id is the same as starting a new run. After the wait the epoch stays fixed, and a
+ * refusal means that a newer run was started. The refused run then ends.
+ *
+ * <p>Three cases show why this works:
  *
  * <ul>
  *   <li>Suppose that the clock was set back. More than half of the hosts knew the previous run, and
@@ -34,11 +37,12 @@ import java.util.Comparator;
  *       smaller epoch. Then the newer run ends, and can be started again. The two runs never both
  *       continue.)
  *   <li>Suppose that two runs start at once. Each may choose a larger epoch than the other while
- *       neither has begun to send. The largest run that was ever chosen is refused by no host, and
- *       a process gives up a run only for a larger run. So exactly one of the two runs continues.
+ *       neither has begun to send. No host refuses the largest id that was ever chosen, and a run
+ *       changes its id or ends only because of a larger id. So exactly one of the two runs
+ *       continues.
  *   <li>A host that the newer run has not reached yet still serves the older one. Algorithms rely
- *       on a majority of the memories, and every majority that has answered the newer run contains
- *       a host that refuses the older one.
+ *       on a majority of the hosts, and every majority that has answered the newer run contains a
+ *       host that refuses the older one.
  * </ul>
  *
  * @param epoch a number larger than the epoch of every previous run; 0 if the process runs an old

@@ -3,8 +3,8 @@ package org.remora.memory;
 import java.nio.ByteBuffer;
 
 /**
- * Builds a {@link Value} field by field, big-endian: the writing half of every codec. Not
- * thread-safe.
+ * Builds a {@link Value} field by field, in big-endian byte order. Encoders use this class, and
+ * {@link ValueReader} reads the fields back. Not thread-safe.
  */
 public final class ValueWriter {
   private final byte[] bytes;

@@ -100,7 +100,8 @@ class GroupTest {
     assertThat(ran.err())
         .contains("replica 1 has stopped: the memories refuse this replica's settings: memory 1")
         .contains(
-            "The log has ring 1024 and entry-bytes 65536, but this replica has ring 4096 and entry-bytes 65536")
+            "The log uses the settings ring=1024 and entry-bytes=65536,"
+                + " but this replica is configured with ring=4096 and entry-bytes=65536")
         .hasLineCount(1);
   }
 

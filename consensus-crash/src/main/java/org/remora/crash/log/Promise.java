@@ -6,13 +6,13 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * A leader's Paxos promise, as stored in its slot at a memory. The leader writes the promise before
- * it writes entries there.
+ * A leader's Paxos promise. Each memory reserves a slot for the promise of each process. The leader
+ * writes its promise to a memory before it writes log entries there.
  *
  * @param proposal the proposal number of its term
- * @param from an index before which all entries are decided. From this index on, the leader's
- *     writes to this memory in this term leave no gap of more than {@link LogSettings#window}
- *     entries
+ * @param from the first index that the leader writes to this memory in this term; all entries
+ *     before it are decided. Between this index and the leader's highest entry in this memory, at
+ *     most {@link LogSettings#window} consecutive entries can be missing
  */
 record Promise(long proposal, long from) {
   static final int BYTES = 2 * Long.BYTES;

@@ -11,7 +11,7 @@ import org.remora.memory.Value;
 /**
  * Handles linearizable reads. For each read, a replica asks the leader for a log index ({@link
  * Term#read}). It answers the read after it has applied all entries up to that index. While this
- * replica leads, this class also answers those requests from the other replicas.
+ * replica leads, this class also answers the other replicas when they ask for such an index.
  */
 final class Reads {
   /** The replica, as far as this part needs it. */

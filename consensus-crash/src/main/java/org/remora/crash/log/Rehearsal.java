@@ -242,7 +242,8 @@ final class Rehearsal implements Omega {
     public void compareAndSwap(
         Region region, int register, long expected, long desired, WordCompletion completion) {
       throw new UnsupportedOperationException(
-          "the memories for warming up the takeover code do not support compare-and-swap");
+          "internal error: compare-and-swap was called on a dummy memory"
+              + " that only serves the JIT warm-up of leader failover");
     }
 
     @Override

@@ -17,10 +17,11 @@ import org.remora.memory.Value;
  * the process's event loop, so callbacks on them must be short. Never block on these futures from
  * the event loop: that deadlocks.
  *
- * <p>Every command takes effect exactly once, even if the leader changes. If the replica stops for
- * good before the answer, the command takes effect once or never. The replica resends a command
- * until that command is applied, and the log recognizes commands that were applied before. A future
- * that completes normally has the result of the command at its place in the log.
+ * <p>As long as this replica runs, every command submitted to it takes effect exactly once, even if
+ * the leader changes. The replica resends a command until that command is applied, and the log
+ * recognizes duplicates. If the replica stops for good before it answers, the command takes effect
+ * at most once. A future that completes normally holds the result of applying the command at its
+ * position in the log.
  */
 public final class Replica {
   private final ProcessContext process;

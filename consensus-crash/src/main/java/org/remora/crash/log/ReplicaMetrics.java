@@ -92,7 +92,7 @@ public final class ReplicaMetrics implements MeterBinder, ReplicaListener {
         "memories.silent",
         "Memories that have stopped answering this leader",
         s -> s.silentMemories().size());
-    counter(registry, "terms", "Changes of the leader, as seen here", Counts::terms);
+    counter(registry, "terms", "Leader changes that this replica has observed", Counts::terms);
     counter(registry, "behind", "Times this replica had to fetch missing entries", Counts::behind);
     counter(registry, "snapshots", "Snapshots installed from other replicas", Counts::snapshots);
     counter(

@@ -180,13 +180,13 @@ public final class ReplicaStarter {
     return registers % 4 != 0
         ? ". The log began with a different number of replicas: in the group file, "
             + "mark each replica that was added later with \"added: true\""
-        : ". The log has ring "
+        : ". The log uses the settings ring="
             + registers / 4
-            + " and entry-bytes "
+            + " and entry-bytes="
             + entryBytes
-            + ", but this replica has ring "
+            + ", but this replica is configured with ring="
             + settings.ring()
-            + " and entry-bytes "
+            + " and entry-bytes="
             + settings.entryBytes();
   }
 }

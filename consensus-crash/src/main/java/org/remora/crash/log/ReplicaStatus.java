@@ -7,24 +7,26 @@ import java.util.Objects;
  * The status of a replica.
  *
  * @param process the number of its process
- * @param leads whether it leads: it has acquired the permission of a majority of the memories, and
- *     has met no rival since
+ * @param leads whether it leads: it has acquired the write permission at a majority of the
+ *     memories, and has not noticed a competing leader since
  * @param leader the leader that it knows of; 0 for none
- * @param proposal the number of that leader's term
+ * @param proposal that leader's Paxos proposal number, which identifies its term
  * @param applied the last entry that it has applied
  * @param decided the last entry that it knows to be decided
  * @param transferring whether it is fetching missing entries from another replica
- * @param cutOff whether a majority of the memories has lost its contents, or has been silent for a
- *     while when this replica was leading or trying to lead
- * @param silentMemories the memories that have been silent for a long time while this replica was
- *     leading
+ * @param cutOff whether the replica lacks a usable majority of the memories. That is so in three
+ *     cases: a majority has lost its contents; the replica leads or tries to lead, and repeated
+ *     checks found no majority that answers; or the replica cannot start because memories do not
+ *     answer
+ * @param silentMemories the memories that did not answer during those repeated checks, or that keep
+ *     the replica from starting
  * @param sessions how many client sessions there are
  * @param configuration the members
  * @param appliedBy the last entry that each process has reported as applied, starting with process
  *     1
- * @param acknowledgedAt the index up to which each memory has all entries that this leader wrote,
- *     starting with memory 1; −1 if this replica does not lead or does not have the memory's
- *     permission, or the memory does not answer now
+ * @param acknowledgedAt for each memory, starting with memory 1, the index up to which it has all
+ *     entries that this leader wrote. The value is −1 if this replica does not lead, if it lacks
+ *     the write permission at that memory, or if the memory does not answer now
  * @param ended the reason why this replica has stopped: it was closed, or has stopped by itself;
  *     empty while it runs
  * @param mayRestartNext whether a rolling restart may go on with the next memory or replica. It is

@@ -22,10 +22,11 @@ import org.remora.memory.Region;
  * operations from before the restart. The process's state is lost unless it has an archive, which
  * keeps the state on disk.
  *
- * <p>A memory that restarts without its contents is a new incarnation. It becomes a member again if
- * the backend can tell incarnations apart ({@link org.remora.memory.Memory#incarnation}). On such a
- * backend a new log begins only when all of its memories have answered. An entry must then be large
- * enough to list their incarnations, at 8 bytes per memory.
+ * <p>A memory that restarts without its contents counts as a new <em>incarnation</em> of that
+ * memory. The log can use such a memory again if the backend can tell incarnations apart ({@link
+ * org.remora.memory.Memory#incarnation}). On such a backend, a new log begins only when all of its
+ * memories have answered, and lists their incarnations in one entry. The maximum entry size must
+ * leave room for that list, at 8 bytes per memory.
  */
 public final class ReplicatedLog {
   private ReplicatedLog() {}

@@ -23,14 +23,15 @@ import org.remora.memory.ValueWriter;
 
 /**
  * Changes the size of the ring buffer, the size of the entries or the number of processes of a
- * running log. An entry makes the change, and all entries after it are stored in another region of
- * the same memories.
+ * running log. A special log entry records the change. All later entries are stored in a new
+ * region, which is a separate area in each of the same memories.
  *
- * <p>This amounts to a change of membership that replaces all memories at once. It is safe for the
- * same reason as other changes of membership ({@link Configuration}): the entry is decided in the
- * old region, and no later entry is proposed before that decision. A leader that later takes over
- * the old region finds the entry there, and goes on in the new region. A leader that writes to the
- * new region knows all entries up to the change.
+ * <p>For the protocol, moving to a new region is equivalent to a change of membership that replaces
+ * all memories at once. It is safe for the same reason as other changes of membership ({@link
+ * Configuration}): the special entry is decided in the old region, and no later entry is proposed
+ * before that decision. A leader that later takes over the old region finds the entry there, and
+ * goes on in the new region. A leader that writes to the new region knows all entries up to the
+ * change.
  *
  * <p>No more entries are written to the old region, but that region stays in the memories. So a
  * replica whose saved state ends before the change still finds the missing entries there.
@@ -167,7 +168,7 @@ final class Resizing {
       }
       if (next.processes() > core.process().processes()) {
         throw new IllegalArgumentException(
-            "cannot resize the log: this replica knows only "
+            "cannot resize the log: this replica is configured for a group of only "
                 + core.process().processes()
                 + " processes, but the new settings ask for "
                 + next.processes());
@@ -294,7 +295,8 @@ final class Resizing {
     } else {
       changed.completeExceptionally(
           new IllegalArgumentException(
-              "cannot resize the log: too few memories have a region for the new settings "
+              "cannot resize the log: too few memories have created the new region;"
+                  + " check that they allow a region of this size: "
                   + next));
     }
   }

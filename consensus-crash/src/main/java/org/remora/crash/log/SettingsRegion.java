@@ -10,22 +10,24 @@ import org.remora.memory.Region;
 import org.remora.memory.RegionConflictException;
 
 /**
- * Compares a replica's settings with those that a memory has recorded for the log. The memory
- * records them as the name of a region that is never written. The first replica defines that
- * region. If a later replica has other settings, it defines the region with another name, and the
- * memory refuses that.
+ * Checks that a replica has the same settings as the other replicas of its log. The settings are
+ * encoded in the name of a memory region that has a fixed id and is never written. The first
+ * replica creates that region. A replica with other settings tries to create a region with the same
+ * id but a different name, and the memory refuses that.
  *
- * <p>The region's name encodes two settings, {@code ring} and {@code window}. It also encodes the
- * limits on client sessions, unless they are the defaults. These limits decide whether a command is
- * applied, so replicas with different limits would diverge.
+ * <p>The name encodes {@code ring}, the size of the log's ring buffer, and {@code window}, the
+ * maximum number of undecided entries. It also encodes the limits on client sessions, unless they
+ * are the defaults. These limits decide whether a command is applied, so replicas with different
+ * limits would diverge.
  *
- * <p>One region must hold all these settings, because a new log owns only two region ids, and its
- * entries take the other one. The adjacent ids belong to other logs and consensus instances.
+ * <p>All these settings must share one region, because only two region ids are reserved for a new
+ * log, and the log's entries need one of them. The adjacent ids belong to other logs and consensus
+ * instances.
  *
- * <p>Memories that earlier builds have used may hold the session limits in a third region. If that
- * region exists, the replica also checks its limits against it. Only {@link
- * ReplicaStarter#addSessionLimits} creates that region, because its id can collide with an id of
- * another log.
+ * <p>Earlier builds stored the session limits in a third region. If a memory has that region, the
+ * replica also checks its limits against it. The id of the third region may belong to another log.
+ * So the replica creates that region only if the application asks for it with {@link
+ * ReplicaStarter#addSessionLimits}.
  */
 final class SettingsRegion {
   /** A size of a register that every host refuses. */

@@ -5,16 +5,17 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The parameters that determine the layout of the log's region. An entry of the log can change them
- * ({@link Resizing}).
+ * The layout of the region, the area of each memory, that holds the log. A special log entry can
+ * change the layout, which moves the log to a new region ({@link Resizing}).
  *
  * @param generation the number of the region: 0 for the log's first region. Each change moves the
  *     log to a region with a higher number; numbers may be skipped
- * @param ring as in {@link LogSettings}
- * @param window as in {@link LogSettings}
- * @param entryBytes as in {@link LogSettings}
- * @param processes how many processes have a slot in the region
- * @param firstEnd the last entry in the log's first region; 0 while the log still uses that region
+ * @param ring the minimum number of recent entries that the ring buffer holds
+ * @param window the maximum number of entries that are proposed but not yet decided
+ * @param entryBytes the maximum size of an entry
+ * @param processes the number of processes for which the region has room to store a Paxos promise
+ * @param firstEnd the index of the last entry in the log's first region; 0 while the log still uses
+ *     that region
  */
 record Shape(int generation, int ring, int window, int entryBytes, int processes, long firstEnd) {
   static final int BYTES = 5 * Integer.BYTES + Long.BYTES;
@@ -64,9 +65,13 @@ record Shape(int generation, int ring, int window, int entryBytes, int processes
           + " bytes";
     }
     if (processes < before.processes) {
-      return "the number of processes cannot decrease: the log has slots for " + before.processes;
+      return "the number of processes cannot decrease: the log is already sized for "
+          + before.processes
+          + " processes";
     }
-    return generation <= before.generation ? "another resize of the log was applied first" : "";
+    return generation <= before.generation
+        ? "this resize of the log was rejected, because another resize was applied first"
+        : "";
   }
 
   void encodeTo(ValueWriter writer) {
@@ -100,8 +105,8 @@ record Shape(int generation, int ring, int window, int entryBytes, int processes
     }
     if (shape.generation < 1 || shape.processes < 1 || shape.firstEnd < 0) {
       throw new MalformedValueException(
-          "invalid layout of the log: the fields generation and processes must be at least 1,"
-              + " and firstEnd at least 0, but got "
+          "invalid layout of the log: 'generation' and 'processes' must be at least 1,"
+              + " and 'firstEnd' at least 0, but got "
               + shape);
     }
     return shape;

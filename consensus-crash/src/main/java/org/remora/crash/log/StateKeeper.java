@@ -123,7 +123,7 @@ final class StateKeeper {
     } catch (Throwable thrown) { // the user's code; all entries are still kept one by one
       noSnapshotUntil = now + RETRY_NANOS;
       LOG.warn(
-          "replica {} cannot write a snapshot of its state; the replica's store keeps"
+          "replica {} cannot write a snapshot of its state; its log on disk keeps"
               + " growing until a snapshot is written",
           core.process().self(),
           thrown);
@@ -165,7 +165,9 @@ final class StateKeeper {
 
     @Override
     public Value next() {
-      throw new IllegalStateException("the state machine has made no snapshot");
+      throw new IllegalStateException(
+          "cannot save the state received from another replica:"
+              + " no snapshot could be taken of the state machine");
     }
   }
 

@@ -11,16 +11,17 @@ import org.remora.memory.Value;
  * states and results everywhere.
  *
  * <p>The methods are called on the process's event loop, one at a time, and block everything else
- * there while they run. An exception ends neither the process nor another replica:
+ * there while they run. If a method throws, the process and the other replicas keep running. The
+ * effect on this replica depends on the method:
  *
  * <ul>
  *   <li>An exception from {@link #apply} is the command's result. Every replica must throw the same
  *       exception, and must do so before the command changes any state. If a command fails at one
  *       replica and succeeds at another, the replica where it failed stops. Errors that a command
  *       causes, such as {@link StackOverflowError} and {@link AssertionError}, count as exceptions.
- *   <li>Any other {@link VirtualMachineError} from {@code apply}, for example {@link
- *       OutOfMemoryError}, a {@link LinkageError}, or anything thrown by {@link #restore}, leaves
- *       the state unknown: this replica stops.
+ *   <li>This replica stops if {@code apply} throws a {@link LinkageError} or any other {@link
+ *       VirtualMachineError}, such as {@link OutOfMemoryError}. It also stops if {@link #restore}
+ *       throws anything. In both cases its state is unknown.
  *   <li>An exception from {@link #query} fails that one read. An exception from {@link #snapshot}
  *       or {@link #capture} means that this replica cannot send a snapshot to a lagging replica.
  *       The lagging replica is told the exception as the reason.

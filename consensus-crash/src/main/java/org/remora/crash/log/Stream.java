@@ -20,9 +20,13 @@ import org.remora.memory.Value;
  * that memory. At most W entries (the window) are in flight. A takeover acquires the write
  * permission and reads what earlier leaders have written.
  *
- * <p>The memory holds a ring buffer of entries and a slot per process ({@link Layout}). A slot
- * holds a {@link Promise}: a proposal number and an index named "from". A nak is a memory's
- * refusal. Below, "here" means at this memory.
+ * <p>The memory holds a ring buffer with S positions; entry i is stored at position i mod S ({@link
+ * Layout}). The memory also holds one slot per process, for that process's {@link Promise}. A
+ * promise consists of a proposal number and a start index, {@link Promise#from}. The start index is
+ * the first index that the leader writes to this memory; all earlier entries are decided.
+ *
+ * <p>Below, "here" means at this memory, and a nak is a memory's refusal. A new leader is
+ * <em>behind</em> if entries that it has not learned yet may already be overwritten in the ring.
  *
  * <pre>
  * W = the window, S = the number of positions of the ring, D = S − W
@@ -32,9 +36,11 @@ import org.remora.memory.Value;
  *   changes the permission, so that it is the sole writer
  *   reads, in any order:
  *     the slots of all processes;  if a promise has number b or above, it gives up
- *     the positions of c + D to c + S;  if an index is above c + D, it is behind and gives up
- *     the ring from c + 1 on, until W indices in a row are empty (counted only from the
- *       highest "from" in the slots on);  if an entry has number b or above, it gives up
+ *     the positions of the indices c + D to c + S;
+ *       if one holds an index above c + D, the leader is behind and gives up
+ *     the ring from c + 1 on, until W indices in a row are empty;
+ *       empty indices below the highest start index in the slots do not count;
+ *       if an entry has number b or above, the leader gives up
  *   when all is read, writes (b, c + 1) to its own slot;  on a nak, it gives up
  * </pre>
  *
@@ -45,21 +51,30 @@ import org.remora.memory.Value;
  * finds this promise. If a rival with a higher number completed its takeover earlier, either this
  * process reads the rival's promise, or the write of the slot gets a nak.
  *
- * <p>Why the read finds every entry. Assume that an earlier leader wrote entries here, with the
- * index "from" in its slot. It submitted entry i only when all of [from, i − W] were acknowledged
- * here. So below its highest entry here, no W entries in a row are missing, and the read above
- * finds all its entries unless they were overwritten.
+ * <p>Claim: the takeover finds every entry that is not overwritten. Assume that an earlier leader
+ * wrote entries here, with the start index f in its slot. That leader submitted entry i only when
+ * all of [f, i − W] were acknowledged here. So between f and its highest entry here, no W entries
+ * in a row are missing. The scan of the ring therefore does not stop before that highest entry.
  *
- * <p>Why the read notices overwritten entries. Assume that the reader misses an entry i > c because
- * it was overwritten, so i + S was submitted. Then all of [from, i + D] were acknowledged here.
- * Either c + 1 + D is among them, or "from" is above c + 1 + D, which shows that the reader is
- * behind. In the first case, look at the W + 1 positions of c + D to c + S. Interrupted writes can
- * have torn (left half-written) at most W positions in a row, from the lowest unacknowledged index
- * on. If the position of c + 1 + D is not torn, it holds an index above c + D. If it is torn, the
- * leader was already overwriting it, so the positions up to c + S were written too. Any of them
- * that is not torn then holds an index above c + D. If all W are torn, the position of c + D holds
- * the entry acknowledged last, which is above c + D by at least S. In each case the reader sees
- * that it is behind.
+ * <p>Claim: if the new leader misses an entry i > c because it was overwritten, the new leader sees
+ * that it is behind. Entry i is overwritten only if entry i + S was submitted. By then, all of [f,
+ * i + D] were acknowledged here. If f is above c + 1 + D, that start index already shows the new
+ * leader that it is behind. Otherwise entry c + 1 + D was acknowledged here. Now look at the W + 1
+ * positions of the indices c + D to c + S. A position is <em>torn</em> if an interrupted write has
+ * left it half-written. At most W positions in a row are torn, starting at the lowest
+ * unacknowledged index. There are three cases:
+ *
+ * <ul>
+ *   <li>The position of c + 1 + D is not torn. Then it holds an index above c + D.
+ *   <li>That position is torn, but one of the next positions up to that of c + S is not. The
+ *       earlier leader was already overwriting entry c + 1 + D, so it had written all entries up to
+ *       c + S. The position that is not torn therefore holds an index above c + D.
+ *   <li>All W positions of c + 1 + D to c + S are torn. Then the position before them, that of c +
+ *       D, holds the entry that was acknowledged last. The torn writes were overwriting entry
+ *       c + 1 + D or a later one, so the entry acknowledged last has at least index c + D + S.
+ * </ul>
+ *
+ * <p>In each case the new leader reads an index above c + D, and so sees that it is behind.
  *
  * <p>An operation with outcome UNKNOWN is submitted again. That is safe because the first attempt
  * has either taken effect already or never will, and this process has nothing else in flight for

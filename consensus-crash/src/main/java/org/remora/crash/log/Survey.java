@@ -14,9 +14,10 @@ import org.remora.memory.Outcome;
  * acknowledged the last entry. Only one round of questions runs at a time, which bounds the cost. A
  * caller that arrives during a round waits for the next one.
  *
- * <p>To learn a replica's last entry, the leader asks it for entries from an index far beyond the
- * end of the log. The answer names the last entry and repeats that index. Each round uses another
- * index, so late answers to an earlier round are recognised.
+ * <p>To learn a replica's last entry, the leader sends it an ordinary fetch request, but for an
+ * index far beyond the end of the log. The answer contains no entries. It gives the replica's last
+ * index, and echoes the requested index. Each round requests a different index, so late answers to
+ * an earlier round are recognised.
  */
 final class Survey {
   /** The replica, as far as this part needs it. */

@@ -12,7 +12,8 @@ import org.remora.memory.Value;
 /**
  * One term of this process as the leader, under one proposal number and one configuration. The
  * leader first takes over the memories: it acquires their write permission, and reads what earlier
- * leaders have written ({@link Stream}). Each log entry holds a batch of commands.
+ * leaders have written. The class {@link Stream} does this for one memory. Each log entry holds a
+ * batch of commands.
  *
  * <pre>
  * b = the proposal number, c = the last entry that this process knows to be decided
@@ -28,14 +29,24 @@ import org.remora.memory.Value;
  * <p>Why this is safe. Assume that a majority acknowledged batch v for index i under number b, and
  * that a leader with b' > b takes over. The two majorities share a memory. There the old leader
  * wrote before the new leader acquired the permission, or else the write would have been refused.
- * The takeover reads after it has acquired the permission. So there are three cases, as {@link
- * Stream} argues. The new leader finds that write. Or it finds an entry for i with a number between
- * b and b', which by induction holds v too. Or it sees that it is behind, and gives up. So only v
- * is ever proposed for i again, and never a no-op.
+ * The takeover reads after it has acquired the permission. The comment of {@link Stream} shows that
+ * one of three cases then holds:
+ *
+ * <ul>
+ *   <li>The new leader finds the old leader's write of v.
+ *   <li>It finds an entry for i with a number between b and b'. By induction, that entry holds v
+ *       too.
+ *   <li>It sees that later entries may have overwritten entry i in the memory's ring buffer. Then
+ *       it gives up, and proposes nothing.
+ * </ul>
+ *
+ * <p>So only v is ever proposed for i again, and never a no-op.
  *
  * <p>A slow memory joins the term when its takeover ends, even if a majority has finished earlier.
- * The leader does not need that memory's content to decide, but needs it to choose which register
- * to write: the newest copy of an entry must never be overwritten.
+ * The leader can decide without that memory's content, but must still read the content before it
+ * writes there. The reason is that a memory has two registers for each entry. The leader must write
+ * to the one that does not hold the newest copy, so that an interrupted write cannot destroy that
+ * copy.
  *
  * <p>In the steady state an entry costs one write at every memory, nothing else. A leader that
  * loses the permission of a memory gets a refusal there, and ends the term. Its pending entries may
@@ -407,10 +418,11 @@ final class Term {
       Command named = new Command(Command.Kind.MEMORIES, 0, 0, 0, Configuration.encode(answering));
       if (named.bytes() > core.settings().entryBytes()) {
         core.leave(
-            "LogSettings.entryBytes is "
+            "LogSettings.entryBytes is too small: it is "
                 + core.settings().entryBytes()
                 + ", but the entry that lists the member memories needs "
-                + named.bytes(),
+                + named.bytes()
+                + " bytes",
             null);
         return;
       }

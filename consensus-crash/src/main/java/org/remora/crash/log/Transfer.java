@@ -17,11 +17,13 @@ import org.slf4j.LoggerFactory;
  * The receiving end of a state transfer; {@link TransferSource} sends. A replica that is behind
  * asks one other replica at a time, and gets only what it asks for. This keeps the number of
  * messages in flight small, so a slow receiver delays nobody else. The receiver gets the decided
- * entries that it lacks. If those are no longer kept, it gets a snapshot ({@link Outgoing}, {@link
- * Incoming}), and then the entries after it.
+ * entries that it lacks. If those are no longer kept, it gets a snapshot, and then the entries
+ * after it. The snapshot travels in chunks: {@link Outgoing} sends them, and {@link Incoming}
+ * collects them.
  *
- * <p>Replicas of earlier releases send and read snapshots as one value, of at most 2 GiB. {@link
- * LogMessage.Fetch} says which snapshot format the asking replica can read.
+ * <p>Replicas of earlier releases use an older format, in which the whole snapshot is encoded as a
+ * single byte string of at most 2 GiB. {@link LogMessage.Fetch} says which snapshot format the
+ * asking replica can read.
  */
 final class Transfer {
   /** The replica, as far as this part needs it. */

@@ -329,7 +329,7 @@ final class TransferSource {
     }
     if (refused.why.isEmpty()) {
       LOG.warn(
-          "replica {} has no snapshot for replicas that are behind: {}",
+          "replica {} cannot provide a snapshot to replicas that lag behind: {}",
           core.process().self(),
           why,
           cause);

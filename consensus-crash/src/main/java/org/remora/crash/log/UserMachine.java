@@ -10,10 +10,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls the user's state machine and handles its failures. An exception becomes the answer to one
- * command or one read. After an error of the JVM in {@code apply}, or anything thrown by {@code
- * restore}, this replica's state is unknown, and the replica stops. No failure of the state machine
- * ends the process or another replica.
+ * Calls the user's state machine and handles its failures. An exception is returned as the result
+ * of the command or read that caused it. The replica stops if {@code apply} throws a {@link
+ * LinkageError} or a {@link VirtualMachineError} other than a stack overflow. It also stops if
+ * {@code restore} throws anything. In both cases its state is unknown. No failure of the state
+ * machine ends the process or another replica.
  */
 final class UserMachine {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
@@ -88,7 +89,8 @@ final class UserMachine {
       if (now - loggedAt >= LOG_NANOS) {
         loggedAt = now;
         LOG.warn(
-            "replica {}: {} {} failed since the last such warning; the latest failure{}:",
+            "replica {}: {} {} failed in the state machine since the last such warning;"
+                + " the latest failure{}:",
             core.process().self(),
             failed,
             kind,

@@ -9,11 +9,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks which memories do not answer, while this replica leads or tries to lead. If a majority has
- * been silent for a while, the replica is cut off, and asks the leader detector to prefer another
- * leader. Otherwise the detector could keep this replica as the leader for ever, because its
- * heartbeats may still reach one memory. This class also checks whether a memory has restarted
- * without its contents. The checks serve speed and inform operators; safety never depends on them.
+ * Checks which memories do not answer, while this replica leads or tries to lead. If a majority of
+ * the memories has been silent for a while, the replica is cut off, and asks the leader detector to
+ * prefer another leader. Otherwise the detector could keep this replica as the leader for ever,
+ * because its heartbeats may still reach one memory. This class also checks whether a memory has
+ * restarted without its contents. The checks only speed up failover and inform operators; safety
+ * never depends on them.
  */
 final class Watch {
   /** The replica, as far as this part needs it. */
@@ -108,9 +109,8 @@ final class Watch {
       told = true;
       LOG.warn(
           "replica {}: memories {} have lost their contents, and memories {} do not answer."
-              + " If no other"
-              + " replica reaches the silent memories, the log waits for them."
-              + " If a silent memory is lost for good,"
+              + " The log is stalled unless some replica can reach the memories that do not"
+              + " answer. If one of those memories is lost for good,"
               + " start an empty memory in its place",
           core.process().self(),
           emptied.stream().boxed().toList(),

@@ -11,9 +11,10 @@ import org.remora.memory.Value;
 import org.remora.memory.WriteOnceRegisters;
 
 /**
- * Processes claim something that at most one of them may get. Each process sets its own flag, then
- * reads the flags of the others, and wins if none of those flags is set. If two processes compete,
- * the process that reads last sees the other's flag, so they cannot both win. Both may lose.
+ * A one-shot try-lock: several processes compete, and at most one of them wins. Each process sets
+ * its own flag, then reads the flags of the others, and wins if none of those flags is set. If two
+ * processes compete, the process that reads last sees the other's flag, so they cannot both win.
+ * Both may lose.
  *
  * <p>The flags are kept on a majority of the memories. Any number of processes may crash.
  */

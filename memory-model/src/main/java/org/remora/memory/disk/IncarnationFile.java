@@ -13,11 +13,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A file that lets a memory's host refuse to start after the memory has lost its contents. Each
- * such loss gives the memory a new <em>incarnation</em> number. The file records the first number,
- * and the host compares it at every start. Single-decision consensus and the Byzantine log need
- * this check. Without it, a process that starts after the loss would mistake the emptied memory for
- * one that was never written.
+ * A file that lets a memory's host refuse to start after the memory has lost its contents. A memory
+ * gets a new <em>incarnation</em> number whenever it starts empty. The file records the number from
+ * the memory's very first start. At every later start, the host refuses to run if the memory's
+ * number differs from the recorded one. Single-decision consensus and the Byzantine log need this
+ * check. Without it, a process that starts after the loss would mistake the emptied memory for one
+ * that was never written.
  *
  * <p>The file has one line: {@code remora incarnation}, the format version, and the incarnation in
  * hexadecimal.
@@ -59,7 +60,9 @@ public final class IncarnationFile {
     Matcher line = LINE.matcher(text);
     if (!line.matches()) {
       throw new IOException(
-          file + " is not an incarnation file (the record of a memory's first start)");
+          file
+              + " is not an incarnation file (the record of a memory's first start):"
+              + " check the path; a new memory needs a missing or empty file");
     }
     if (!line.group(1).equals(Integer.toString(VERSION))) {
       throw new IOException(
@@ -71,7 +74,8 @@ public final class IncarnationFile {
               + memory
               + " has lost its contents since its first start, which is recorded in "
               + file
-              + ". The memory must stay stopped, because a process that starts later could not notice the loss");
+              + ". The memory must stay stopped: processes that start later would mistake it"
+              + " for a memory that was never written");
     }
   }
 

@@ -10,14 +10,14 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 
 /**
- * Keeps record files that a snapshot has made obsolete, so that they can be overwritten with new
- * records. Reusing a file is faster than creating one. For a new file the operating system has to
- * allocate, account for and later free each page, which takes as long as copying the records into
- * the file.
+ * Recycles the segment files in which an archive stores its log records. When a snapshot makes such
+ * a file obsolete, the file is kept as a spare, and is later overwritten with new records. Reusing
+ * a file is faster than creating one. For a new file the operating system has to allocate, account
+ * for and later free each page, which takes as long as copying the records into the file.
  *
- * <p>Spare files have the suffix {@code .part}, like unfinished snapshots, so they are deleted at
- * the next start. After a failure of the disk no file is kept: a full disk needs the room, and a
- * damaged disk may accept only new files.
+ * <p>Spare files have the suffix {@code .part}, like unfinished snapshots. All files with that
+ * suffix are deleted at the next start. After a failure of the disk no spare file is kept: a full
+ * disk needs the room, and a damaged disk may accept only new files.
  */
 final class SpareFiles {
   /** One, and one more if a snapshot is complete before the next file has begun. */

@@ -17,8 +17,8 @@ import org.remora.memory.Value;
 /**
  * A backup: the whole state of a replica in one file. The file begins with a magic number, the
  * version of its format and the position of the state in the log. Then come the parts of the state,
- * each with its length, an end mark, and a checksum of everything before. So a file that is
- * damaged, truncated, of another version or of another kind is detected.
+ * each with its length. The file ends with an end mark and a checksum of everything before it. So a
+ * file that is damaged, truncated, of another version or of another kind is detected.
  *
  * <p>Thread-safe; the file must not change while it is in use.
  */

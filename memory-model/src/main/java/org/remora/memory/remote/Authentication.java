@@ -15,7 +15,9 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * The parts that all handshakes share: runs, nonces, HMACs, refusals and the names in certificates.
+ * Helper methods for the handshakes that authenticate connections. They create nonces, and the ids
+ * that tell the restarts of a process apart ({@link Run}). They also compute HMACs, build the data
+ * that authenticates a refusal, and read the identities in certificates.
  */
 public final class Authentication {
   /** The length of a nonce. */

@@ -12,13 +12,15 @@ import org.remora.memory.Links;
 import org.remora.memory.Value;
 
 /**
- * The {@link Links} of one process, on all channels. This class checks and counts the messages that
- * the process sends, and passes those that arrive to their receivers. A subclass carries them
- * between processes. Used on the event loop, except for the constructor and {@link #channel}.
+ * Manages all message channels of one process. A channel is a numbered stream of messages, which
+ * the process uses through {@link Links}. This class checks and counts the messages that the
+ * process sends, and passes those that arrive to their receivers. A subclass carries them between
+ * processes. Used on the event loop, except for the constructor and {@link #channel}.
  *
- * <p>A message that arrives before its channel has a receiver waits. These early messages are
- * limited per sender and over all channels, because a flooding sender may name any number of
- * channels. So a flood takes bounded memory, and only the flooding process loses messages.
+ * <p>A message that arrives before its channel has a receiver waits. Each sender has one limit on
+ * the bytes of its waiting messages. All channels share that limit, because a flooding sender may
+ * name any number of channels. So a flood takes bounded memory, and only the flooding process loses
+ * messages.
  */
 public abstract class LinkChannels {
   /** The approximate size of an early message besides its payload, with a channel of its own. */

@@ -5,9 +5,10 @@ import java.util.Set;
 import org.remora.memory.Run;
 
 /**
- * The receiving end of a link, over any transport and any number of connections. It knows the
- * sender's newest {@link Run} and the number of its last message, so that each message of a {@link
- * LinkOutbox} is delivered once and in order. It keeps no messages. Not thread-safe.
+ * The receiving end of a link, over any transport and any number of connections. It remembers the
+ * sender's newest {@link Run}, which identifies one start of the sending process. It also remembers
+ * the sequence number of the last message received from that run. So each message from the sender's
+ * {@link LinkOutbox} is delivered once and in order. The inbox keeps no messages. Not thread-safe.
  */
 public final class LinkInbox {
   /** How many replaced runs are remembered. An older paused run is not expected to resume. */

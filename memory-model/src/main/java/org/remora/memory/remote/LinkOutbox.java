@@ -9,8 +9,8 @@ import org.remora.memory.Value;
  * keeps them until the peer acknowledges them. A broken connection loses none of them: the next
  * connection starts with the first message that the peer has not received ({@link LinkInbox}).
  *
- * <p>The kept bytes are limited. Further messages are dropped, as on a link to a crashed process.
- * Not thread-safe.
+ * <p>The buffer of unacknowledged messages has a size limit. A new message that does not fit is
+ * dropped, as on a link to a crashed process. Not thread-safe.
  */
 public final class LinkOutbox {
   /** The approximate size of a queued message besides its payload. */

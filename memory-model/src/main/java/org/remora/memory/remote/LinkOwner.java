@@ -3,7 +3,10 @@ package org.remora.memory.remote;
 import java.util.concurrent.Executor;
 import org.remora.memory.CostCounter;
 
-/** The process that {@link LinkChannels} belong to. It runs tasks one at a time, in order. */
+/**
+ * A process as seen by its message channels ({@link LinkChannels}). It runs their callbacks one at
+ * a time, in order, usually on its event loop.
+ */
 public interface LinkOwner extends Executor {
   /** Throws an {@link IllegalStateException} if the calling thread may not use the links. */
   default void check() {}

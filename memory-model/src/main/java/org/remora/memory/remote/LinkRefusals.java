@@ -3,9 +3,10 @@ package org.remora.memory.remote;
 import java.util.BitSet;
 
 /**
- * Counts the peers that refuse this run of a process because they know a newer one. Peers may lie,
- * but algorithms that tolerate lies assume that less than half of the processes do. So a statement
- * of more than half of the others is true. Not thread-safe.
+ * Detects that this instance of a process has been replaced by a restarted instance. It counts the
+ * peers that refuse this instance because they know a newer instance. Peers may lie, but algorithms
+ * that tolerate lies assume that fewer than half of the processes do. So once more than half of the
+ * peers refuse, at least one of them tells the truth, and this instance must end. Not thread-safe.
  */
 public final class LinkRefusals {
   private final int processes;

@@ -1,10 +1,11 @@
 package org.remora.memory.remote;
 
 /**
- * The rules that keep a process from using a region after a host has refused to define it. The host
- * may hold a different region under the same number, for example that of a log with a larger ring.
- * Operations name a region only by its number, so they would reach that other region. Each method
- * stands for one rule. Tests override the methods one by one, and must then find a violation.
+ * The rules that keep a process from using a region after the server of a memory has refused to
+ * create that region. The server may hold a different region under the same number, for example
+ * that of a log with a larger ring. Operations name a region only by its number, so they would
+ * reach that other region. Each method stands for one rule. Mutation tests disable one rule at a
+ * time by overriding its method, and expect to find a violation.
  */
 class RefusalRules {
   /** No rule is broken. */

@@ -14,12 +14,12 @@ import org.remora.memory.ValueWriter;
 
 /**
  * Encodes regions and permissions. Two regions count as identical if their encodings are equal. A
- * region's notation, which only formats values for traces, is not encoded. Decoding is safe on any
- * input: it throws nothing but {@link MalformedValueException}, and reserves no more memory than a
- * valid encoding needs.
+ * region's {@code notation}, the function that formats its values for traces, is not encoded.
+ * Decoding is safe on any input: it throws nothing but {@link MalformedValueException}, and
+ * reserves no more memory than a valid encoding needs.
  *
  * <p>There are two layouts with the same content: {@link #BITS} for sockets and journals, and
- * {@link #LISTS} for RDMA. Both are needed, because hosts of earlier releases read them. Sizes in
+ * {@link #LISTS} for RDMA. Both are kept for compatibility with hosts of earlier releases. Sizes in
  * bytes are in parentheses.
  *
  * <pre>
@@ -33,9 +33,11 @@ import org.remora.memory.ValueWriter;
  * </pre>
  *
  * <p>The word flag says whether each register is an 8-byte word. The number of faults is present
- * only in a {@link LegalChange.Fenced} policy. In LISTS, the set of all processes 1 to n is the
- * single number -n if n is in 1024..{@value #PROCESSES_MAX}. Its list would fit into no message, so
- * no earlier release has sent it.
+ * only in a {@link LegalChange.Fenced} policy.
+ *
+ * <p>LISTS has a short form for the set of all processes 1 to n, if n is in 1024..{@value
+ * #PROCESSES_MAX}: the single number -n. This form does not break compatibility. The full list of
+ * such a set is too large for a message, so earlier releases never sent such a set.
  */
 public enum RegionCodec {
   /** The layout of messages over sockets, and of journals. */
@@ -145,8 +147,8 @@ public enum RegionCodec {
     reader.end();
     if (words > 1) {
       throw new MalformedValueException(
-          "invalid descriptor of a region: the flag for 8-byte word registers"
-              + " must be 0 or 1, not "
+          "invalid descriptor of a region: the flag that says whether its registers are"
+              + " 8-byte words must be 0 or 1, not "
               + words);
     }
     try {
@@ -187,7 +189,9 @@ public enum RegionCodec {
     try {
       return new Permission(read, write, readWrite);
     } catch (IllegalArgumentException notDisjoint) {
-      throw new MalformedValueException("the sets of a permission are not disjoint");
+      throw new MalformedValueException(
+          "invalid permission: a process is in more than one of its read, write and read-write"
+              + " sets");
     }
   }
 

@@ -8,11 +8,11 @@ import org.remora.memory.Region;
 import org.remora.memory.Run;
 
 /**
- * Holds one process's clients of remote memories, and the {@link Run} that identifies this start of
- * the process. The process sends nothing until a majority of the memories have admitted the run, or
- * a timeout has passed. After this wait, the process ends if it learns that a memory has admitted a
- * newer run of the same process. Used on the event loop, except for the constructor and {@link
- * #first}.
+ * Holds the clients through which a process accesses remote memories. Each start of the process has
+ * a new id, its {@link Run}. A memory admits that id unless it has seen a newer one from the same
+ * process. The process sends nothing until a majority of the memories have admitted its id, or a
+ * timeout has passed. After this wait, the process ends if it learns that a memory has admitted a
+ * newer id. Used on the event loop, except for the constructor and {@link #first}.
  */
 public final class RemoteMemories {
   /**

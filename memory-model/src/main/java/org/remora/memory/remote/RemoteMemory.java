@@ -20,9 +20,9 @@ import org.remora.memory.Value;
  * One process's client of a remote memory, over any transport. The client is bound to one
  * <em>incarnation</em> of the memory; a new incarnation begins when the memory's host restarts
  * without its contents. The client keeps its operations in one queue: first the operations in
- * flight on the {@link RemoteConnection}, then the operations that are not sent yet. Operations on
- * a region that is being defined join the queue only when the host has answered the request to
- * define the region. Until then, operations on other regions overtake them.
+ * flight on the {@link RemoteConnection}, then the operations that are not sent yet. While the
+ * client waits for the host to create a region, operations on that region are held back. They join
+ * the queue when the host has answered, so operations on other regions may overtake them.
  *
  * <p>When the connection breaks, the fate of an operation in flight is unknown. It may have taken
  * effect, and it may still do so, because it may lie in buffers on its way to the host. So it stays
@@ -34,7 +34,8 @@ import org.remora.memory.Value;
  * on. Accepting the empty registers as answers would lose acknowledged writes. Algorithms that can
  * use an empty memory get a client of the new incarnation from {@link #successor}. A process may
  * thus have several clients of one memory. The host keeps only one connection per process, so these
- * clients could evict each other. To prevent that, at most one of them completes the handshake.
+ * clients could evict each other. To prevent that, a client checks the host's incarnation while it
+ * connects. Only the client that is bound to that incarnation finishes connecting.
  */
 public final class RemoteMemory implements Memory {
   static final long RETRY_NANOS_MIN = 5_000_000;
@@ -386,7 +387,9 @@ public final class RemoteMemory implements Memory {
     Definition definition = new Definition(region, defined);
     if (add(Operation.Kind.DEFINE, region, definition, descriptor) == null) {
       defined.completeExceptionally(
-          new IllegalStateException("too many operations wait for memory " + number));
+          new IllegalStateException(
+              "cannot define the region: too many operations are queued for the host of memory "
+                  + number));
       return;
     }
     if (known == null) {
@@ -613,7 +616,8 @@ public final class RemoteMemory implements Memory {
             + transport.address(number)
             + " has restarted without its contents: process "
             + transport.self()
-            + " treats it as a different memory");
+            + " treats the old memory as crashed,"
+            + " and the restarted one as a new, empty memory");
     crash(proven);
     return false;
   }
@@ -663,7 +667,7 @@ public final class RemoteMemory implements Memory {
     overflowed = false;
     if (complained) {
       complained = false;
-      transport.info("process " + transport.self() + " reaches memory " + number + " again");
+      transport.info("process " + transport.self() + " can reach memory " + number + " again");
     }
     List<Runnable> unknown = new ArrayList<>();
     List<Operation> again = new ArrayList<>();
@@ -758,7 +762,8 @@ public final class RemoteMemory implements Memory {
     if (former != null) {
       connection = null;
       former.close(
-          "the process reconnects with a higher epoch number, to replace its " + "earlier run");
+          "a memory knows an earlier run of this process, so this process reconnects"
+              + " with a higher epoch number to replace that run");
       connectLater();
     }
   }

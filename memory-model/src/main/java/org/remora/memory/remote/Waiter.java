@@ -3,9 +3,9 @@ package org.remora.memory.remote;
 import java.io.IOException;
 
 /**
- * Lets an {@link EventLoop} poll a backend for I/O, and wait for it. The method comments call the
- * thread that polls the <em>watcher</em>, and the thread that runs the loop's callbacks the
- * <em>owner</em>.
+ * Lets an {@link EventLoop} poll a backend for I/O, and wait for I/O. In the method comments, the
+ * <em>watcher</em> is the thread that polls, and the <em>owner</em> is the thread that runs the
+ * loop's callbacks.
  */
 public interface Waiter {
   /** How often the watcher polls before it waits. */

@@ -493,7 +493,7 @@ final class RemoteMemoryTest {
     transport.pass(RemoteMemory.RETRY_NANOS_MAX);
     transport.last().establish(7);
     assertThat(memory.isReachable()).isTrue();
-    assertThat(transport.logged).endsWith("process 1 reaches memory 1 again");
+    assertThat(transport.logged).endsWith("process 1 can reach memory 1 again");
     transport.jitters.clear();
     transport.last().close("broken");
     assertThat(transport.jitters).containsExactly(RemoteMemory.RETRY_NANOS_MIN / 2);

@@ -18,8 +18,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Appends the client requests of a coordination server to the replicated log in batches. The log
- * may reorder commands that are in flight together. So there is one batch in flight at a time, and
- * requests that arrive meanwhile go into the next one. Used on the event loop only.
+ * may reorder commands that are in flight together. To keep the requests in order, only one batch
+ * is in flight at a time. Requests that arrive meanwhile go into the next one. Used on the event
+ * loop only.
  */
 final class Batches {
   private static final Logger LOG = LoggerFactory.getLogger(CoordinationServer.class);

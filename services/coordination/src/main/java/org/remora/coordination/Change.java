@@ -7,7 +7,8 @@ import java.util.List;
  *
  * @param path the path of the node
  * @param node the node after the change; if it was deleted, the node as it was before the deletion
- * @param parentAccess the access list of its parent; not used if only data changed
+ * @param parentAccess the access control list of the node's parent; unused if only the node's data
+ *     changed
  */
 record Change(Type type, String path, long zxid, Node node, List<Access> parentAccess) {
   /** The kind of a change. */

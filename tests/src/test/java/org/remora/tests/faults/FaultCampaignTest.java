@@ -197,7 +197,7 @@ class FaultCampaignTest {
     cluster.launchReplica(replica, OTHER_LOG);
     assertThat(cluster.replica(replica).waitFor(120, TimeUnit.SECONDS)).isTrue();
     assertThat(cluster.replica(replica).exitValue()).isEqualTo(1);
-    assertThat(cluster.logged("p" + replica)).contains("The log has ring 64 ");
+    assertThat(cluster.logged("p" + replica)).contains("The log uses the settings ring=64 ");
     cluster.startReplica(replica);
   }
 

@@ -13,9 +13,9 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * Records the commands that all replicas of one log apply, and the violations found. Every replica
- * must apply a prefix of the same sequence, each command once, and only commands that a client
- * appended.
+ * A checker for tests of a replicated log. It records the commands that each replica applies, and
+ * collects violations of three rules. Every replica must apply a prefix of the same sequence. No
+ * command may be applied twice. Only commands that a client appended may be applied.
  */
 public final class Journal {
   /** One applied command. */
@@ -107,21 +107,20 @@ public final class Journal {
         report(
             "disagreement: process "
                 + machine.process
-                + " applied "
+                + " applied command "
                 + next
-                + " where "
-                + applied.get(place)
-                + " was applied");
+                + ", but at the same point of the sequence another replica applied command "
+                + applied.get(place));
       }
       return;
     }
     applied.add(next);
     highestIndex = Math.max(highestIndex, next.index);
     if (!distinct.add(next.command)) {
-      report("a command was applied twice: " + next);
+      report("a command was applied twice: command " + next);
     }
     if (!appended.contains(next.command)) {
-      report("a command was applied, but never appended: " + next);
+      report("a command was applied, but never appended: command " + next);
     }
   }
 
@@ -153,11 +152,13 @@ public final class Journal {
     @Override
     public Value apply(long index, Value command) {
       if (refuses && (command.word() + own.size()) % 4 == 3) {
-        throw new IllegalStateException("the test state machine refuses command " + command.word());
+        throw new IllegalStateException(
+            "injected fault: the test state machine fails on purpose on command " + command.word());
       }
       if (process == sick && own.size() == sickAt && !isSick) {
         isSick = true;
-        throw new IllegalStateException("this command fails at this replica only");
+        throw new IllegalStateException(
+            "injected fault: the test state machine fails on purpose, at this replica only");
       }
       Applied next = new Applied(index, command);
       own.add(next);
