@@ -13,15 +13,16 @@ import java.util.regex.Pattern;
  * <ul>
  *   <li>{@code p1~m2}: the operation of process 1 in flight to or from memory 2.
  *   <li>{@code p1>p3}: a message from process 1 to process 3.
- *   <li>{@code p1>*}: the arrival of a broadcast of process 1 at its next receiver; used only in a
- *       world with more than 64 processes.
+ *   <li>{@code p1>*}: a broadcast of process 1 arrives at one more receiver. This form is used only
+ *       with more than 64 processes, where one pending event delivers a broadcast to its receivers
+ *       one by one.
  *   <li>{@code p1}: a timer or task of process 1.
  *   <li>{@code fault}: a fault that is scheduled for a given time.
  *   <li>{@code p1~m2+3}: the fourth event with these endpoints. The suffix {@code +r} skips the r
  *       events that are due first.
  * </ul>
  *
- * @param way the endpoints of the event, packed into one number
+ * @param way the route of the event: its endpoints, packed into one number
  * @param rank how many events with the same endpoints are due before the chosen event
  */
 public record Choice(int way, int rank) {
@@ -33,7 +34,8 @@ public record Choice(int way, int rank) {
   /** Checks the rank. */
   public Choice {
     if (rank < 0) {
-      throw new IllegalArgumentException("the rank of a scheduling choice must not be negative");
+      throw new IllegalArgumentException(
+          "the rank (the index of the chosen event) must not be negative: " + rank);
     }
   }
 

@@ -16,8 +16,9 @@ import org.remora.memory.ProcessSet;
  *       refused 7 operations.
  *   <li>{@code restart:p1@4000+500}: process 1 restarts at time 4000; its previous run stays active
  *       for 500 ns more.
- *   <li>{@code reborn:m1@4000:1.2}: memory 1 restarts empty at time 4000; processes 1 and 2 do not
- *       notice, and keep using the old contents.
+ *   <li>{@code reborn:m1@4000:1.2}: memory 1 restarts empty at time 4000. Processes 1 and 2 (the
+ *       list {@code 1.2}) stay connected to the old instance of the memory, which keeps its
+ *       contents.
  *   <li>{@code slow:m1+900:0-5000}, {@code slow:p1>p2+900:0-5000}: a memory or a link is 900 ns
  *       slower from time 0 to 5000.
  *   <li>{@code cut:1.2:0-5000}: a partition separates processes 1 and 2 from the others.

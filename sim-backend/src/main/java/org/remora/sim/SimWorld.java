@@ -254,7 +254,7 @@ public final class SimWorld implements Machine {
       }
     }
     throw new IllegalArgumentException(
-        "memory " + number + " never had incarnation " + incarnation);
+        "memory " + number + " never had an instance with the incarnation number " + incarnation);
   }
 
   long nextId() {
@@ -473,7 +473,8 @@ public final class SimWorld implements Machine {
     private Settings(int processes, int memories) {
       if (processes < 1 || memories < 0) {
         throw new IllegalArgumentException(
-            "a world needs at least 1 process and at least 0 memories, not "
+            "the number of processes must be positive and the number of memories must not be"
+                + " negative, but they are "
                 + processes
                 + " and "
                 + memories);
@@ -501,7 +502,7 @@ public final class SimWorld implements Machine {
     public Settings adversarial(int events) {
       if (events < 0) {
         throw new IllegalArgumentException(
-            "the number of events that the adversary orders must not be negative: " + events);
+            "the number of adversary-scheduled events must not be negative: " + events);
       }
       adversarialEvents = events;
       return this;

@@ -21,7 +21,8 @@ import org.remora.memory.Names;
  *
  * <table>
  *   <caption>Fields</caption>
- *   <tr><td>delays</td><td>number</td><td>the virtual time in delays, exact</td></tr>
+ *   <tr><td>delays</td><td>number</td><td>the virtual time, not rounded, in units of one
+ *       message delay (1,000 virtual nanoseconds)</td></tr>
  *   <tr><td>event</td><td>string</td><td>request, effect, answer, send, receive, timer,
  *       process-crash, memory-crash or mark: see {@link TraceEvent.Kind}</td></tr>
  *   <tr><td>process</td><td>number</td><td>the process of the step, operation or message; for

@@ -13,8 +13,9 @@ import org.remora.memory.Value;
 
 /**
  * Behaviours of a Byzantine process that does not know the algorithm under test. The process may
- * attempt any operation on any memory region, and send any message. Each behaviour is an ordinary
- * program on a {@link ProcessContext}, and takes its random choices from the process's coin.
+ * attempt any operation on any memory region, and send any message. Each behaviour uses only the
+ * normal API of a process ({@link ProcessContext}), and takes its random choices from that
+ * process's random source.
  */
 public enum WildBehaviour {
   /** Does nothing at all. */

@@ -8,9 +8,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The processes that may write to a region after a change of permission. A {@link SpaceTimeDiagram}
- * labels the change with these processes. Their numbers are parsed from the trace's text for that
- * operation.
+ * The data for a label in a {@link SpaceTimeDiagram}: the processes that may write to a memory
+ * region after a change of permission. The diagram is drawn from the trace of a simulation, so the
+ * process numbers are parsed from the trace's description of that change.
  *
  * @param region the name of the region
  * @param processes the numbers of the processes, as text

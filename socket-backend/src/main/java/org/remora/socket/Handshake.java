@@ -56,13 +56,13 @@ final class Handshake {
     /** The other end uses another version of the protocol. */
     VERSION(1, "the protocol versions differ"),
     /** The client wants another member, or a service that is not offered here. */
-    WRONG_PLACE(2, "the address belongs to another member or service"),
+    WRONG_PLACE(2, "the address leads to a different member or service than the client expected"),
     /** The proof is wrong, or there is no key for this identity. */
     NOT_PROVEN(3, "the keys differ"),
     /** There are too many connections, or there is no room to remember the run of this one. */
     BUSY(4, "the server has no room for another connection"),
     /** A newer run of the process was admitted before. Its epoch follows the code. */
-    REPLACED(5, "a newer run of the process was admitted");
+    REPLACED(5, "a newer instance of the connecting process has already connected");
 
     /** The number on the wire. */
     final int code;
@@ -232,7 +232,7 @@ final class Handshake {
   static String reason(int code) {
     Refusal refusal = refusal(code);
     return refusal == null
-        ? "reason " + code + ", which this release does not know"
+        ? "unknown reason code " + code + "; the other end may run a newer release"
         : refusal.reason;
   }
 

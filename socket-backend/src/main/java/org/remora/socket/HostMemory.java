@@ -26,10 +26,10 @@ import org.remora.memory.Value;
  * total size in bytes.
  *
  * <p>If all registers of a region fit into the free space, their space is reserved when the region
- * is defined. A region that exceeds the free space is accepted too, because few of its registers
- * are expected to be used. Nothing is reserved for such a region: its space is counted at each
- * write. A write that exceeds the free space is neither executed nor answered, so the memory
- * appears crashed to the writing process.
+ * is defined. A larger region is accepted too, as a sparse region, on the assumption that few of
+ * its registers will be used. Nothing is reserved for a sparse region: it takes space only as its
+ * registers are written. A write that exceeds the free space is neither executed nor answered, so
+ * the memory appears crashed to the writing process.
  *
  * <p>Thread-safe.
  */
@@ -273,7 +273,7 @@ final class HostMemory {
       throw new IllegalArgumentException(
           "registers of "
               + region.registerBytes()
-              + " bytes are too large; this host's frame size limits a register to "
+              + " bytes are too large; this host's setting frameBytesMax limits a register to "
               + (frameBytesMax - Wire.OPERATION_BYTES_MAX)
               + " bytes");
     }

@@ -20,22 +20,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The changes to a memory host's contents, recorded in a file that is mapped into memory ({@link
- * JournalFile} describes the format). As soon as a record is written, it survives a crash of the
- * host's process. Once the record has been forced to the disk, it also survives a crash of the
- * operating system.
+ * The changes to a memory host's contents, recorded in a memory-mapped file ({@link JournalFile}
+ * describes the format). As soon as a record is written, it survives a crash of the host's process.
+ * Once the record has been forced to the disk, it also survives a crash of the operating system.
  *
- * <p>When the file has grown large or can no longer be trusted, it is replaced by a new file that
- * holds only the current contents. A disk error makes the file untrustworthy: if the operating
- * system fails to write a page, it reports the error once and then treats the page as written.
- * Forcing the page again succeeds, but proves nothing. The whole journal is therefore rewritten
- * from memory after an error, and also after an unclean stop of the host, which may have hidden an
- * error.
+ * <p>When the file has grown large or may be incomplete on the disk, it is replaced by a new file
+ * that holds only the current contents. The file may be incomplete after a disk error. If the
+ * operating system fails to write a page, it reports the error once and then treats the page as
+ * written. Forcing the page again succeeds, but proves nothing. The whole journal is therefore
+ * rewritten from the contents in RAM after an error, and also after an unclean stop of the host,
+ * which may have hidden an error.
  *
  * <p>The file records the boot id, which changes each time the operating system starts. If the boot
- * id has changed and not all records were forced, the file may lack acknowledged writes. The memory
- * then starts empty: processes can detect that a memory was emptied, but they could not detect that
- * its contents are outdated.
+ * id has changed and not all records were forced, the file may lack acknowledged writes. The host
+ * then discards the recorded contents and starts empty. That is safer: processes can detect that a
+ * memory was emptied, but they could not detect that its contents are outdated.
  */
 final class Journal {
   private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
@@ -158,7 +157,7 @@ final class Journal {
         JournalLock.lock(channel, lock.file);
         if (key == null || !key.equals(keyOf(lock.file))) {
           // A host of an earlier release has replaced the file, and uses the new one.
-          throw new IOException(lock.file + " is in use by another host");
+          throw new IOException(lock.file + " is in use by another memory host");
         }
         journal = recover(lock, durability, number, channel, key, contents, snapshot, rules);
       }
@@ -400,7 +399,10 @@ final class Journal {
         }
         if (failure != null) {
           replace();
-          LOG.info("memory {} answers again: its journal {} was rewritten", number, file);
+          LOG.info(
+              "memory {} has recovered from a journal failure and answers again: {} was rewritten",
+              number,
+              file);
         }
       } catch (IOException | RuntimeException e) {
         fail(String.valueOf(e.getMessage()), null);

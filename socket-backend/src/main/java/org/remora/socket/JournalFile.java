@@ -13,7 +13,7 @@ import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
 
 /**
- * One file of the {@link Journal} in which a memory host records its writes, mapped into memory.
+ * One memory-mapped file of the {@link Journal}, in which a memory host records its writes.
  *
  * <pre>
  *   offset  bytes  field
@@ -40,11 +40,15 @@ import org.remora.memory.remote.Authentication;
  * <p>The end offset in the header is updated after each record. So a killed process leaves at most
  * one incomplete record, and that record lies after the end offset.
  *
- * <p>Format 2 adds {@link Journal#RUN} records to format 1. Such a record says which run (start) of
- * a process the host has admitted. A file changes to format 2 with its first such record, so that
- * older releases refuse the file. Those releases would otherwise forget which runs were replaced.
- * Format 3 adds {@link Journal#DEFINE_FENCED} and {@link Journal#WISH} records, for regions with
- * the policy {@code LegalChange.Fenced}.
+ * <p>Format 2 adds {@link Journal#RUN} records to format 1. When a process restarts, the host
+ * accepts the new run of that process and rejects the old run from then on. A RUN record stores
+ * which run was accepted. A file changes to format 2 with its first such record, so that older
+ * releases refuse the file. Otherwise they would forget which runs must be rejected.
+ *
+ * <p>Format 3 adds two types of record for fenced regions ({@code LegalChange.Fenced}). Such a
+ * region has a current epoch, and executes only the operations that are tagged with that epoch. A
+ * {@link Journal#DEFINE_FENCED} record defines such a region. A {@link Journal#WISH} record stores
+ * that a process has asked for a new epoch.
  *
  * <p>Callers must hold the journal's lock.
  */
@@ -123,10 +127,8 @@ final class JournalFile {
     if (size < Long.BYTES || header.getLong(0) != MAGIC) {
       throw new IOException(
           file
-              + (size == 0 ? " is empty, and so" : "")
-              + " is not a journal of memory "
-              + number
-              + " or of any other memory; the file is left unchanged");
+              + (size == 0 ? " is empty, so it is not a journal" : " is not a journal")
+              + "; the file is left unchanged");
     }
     int format = header.getInt(FORMAT_AT);
     if (size >= FORMAT_AT + Integer.BYTES && (format < FORMAT_MIN || format > FORMAT_MAX)) {

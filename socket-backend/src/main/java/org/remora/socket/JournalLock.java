@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
  * <p>On POSIX systems a process loses its lock on a file when it closes <em>any</em> descriptor of
  * that file. So a lock on the journal would be lost if somebody copied the journal within the
  * host's JVM. Therefore the lock is on a separate file beside the journal, which nothing else
- * opens. Hosts of the same JVM exclude each other by the journal's path, before either file is
- * opened. Hosts of earlier releases do not know the lock file, so the journal itself is locked as
- * well.
+ * opens. Within one JVM, a static set holds the paths of the journals in use. That set keeps a
+ * second host out before it opens either file. Hosts of earlier releases do not know the lock file,
+ * so the journal itself is locked as well.
  */
 final class JournalLock {
   /** The journals that hosts of this JVM use. */
@@ -99,7 +99,7 @@ final class JournalLock {
   }
 
   private static IOException inUse(Path file) {
-    return new IOException(file + " is in use by another host");
+    return new IOException(file + " is in use by another memory host");
   }
 
   /** An error whose message names the cause. Messages of the system mostly name the file only. */

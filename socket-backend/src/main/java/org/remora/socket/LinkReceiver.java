@@ -147,7 +147,7 @@ final class LinkReceiver extends Connection {
     if (sender.inbox.refuses(hello.run())) {
       handshake.refuse(sender.inbox.run());
       flush();
-      close("a newer run of the sending process was admitted", null);
+      close("a newer instance of the sending process has already connected", null);
       return true;
     }
     sender.inbox.admit(hello.run(), hello.session(), hello.first());

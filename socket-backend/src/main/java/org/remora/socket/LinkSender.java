@@ -13,8 +13,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sends the messages of one process's {@link LinkOutbox} to another process, over one socket after
- * the other.
+ * Sends the messages of one process's {@link LinkOutbox} to another process over a socket, and
+ * reconnects when the connection breaks.
  */
 final class LinkSender implements Network.Ticking {
   private static final Logger LOG = LoggerFactory.getLogger(SocketProcess.class);
@@ -128,7 +128,7 @@ final class LinkSender implements Network.Ticking {
         made.connected();
       }
     } catch (IOException e) {
-      LOG.debug("process {} does not reach process {}", process.self(), to, e);
+      LOG.debug("process {} cannot connect to process {}", process.self(), to, e);
       retry();
     }
   }

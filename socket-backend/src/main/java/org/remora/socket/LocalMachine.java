@@ -18,9 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs processes and memories in this JVM, in real time. This is the default backend for embedding
- * Remora in an application. Each process has its own thread. All processes use the memories
- * concurrently, and operations wait for each other only within one region of one memory.
+ * Runs the participants of an algorithm (the processes) and their shared memories in this JVM, in
+ * real time. This is the default backend for embedding Remora in an application. Each process has
+ * its own thread. All processes use the memories concurrently, and operations wait for each other
+ * only within one region of one memory.
  *
  * <p>The methods may be called from any thread. {@link #close} ends the threads.
  */
@@ -165,7 +166,8 @@ public final class LocalMachine implements RunningMachine {
     private Settings(int processes, int memories) {
       if (processes < 1 || memories < 0) {
         throw new IllegalArgumentException(
-            "a machine needs at least 1 process and at least 0 memories, but was given "
+            "the number of processes must be positive and the number of memories must not be"
+                + " negative, but got "
                 + processes
                 + " processes and "
                 + memories

@@ -109,7 +109,8 @@ final class LocalProcess implements ProcessContext {
   public Signer signer() {
     Signer known = signer;
     if (known == null) {
-      throw new IllegalStateException("this machine was built without a signer");
+      throw new IllegalStateException(
+          "this LocalMachine was built without a signer; set one with Settings.signers");
     }
     return known;
   }

@@ -32,8 +32,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A memory behind a socket, in the role that the network card plays under RDMA. It serves regions,
- * permissions and policies to authenticated processes, and runs no application code.
+ * A server that gives processes remote access to a memory over sockets, as a network card does
+ * under RDMA. Authenticated processes read and write the memory's regions. The host enforces each
+ * region's permission, and the policy that says how this permission may change. It runs no
+ * application code.
  *
  * <p>Each connection has its own thread, which blocks in the socket's read. This design had the
  * shortest round trip of all that were measured.
@@ -386,7 +388,10 @@ public final class MemoryHost implements Host {
   /** Logs that there is no room for an operation, or for its record in the journal. */
   void warnOfFull(HostMemory.FullException full) {
     if (complaints.isDue("full")) {
-      LOG.error("memory {} leaves operations unanswered: {}", number, full.getMessage());
+      LOG.error(
+          "memory {} leaves operations unanswered while it cannot store them: {}",
+          number,
+          full.getMessage());
     }
   }
 

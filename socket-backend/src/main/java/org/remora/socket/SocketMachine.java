@@ -66,7 +66,8 @@ public final class SocketMachine implements RunningMachine {
         throw new RegionConflictException("region " + region.id() + " is defined already");
       }
     } catch (HostMemory.FullException full) {
-      throw new IllegalStateException("a memory without a journal reported a full journal", full);
+      throw new IllegalStateException(
+          "internal error: a memory without a journal reported a full journal", full);
     }
   }
 
@@ -148,7 +149,8 @@ public final class SocketMachine implements RunningMachine {
     private Settings(int processes, int memories) {
       if (processes < 1 || memories < 0) {
         throw new IllegalArgumentException(
-            "a machine needs at least 1 process and at least 0 memories, but was given "
+            "the number of processes must be positive and the number of memories must not be"
+                + " negative, but got "
                 + processes
                 + " processes and "
                 + memories

@@ -45,10 +45,11 @@ import org.slf4j.LoggerFactory;
  * connects to all of these members, and reconnects whenever a connection breaks. Some members may
  * be unreachable; algorithms are made to tolerate that.
  *
- * <p>This class is also a {@link Machine} that contains only this process. When the process defines
- * a region, the definition is sent to the memory's host. If the host allows this process to define
- * regions, the region exists there before any later operation on it is executed. All processes of a
- * group may define the same regions.
+ * <p>This class also implements {@link Machine}, the interface through which an algorithm is
+ * installed on processes and memories. This process is the only process of that {@code Machine}.
+ * When the process defines a region, the definition is sent to the memory's host. If the host
+ * allows this process to define regions, the region exists there before any later operation on it
+ * is executed. All processes of a group may define the same regions.
  *
  * <p>The process's event loop waits in the selector of its sockets and reads them itself, so no
  * other thread stands between network and algorithm. Methods may be called from any thread.
@@ -396,7 +397,8 @@ public final class SocketProcess implements Node {
     }
     String why = "process " + self + " was replaced by a newer run";
     failure = new IllegalStateException(why);
-    LOG.error("{}: the older run, in this JVM, stops", why);
+    LOG.error(
+        "{}: another instance was started with the same number, so this instance stops", why);
     loop.stop();
     // Frees the address and the connections. That needs another thread, because it waits for this
     // one.
@@ -571,7 +573,7 @@ public final class SocketProcess implements Node {
     public Settings looks(int times) {
       if (times < 0) {
         throw new IllegalArgumentException(
-            "the number of socket polls before blocking (the setting 'looks') must "
+            "the argument of looks(), the number of socket polls before blocking, must "
                 + "not be negative: "
                 + times);
       }

@@ -6,13 +6,14 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * Everything that the testing kit passes to the program of a Byzantine process ({@link Behaviour}).
+ * The context that the testing kit passes to the {@link Behaviour} of a Byzantine process.
  *
  * @param process the process itself: its memories, links, clock, coin (random source) and signer
  * @param program the algorithm that the correct processes run
  * @param regions the algorithm's regions
  * @param input the value that this process would propose if it were correct
- * @param other a second value to propose
+ * @param other a second value, for equivocation: the process can propose it as well as
+ *     {@code input}
  * @param accomplices all Byzantine processes, including this one; they may use each other's keys
  */
 public record Assault(

@@ -10,9 +10,9 @@ import org.remora.memory.Value;
 import org.remora.sim.WildBehaviour;
 
 /**
- * Behaviours of Byzantine processes that can attack any algorithm. Some perform random operations
- * without knowledge of the algorithm ({@link WildBehaviour}). The others run the algorithm and
- * falsify what it writes and sends.
+ * Byzantine behaviours for tests, usable with any algorithm. Some perform random operations without
+ * knowledge of the algorithm ({@link WildBehaviour}). The others run the algorithm and falsify what
+ * it writes and sends.
  */
 public final class Behaviours {
   private static final int REMEMBERED_MAX = 64;

@@ -47,7 +47,7 @@ final class JournalOfTwoJvmsTest {
     other.waitFor();
     journal.close();
     if (locksBeside) {
-      assertThat(said).contains("is in use by another host");
+      assertThat(said).contains("is in use by another memory host");
     } else {
       assertThat(said).contains(OPENED);
     }

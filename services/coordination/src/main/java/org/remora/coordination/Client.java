@@ -19,9 +19,10 @@ import org.slf4j.LoggerFactory;
  * only.
  *
  * <p>Requests take effect and are answered in the order in which the client sent them. A write is
- * added at once to the next {@link Batch} that the server will append to the log. A read that
- * follows a write waits in this object. The read runs while the batch is applied, right after that
- * write. So a read sees all earlier requests of its client and none of the later ones.
+ * added at once to the next {@link Batch} that the server will append to the log. If the client
+ * sends a read while one of its writes is pending, the read is queued in this object. The read runs
+ * right after that write is applied, before the rest of the batch. So a read sees all earlier
+ * requests of its client and none of the later ones.
  */
 final class Client {
   private static final Logger LOG = LoggerFactory.getLogger(CoordinationServer.class);

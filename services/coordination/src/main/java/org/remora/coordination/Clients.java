@@ -122,7 +122,7 @@ final class Clients implements StateObserver {
   void cutOff(boolean now) {
     cutOff = now;
     if (now) {
-      close(client -> !client.isReadOnly(), "this server is cut off from the replicated log");
+      close(client -> !client.isReadOnly(), "this server gets no answers from the replicated log");
     } else {
       close(Client::isReadOnly, "the replicated log is available again, so read-only mode ends");
     }
@@ -232,7 +232,7 @@ final class Clients implements StateObserver {
 
   @Override
   public void restored() {
-    guard(() -> closeAll("this server's state was replaced by a snapshot"));
+    guard(() -> closeAll("this server has loaded a snapshot, so its clients must reconnect"));
   }
 
   /**

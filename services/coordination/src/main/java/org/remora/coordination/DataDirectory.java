@@ -104,16 +104,17 @@ final class DataDirectory {
       try {
         readLog(file, replay);
       } catch (MalformedValueException e) {
-        throw new IOException(file + " is damaged after transaction " + hex(replay.zxid()), e);
+        throw new IOException(
+            file + " is damaged; the last readable transaction is " + hex(replay.zxid()), e);
       }
     }
     if (replay.zxid() < shown) {
       throw new IOException(
           "log files are missing in "
               + logs
-              + ": the log ends at "
+              + ": the log ends at transaction "
               + hex(replay.zxid())
-              + ", but the snapshot has changes up to "
+              + ", but the snapshot needs the log up to transaction "
               + hex(shown));
     }
     return replay;
@@ -172,7 +173,8 @@ final class DataDirectory {
         return null; // preallocated space
       }
       if (length < 0) {
-        throw new IOException(file + " is damaged after transaction " + hex(replay.zxid()));
+        throw new IOException(
+            file + " is damaged; the last readable transaction is " + hex(replay.zxid()));
       }
       byte[] bytes = in.readNBytes(length);
       if (bytes.length < length || in.read() != END) {
@@ -183,7 +185,9 @@ final class DataDirectory {
       checksum.update(bytes);
       if (checksum.getValue() != sum) {
         throw new IOException(
-            file + " is damaged after transaction " + hex(replay.zxid()) + ": a checksum is wrong");
+            file
+                + " is damaged: a checksum is wrong; the last readable transaction is "
+                + hex(replay.zxid()));
       }
       return Value.of(bytes);
     } catch (EOFException end) {

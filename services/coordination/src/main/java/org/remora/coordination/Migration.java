@@ -116,7 +116,7 @@ public final class Migration {
       CoordinationState state = replay.toState();
       String origin = data + ", up to transaction " + DataDirectory.hex(replay.zxid());
       while (!send(replica, settings, state, origin)) {
-        LOG.info("a command of the import was lost; sending ZooKeeper's data to the log again");
+        LOG.info("a part of the import did not reach the replicated log; retrying the import");
       }
       outcome =
           "imported "
@@ -173,8 +173,8 @@ public final class Migration {
       throw new RefusedException(
           "ZooKeeper has written to "
               + data
-              + " since the import: import into a new service, or move ZooKeeper's snapshot.* and"
-              + " log.* files elsewhere to continue without these changes");
+              + " since the import. To keep these changes, import into a new service. To continue"
+              + " without them, move ZooKeeper's snapshot.* and log.* files elsewhere");
     }
   }
 

@@ -9,7 +9,7 @@ import org.remora.memory.Value;
  * change creates a new node, which shares the unchanged parts. So the root is a snapshot of the
  * whole tree.
  *
- * @param birth the properties that never change
+ * @param birth the metadata that is fixed when the node is created, such as czxid and ctime
  * @param data the node's data; {@code Value.BOTTOM} if the client gave null
  * @param access the access list
  * @param mzxid the transaction that last set the data

@@ -108,7 +108,8 @@ final class NodeMap {
   static NodeMap ofSorted(List<Named> nodes) {
     for (int i = 1; i < nodes.size(); i++) {
       if (nodes.get(i - 1).name.compareTo(nodes.get(i).name) >= 0) {
-        throw new MalformedValueException("the names of the nodes are out of order");
+        throw new MalformedValueException(
+            "the snapshot is damaged: the names of a znode's children are unsorted or repeated");
       }
     }
     return nodes.isEmpty() ? EMPTY : new NodeMap(ofSorted(nodes, 0, nodes.size()));

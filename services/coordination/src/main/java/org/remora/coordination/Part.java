@@ -8,8 +8,8 @@ import org.remora.memory.ValueReader;
 
 /**
  * A log command that carries one part of an encoded {@link Batch} of client requests. A batch may
- * have to be split, because even the data of a single node can be larger than a command. The batch
- * takes effect when its last part is applied.
+ * have to be split, because even the data of a single znode (a node of the data tree) can be larger
+ * than a command. The batch takes effect when its last part is applied.
  *
  * @param member the number of the replica that sends this part (replicas are numbered from 1); a
  *     replica sends one batch at a time

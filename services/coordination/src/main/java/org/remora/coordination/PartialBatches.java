@@ -6,8 +6,9 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 
 /**
- * Holds the batches whose parts ({@link Part}) have not all arrived yet. There is at most one such
- * batch per replica.
+ * Reassembles batches of client requests from the replicated log. A large batch is split over
+ * several log commands ({@link Part}). This class holds the parts of a batch until the last part is
+ * applied. Each replica has at most one incomplete batch.
  */
 final class PartialBatches {
   /** A batch of which the first parts have arrived. */

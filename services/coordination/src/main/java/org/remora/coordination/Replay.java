@@ -308,7 +308,7 @@ final class Replay {
                 path
                     + " has "
                     + node.data().length()
-                    + " bytes; a node has at most "
+                    + " bytes of data, but a znode may hold at most "
                     + FrameReader.BYTES_MAX);
           }
         });

@@ -109,7 +109,8 @@ final class TreeParts implements Iterator<Value> {
     String name = Records.takePath(reader);
     int count = Records.takeCount(reader);
     if (count > done.size()) {
-      throw new MalformedValueException("the snapshot lacks children of a node");
+      throw new MalformedValueException(
+          "the snapshot is damaged: some children of a znode are missing");
     }
     List<NodeMap.Named> last = done.subList(done.size() - count, done.size());
     NodeMap children = NodeMap.ofSorted(last);

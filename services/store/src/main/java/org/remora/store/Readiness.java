@@ -64,7 +64,9 @@ final class Readiness {
     List<Long> acknowledged = Json.numbers(leader, "acknowledgedAt");
     for (long member : Json.numbers(leader, "memories")) {
       if (member > acknowledged.size()) {
-        return "memory " + member + " is a member, but the leader's group file does not list it";
+        return "memory "
+            + member
+            + " is in the log's current membership, but not in the leader's group file";
       } else if (acknowledged.get((int) member - 1) < entry) {
         return "memory " + member + " lacks entries";
       }

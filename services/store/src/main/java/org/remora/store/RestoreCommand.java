@@ -6,8 +6,9 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * A log command that carries one piece of a backup into a store that has never been changed. It is
- * encoded as these fields, in this order:
+ * A log command that restores one piece of a backup into the key-value store. A restore can begin
+ * only in a new store, which has never been changed. The command is encoded as these fields, in
+ * this order:
  *
  * <pre>
  *   kind      1 byte, always 2
@@ -59,14 +60,17 @@ public record RestoreCommand(int series, Value backup, boolean last, Value conte
     int last = reader.takeByte();
     if (kind != KIND || last > 1) {
       throw new MalformedValueException(
-          "invalid header of a restore command: kind " + kind + ", last-piece flag " + last);
+          "a log entry that restores a piece of a backup has an invalid header: kind "
+              + kind
+              + ", last-piece flag "
+              + last);
     }
     RestoreCommand command =
         new RestoreCommand(reader.takeInt(), reader.takeValue(), last == 1, reader.takeValue());
     reader.end();
     if (command.backup.length() == 0 || command.content.isBottom()) {
       throw new MalformedValueException(
-          "a restore command lacks its backup's identity or its content");
+          "a log entry that restores a piece of a backup lacks the backup's id or the data");
     }
     return command;
   }

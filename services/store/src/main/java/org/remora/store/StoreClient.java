@@ -29,8 +29,9 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of the key-value store that {@code remora replica} serves. It sends a request to one
- * replica, and to the next replica if the first does not answer, until the request times out.
+ * A client of the replicated key-value store, whose servers are started with the command
+ * {@code remora replica}. It sends a request to one replica, and to the next replica if the first
+ * does not answer, until the request times out.
  *
  * <pre>{@code
  * StoreClient store = StoreClient.withToken(List.of(new InetSocketAddress("10.0.0.1", 7301)), token);
@@ -42,10 +43,10 @@ import org.jspecify.annotations.Nullable;
  * linearizable. Thread-safe; changes of one client are made one after the other. There is nothing
  * to close.
  *
- * <p>This class depends only on the JDK and on three other types of Remora: {@link StoreSecurity},
- * {@link KeyValueClient} and {@code Download}. Only {@link #awaitReady} also needs {@code
- * Readiness} and its JSON parser. {@link StoreSecurity} needs one class of {@code
- * remora-memory-model}.
+ * <p>Using this client loads little of Remora. Besides the JDK, it needs {@link KeyValueClient},
+ * {@code Download} and {@link StoreSecurity}, which uses one class of the module
+ * {@code remora-memory-model}. The method {@link #awaitReady} also needs {@code Readiness} and its
+ * JSON parser.
  */
 public final class StoreClient implements KeyValueClient {
   private static final long PAUSE_MILLIS = 50;

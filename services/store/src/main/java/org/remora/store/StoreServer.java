@@ -414,7 +414,7 @@ public final class StoreServer implements AutoCloseable {
                   kind.toUpperCase(java.util.Locale.ROOT).replace('-', '_')),
               Integer.parseInt(number));
     } catch (IllegalArgumentException e) {
-      throw new BadRequest(400, "unknown change of members: " + kind + " " + number);
+      throw new BadRequest(400, "invalid membership change in the request: " + kind + " " + number);
     }
     return Answer.of(200, await(replica.change(change)) ? "changed" : "no change");
   }
@@ -424,7 +424,7 @@ public final class StoreServer implements AutoCloseable {
     if (!entry.matches("[0-9]{1,18}")) {
       throw new BadRequest(
           400,
-          "accept-loss needs entry=N, where N is the last log entry that must not be " + "lost");
+          "accept-loss needs entry=N: log entries up to N must be kept, later ones may be lost");
     }
     return Long.parseLong(entry);
   }

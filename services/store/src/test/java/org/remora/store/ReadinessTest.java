@@ -51,7 +51,8 @@ class ReadinessTest {
   @Test
   void aMemoryThatTheLeaderDoesNotKnowIsNamed() {
     assertThat(missing(LEADER.replace("[1,2,3]", "[1,2,5]"), FOLLOWER))
-        .isEqualTo("memory 5 is a member, but the leader's group file does not list it");
+        .isEqualTo(
+            "memory 5 is in the log's current membership, but not in the leader's group file");
   }
 
   /** The group has grown since the client's list of replicas was written. */

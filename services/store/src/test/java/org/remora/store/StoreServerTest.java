@@ -172,7 +172,7 @@ class StoreServerTest {
     assertThat(inSession(0, "x", 1, "/keys/k", "v")).isEqualTo(400);
     assertThatThrownBy(() -> client(0).change("paint", 1))
         .isInstanceOf(StoreClient.NoAnswerException.class)
-        .hasMessageContaining("unknown change of members");
+        .hasMessageContaining("invalid membership change in the request");
   }
 
   @Test

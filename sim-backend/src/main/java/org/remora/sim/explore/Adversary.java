@@ -17,10 +17,10 @@ import org.remora.memory.Value;
  * any memory, at any time, in any order and any number of times. They cooperate perfectly. Memories
  * check the permissions of Byzantine and correct processes alike.
  *
- * <p>A register that the adversary may write can hold any of the values that this object lists for
- * that register. It can also hold ⊥ (no value), which stands for a partly written register. The
- * adversary can write a value that contains signatures of correct processes only after those
- * processes have made the signatures.
+ * <p>For each register, this object lists the values that the adversary can write there. A register
+ * that the adversary may write can also hold ⊥ (no value), which stands for a partly written
+ * register. The adversary cannot forge signatures: it can use a signature of a correct process only
+ * after that process has made it.
  *
  * <p>Immutable; each setter returns a new adversary.
  */

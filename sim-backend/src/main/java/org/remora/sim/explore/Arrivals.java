@@ -14,11 +14,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes in which orders the explorer (the model checker) must deliver the pending answers and
- * messages to one process. It takes a state of the process (a <em>node</em>) and everything that
- * can arrive in that state (the <em>offers</em>). It returns the sequences of arrivals to try,
- * called <em>deliveries</em>. {@link LazyOrders} defines which deliveries are needed, and {@link
- * MajorityReads} omits some of these for reads from a majority of the memories.
+ * Lists the orders in which messages and answers from memories can arrive at one process, for the
+ * explorer (the model checker) to try.
+ *
+ * <p>The input is a state of the process and everything that can arrive in that state. The code
+ * calls the state a <em>node</em>, and each possible arrival an <em>offer</em>. The output is a
+ * list of <em>deliveries</em>. Each delivery is one sequence of arrivals.
+ *
+ * <p>Not every order is needed: {@link LazyOrders} defines which are. If the process waits for
+ * answers from a majority of the memories, {@link MajorityReads} drops further redundant orders.
  */
 final class Arrivals {
   private static final int NONE = -1;

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * Checks liveness properties for the explorer (the model checker) by continuing an execution under
  * a fair schedule. In each round everything in flight arrives and every timer expires. No process
  * or memory crashes. Byzantine processes are silent, so all their registers read as ⊥ (no value).
- * The exception is {@link Property#leadsToWhatever}, for which they keep writing. If a state
- * repeats before the property's goal is reached, the execution can repeat the same rounds for ever,
- * so the property is violated.
+ * Only for a property that was created with the method {@link Property#leadsToWhatever} do the
+ * Byzantine processes keep writing. If a state repeats before the property's goal is reached, the
+ * execution can repeat the same rounds for ever, so the property is violated.
  */
 final class Continuation {
   private static final int ROUNDS_MAX = 10_000;
@@ -68,8 +68,10 @@ final class Continuation {
       state = round(state);
     }
     throw new IllegalStateException(
-        "the liveness check has no result: within its limit of rounds, the "
-            + "execution neither ended nor repeated a state");
+        "the liveness check is inconclusive: the execution neither reached the property's goal"
+            + " nor repeated a state within "
+            + ROUNDS_MAX
+            + " rounds of the fair schedule");
   }
 
   /**
@@ -89,8 +91,10 @@ final class Continuation {
     }
     if (path.size() == ROUNDS_MAX_WHATEVER) {
       throw new IllegalStateException(
-          "the liveness check has no result: within its limit of rounds, the "
-              + "execution neither ended nor repeated a state");
+          "the liveness check is inconclusive: the execution neither reached the property's goal"
+              + " nor repeated a state within "
+              + ROUNDS_MAX_WHATEVER
+              + " rounds of the fair schedule");
     }
     path.add(fingerprint);
     for (int[] next : rounds(state)) {

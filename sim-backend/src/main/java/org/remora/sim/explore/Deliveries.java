@@ -8,9 +8,10 @@ import org.jspecify.annotations.Nullable;
  * checker) computes that only once. The cached value is either the possible sequences of answers
  * and messages, or the possible results of a read from a majority of the memories.
  *
- * <p>The cache key (named {@code offers} in the code) has two numbers for each request, answer or
- * message in flight. The first number identifies that item. If the item is a request, the second
- * number identifies the answers that the addressed memory could give now.
+ * <p>The cache key is the array {@code offers}. It has two numbers for each request, answer or
+ * message in flight. The first number identifies that item. For a request, the second number
+ * identifies the answers that the addressed memory could give now. For an answer or a message, the
+ * second number is a constant.
  *
  * <p>Look-ups take no lock, as in {@link Memo}.
  */

@@ -40,7 +40,9 @@ final class Events {
 
   static int of(int kind, int payload) {
     if (payload > PAYLOAD) {
-      throw new IllegalStateException("too many different events are in flight for the explorer");
+      throw new IllegalStateException(
+          "the model has more distinct events than the model checker can number;"
+              + " use fewer processes or memories");
     }
     return kind << SHIFT | payload;
   }

@@ -21,13 +21,19 @@ import org.remora.memory.RegionTable;
  * An {@link Adversary} describes what Byzantine processes may do.
  *
  * <p>If the search visits all states, its verdict does not depend on the number of worker threads.
- * The counts may vary, however. Two arrivals that commute are explored in the order in which a
- * worker first saw them, and in rare cases that changes the number of states. Use one worker for
- * counts that always repeat. If a bound on the depth cuts the search off, the number of transitions
- * differs from run to run. If such a search also uses {@link #readsMajorities}, the number of
- * states differs too, by a few in a million. The reason is that the shortest known path to a state
- * depends a little on the order in which the workers reach that state. If there are several
- * violations, the violation that is found first may vary, unless there is only one worker.
+ * With several workers, however, the reported numbers of states and transitions may vary from run
+ * to run. Use one worker for numbers that always repeat. These are the possible differences:
+ *
+ * <ul>
+ *   <li>If two answers or messages can arrive in either order with the same result, only one order
+ *       is explored: the order that a worker saw first. In rare cases that changes the number of
+ *       states.
+ *   <li>If a bound on the depth cuts the search off, the number of transitions varies. The reason
+ *       is that the shortest known path to a state depends a little on the order in which the
+ *       workers reach that state. If such a search also uses the reduction for majority reads
+ *       ({@link #readsMajorities}), the number of states varies too, by a few in a million.
+ *   <li>If there are several violations, a different one may be found first.
+ * </ul>
  *
  * <p>Not thread-safe. Each setter returns this object.
  */
@@ -62,7 +68,8 @@ public final class Explorer {
   private Explorer(int processes, int memories, Program program) {
     if (processes < 1 || memories < 0) {
       throw new IllegalArgumentException(
-          "a world needs at least 1 process and at least 0 memories, not "
+          "the number of processes must be positive and the number of memories must not be"
+              + " negative, but they are "
               + processes
               + " and "
               + memories);
@@ -375,8 +382,8 @@ public final class Explorer {
             || processCrashesMax + memoryCrashesMax > 0
             || readsMajorities)) {
       throw new IllegalStateException(
-          "the explorer cannot combine a restart with an adversary, crash events"
-              + " or readsMajorities()");
+          "the model checker cannot explore a restart if any of these is also set:"
+              + " an adversary, crash events, readsMajorities()");
     }
     Interner<InFlight> inFlight = new Interner<>();
     Runs runs = staysActive ? new Runs(restarting, processes + 1, fenced) : new Runs(0, 0, fenced);

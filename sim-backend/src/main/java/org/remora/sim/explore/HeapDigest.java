@@ -39,13 +39,13 @@ import org.remora.memory.Value;
  *
  * <p>The explorer may treat two states of a process as the same state if their digests are equal.
  * The reason is as follows. A program is single-threaded and pure: its only state is objects, and
- * it has no randomness and no clock. The code that runs next, and its effect, are a function of the
- * graph of objects that it can reach: of their classes, their fields, and which references lead to
- * the same object. The identity of the objects themselves does not matter. The digest visits
- * objects in an order that the graph determines, and numbers them in that order. So equal digests
- * mean isomorphic graphs, up to a collision of SHA-256, and isomorphic graphs behave alike for
- * ever. Records, values and other immutable objects are compared by content, because their identity
- * has no meaning.
+ * it has no randomness and no clock. So its future behaviour depends only on the graph of objects
+ * that it can reach. That graph consists of the objects' classes, their field values, and the
+ * references between them. The identity of the objects themselves does not matter. The digest
+ * visits objects in an order that the graph determines, and numbers them in that order. So equal
+ * digests mean isomorphic graphs, up to a collision of SHA-256, and isomorphic graphs behave alike
+ * for ever. Records, values and other immutable objects are compared by content, because their
+ * identity has no meaning.
  *
  * <p>Some objects are opaque: no digest can be computed for them. One example is a {@code HashMap},
  * whose order of iteration is not a function of its elements. Objects of JDK classes are opaque
@@ -54,8 +54,8 @@ import org.remora.memory.Value;
  * reachable object is opaque, there is no digest. The explorer then identifies the state of a
  * process by all inputs that the process has received, which is slower but never wrong.
  *
- * <p>{@link Forgettable} fields are left out, because the behaviour of their object does not depend
- * on them.
+ * <p>Fields with the annotation {@link Forgettable} are left out, because the behaviour of their
+ * object does not depend on them.
  *
  * <p>The dependent actions of a {@link CompletableFuture} (its callbacks) are left out, too. {@link
  * Program} forbids adding them after a process has started, so they are always the same.

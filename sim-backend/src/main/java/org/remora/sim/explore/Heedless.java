@@ -104,9 +104,10 @@ final class Heedless {
       ProcessAutomaton.Node node = automaton.node(next.node);
       if (!holds(next.process, node, next.read)) {
         throw new IllegalStateException(
-            "the explorer assumed that process "
+            "the search is invalid: the model checker assumed that process "
                 + next.process
-                + " would never use the answer to a read, but the process uses it later");
+                + " would never use the answer to a read, but the process uses it later; to turn"
+                + " this optimization off, set a bound on the timer expiries of that process");
       }
       for (int input : node.steps().keys()) {
         ProcessAutomaton.Step step = automaton.step(node, input);

@@ -6,15 +6,22 @@ import java.util.List;
 
 /**
  * A partial-order reduction: it lets the explorer (the model checker) skip orders of events that
- * cannot change the outcome. It generates the successors of a state only for executions in which
- * every event happens as late as possible.
+ * cannot change the outcome. It generates only the executions in which every event happens as late
+ * as possible. One step of the search is one significant event, together with the events that
+ * cannot be postponed past it.
  *
- * <p>An <em>effect</em> is the execution of a request at a memory. An <em>arrival</em> is the
- * receipt of an answer or message by a process. An arrival is <em>silent</em> if the process sends
- * nothing and decides nothing in that step. An <em>anchor</em> is any event other than a silent
- * arrival or the effect of a read. So an anchor is an effect that may change a memory, an arrival
- * that is not silent, or the expiry of a timer. Take any execution and move its events towards the
- * end, each as long as it commutes with the next event:
+ * <p>For example, a process reads from three memories and sends a message once it has two answers.
+ * The first answer alone causes nothing that others can see. So the search creates no state for it.
+ * One step contains two reads, the arrivals of their answers, and the sending of the message.
+ *
+ * <p><b>Terms.</b> An <em>effect</em> is the execution of a request at a memory. An
+ * <em>arrival</em> is the receipt of an answer or message by a process. An arrival is
+ * <em>silent</em> if the process sends nothing and decides nothing in that step. The significant
+ * events are called <em>anchors</em>: an effect that may change a memory, an arrival that is not
+ * silent, and the expiry of a timer. That leaves only silent arrivals and the effects of reads.
+ *
+ * <p><b>Why nothing is missed.</b> Take any execution. Move each of the following events towards
+ * the end, as long as it commutes with the next event:
  *
  * <ul>
  *   <li>A silent arrival commutes with all events outside its own process. It moves until the next
@@ -22,8 +29,9 @@ import java.util.List;
  *       longer be silent, or the two events do not commute.
  *   <li>The effect of a read moves until the next event is the arrival of its answer, or an effect
  *       at its memory that it does not commute with. The read itself changes nothing.
- *   <li>Any other effect moves likewise. Afterwards the arrival of its answer follows it at once,
- *       or its memory has another pending request that it does not commute with.
+ *   <li>An effect that may change a memory moves in the same way, although it is an anchor. It
+ *       stops directly before the arrival of its answer, or at a point where another pending
+ *       request at its memory does not commute with it.
  *   <li>An event that moves to the end is noticed by nobody and may be left out.
  *   <li>If consecutive silent arrivals commute, it is enough to try them in one order.
  * </ul>
@@ -31,32 +39,34 @@ import java.util.List;
  * <p>{@link Traits#areIndependent} tells which effects commute whatever the memory contains: for
  * example effects at different registers, unless one of them changes a permission.
  *
- * <p>After these moves only two things can precede the first anchor:
+ * <p>After these moves, consider the execution up to and including its first anchor. That prefix
+ * has one of two forms:
  *
  * <ul>
- *   <li>If the anchor is an effect: effects of reads at the same memory that do not commute with
- *       the anchor. The answers to these reads arrive later. This case is called an <em>early
- *       effect</em>. See {@link #early}.
- *   <li>If the anchor is an event of a process: silent arrivals at that process, none of which can
- *       be moved after the anchor. The arrival of an answer is combined with the effect that
- *       produces the answer, unless that effect has already happened. This case is called a
+ *   <li>The anchor is an effect. Only effects of reads precede it, which are at the same memory and
+ *       do not commute with the anchor. The answers to these reads arrive later. Such a prefix is
+ *       called an <em>early effect</em>, because the effect cannot wait until its answer arrives.
+ *       See {@link #early}.
+ *   <li>The anchor is an event of a process. Only silent arrivals at that process precede it, none
+ *       of which can be moved after the anchor. The arrival of an answer includes the effect that
+ *       produces the answer, unless that effect has already happened. Such a prefix is called a
  *       <em>delivery</em>. See {@link Delivery}.
  * </ul>
  *
- * <p>One step of this search is an early effect or a delivery, including its anchor. In a delivery
- * all effects of reads come before the other effects, and any two of those other effects commute.
- * An execution with another order of effects is found too, as an early effect followed by a
- * delivery.
+ * <p>Each step of the search is one such prefix: an early effect or a delivery. In a delivery all
+ * effects of reads come before the other effects, and any two of those other effects commute. An
+ * execution with another order of effects is found too, as an early effect followed by a delivery.
  *
  * <p>The same argument applies to the rest of the execution after this step. So, by induction, the
- * search finds every decision of every execution. It also finds every content of a memory that is
- * noticed in one of three ways: through a decision, through an answer whose arrival is not silent,
- * or through a request to that memory whose result would have been different with the earlier
- * content.
+ * search finds every decision of every execution. It also reaches every content of a memory that
+ * has a visible consequence. A consequence is visible if it is a decision, an answer whose arrival
+ * is not silent, or a request to that memory whose result would have been different with the
+ * previous content.
  *
- * <p>With majority reads ({@link Explorer#readsMajorities}) no read has to take effect early,
- * because {@link PastAnswers} keeps the values that each read may have returned. {@link
- * MajorityReads} leaves out most of the orders in which the answers to such reads can arrive.
+ * <p><b>Further savings.</b> With majority reads ({@link Explorer#readsMajorities}), no read has to
+ * take effect before its answer arrives. Instead, {@link PastAnswers} remembers the results that
+ * the read would have had at earlier times. {@link MajorityReads} leaves out most of the orders in
+ * which the answers to such reads can arrive.
  *
  * <p>A read whose result its process ignores ({@link Heedless}) need not take effect before
  * anything else.

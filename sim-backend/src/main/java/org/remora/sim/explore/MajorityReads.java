@@ -21,15 +21,17 @@ import org.jspecify.annotations.Nullable;
  * individual memories for the same range of registers.
  *
  * <ul>
- *   <li>The answer to a part has no influence until the process has enough answers to continue. So
- *       that answer need not arrive before any unrelated answer or message, or before a timer
- *       expires. The answers that the process only collects can be moved after all unrelated
- *       arrivals, just before the answer that lets it continue.
+ *   <li>Until the process has enough answers to continue, it merely stores them, and they influence
+ *       nothing. The explorer can therefore postpone these answers past all unrelated answers,
+ *       messages and timer expiries. They then arrive just before the answer that lets the process
+ *       continue.
  *   <li>It is enough to deliver the answers of one majority read directly after each other, and to
  *       handle different majority reads in one fixed order.
- *   <li>It does not matter which memory gave which answer. So if several memories have the same
- *       list of possible answers, they answer in a fixed order. Each of them gives the same answer
- *       as the previous memory, or an answer later in that list.
+ *   <li>A memory can have several possible answers, for example because a Byzantine process chooses
+ *       the values. It does not matter which memory gave which answer. If several memories have the
+ *       same possible answers, the explorer therefore tries each combination in one order only. For
+ *       two memories that can each answer x or y, it tries (x, x), (x, y) and (y, y), but not (y,
+ *       x).
  * </ul>
  *
  * <p>As a result, the explorer needs only the process states that a majority read can lead to.

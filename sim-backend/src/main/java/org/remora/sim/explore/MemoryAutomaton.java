@@ -19,16 +19,16 @@ import org.remora.memory.Value;
 
 /**
  * Models a memory as an automaton for the explorer (the model checker). A state is the memory's
- * content, and an operation leads to the next content and to an answer. The real {@code
- * RegionTable} computes each step: a new table replays the operations that produced the current
- * content, and then executes the next operation. All memories hold the same regions, so they share
- * one automaton.
+ * content, and an operation leads to the next content and to an answer. The production class
+ * {@code RegionTable} computes each step. A fresh instance of it replays the operations that
+ * produced the current content, and then executes the next operation. All memories hold the same
+ * regions, so they share one automaton.
  *
  * <p><b>The adversary's writes.</b> The adversary stands for all Byzantine processes. A register is
  * <em>wild</em> while the adversary may write it. A write of the adversary commutes with every
  * event except a read of the register and a change of the region's permission at this memory. So
  * each such write can be moved to just before the next such event. Then only the last write to each
- * register matters, and a write that never meets such an event is seen by nobody.
+ * register matters. If no such event follows a write, nobody sees that write.
  *
  * <p>So the adversary writes at two moments only. Just before a read, it writes the values that
  * this read sees. Just before it loses its write permission for the region, it writes the values

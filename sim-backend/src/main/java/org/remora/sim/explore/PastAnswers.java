@@ -13,9 +13,9 @@ import java.util.List;
  * <p>A read changes nothing, so the time at which it takes effect matters only for its answer. That
  * time may be anywhere between its submission and the arrival of the answer. So the explorer
  * chooses the result only when the answer arrives. It chooses among the present values of the
- * registers and all values that they have had since the submission. Without this class, each change
- * of a memory would need a separate successor state for each set of reads that could take effect
- * just before the change.
+ * registers and all values that they have had since the submission. Without this class, the
+ * explorer would have to branch at every change of a memory. It would need one branch for each
+ * subset of the reads in flight, in which those reads take effect first.
  */
 final class PastAnswers {
   private final World world;

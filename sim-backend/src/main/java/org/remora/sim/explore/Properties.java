@@ -10,7 +10,8 @@ import org.remora.memory.Value;
 
 /**
  * Checks the states that the explorer (the model checker) visits against a list of properties. Some
- * properties need to hold in only one state, and this class records which of those have held.
+ * properties are reachability goals: they must hold in at least one visited state. This class
+ * records which of those goals have been reached.
  */
 final class Properties {
   private final List<Property> properties;

@@ -150,7 +150,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
   void expired(int slot) {
     Alarm alarm = alarms.get(slot);
     if (alarm == null) {
-      throw new IllegalStateException("no timer is set in slot " + slot);
+      throw new IllegalStateException("this process has no pending timer with number " + slot);
     }
     alarm.cancel();
     alarm.expiry.run();

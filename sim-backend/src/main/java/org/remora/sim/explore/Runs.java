@@ -5,15 +5,17 @@ package org.remora.sim.explore;
  * still active. Two runs of the process then exist at once. The explorer treats each run as a
  * separate process, but programs and memories see the same process number for both.
  *
- * <p>The new run starts at the same time as all other processes. This covers a restart at any time,
- * because the requests and messages of the new run may be delayed for any length of time. It also
- * covers an earlier run that crashes at any time, as {@link World} argues for all crashes.
+ * <p>The explorer does not choose a time for the restart. It starts both runs at the beginning,
+ * with all other processes. This covers a restart at any later time, because the requests and
+ * messages of the new run may be delayed for any length of time. It also covers a crash of the
+ * earlier run at any time, because others cannot tell a crashed run from a very slow one. The class
+ * {@link World} has the full argument about crashes.
  *
  * <p><b>Memories.</b> The new run sends an {@link Operation.Greeting} to a memory before its first
  * operation there, just as a real process first opens a connection. Once the greeting has taken
- * effect, the memory drops the requests of the earlier run. The greeting cannot be part of the
- * first operation, because that may be a read, and {@link LazyOrders} relies on reads changing
- * nothing.
+ * effect, the memory drops the requests of the earlier run. So the greeting changes the memory's
+ * state. It must be a separate request, because the first operation may be a read. The explorer's
+ * partial-order reduction ({@link LazyOrders}) assumes that a read changes nothing.
  *
  * <p><b>Links.</b> Messages to the process go to both runs. Once another process has received a
  * message of the new run, that receiver ignores the earlier run and stops sending to the earlier
@@ -23,8 +25,9 @@ package org.remora.sim.explore;
  *     run; 0 if no process restarts
  * @param newer the number that the explorer uses for the new run, higher than all process numbers;
  *     0 if there is no new run
- * @param fenced whether memories and processes refuse an earlier run as described above; this
- *     setting also applies to an earlier run that has crashed
+ * @param fenced whether memories and processes refuse an earlier run as described above. If the
+ *     earlier run has crashed instead of staying active, this setting applies to its requests that
+ *     are still in flight
  */
 record Runs(int earlier, int newer, boolean fenced) {
   /** The number that programs and memories see for a run. */

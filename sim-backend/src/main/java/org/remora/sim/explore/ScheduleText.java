@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  *   p1        process 1 starts
  *   p1>m2     a request of process 1 takes effect at memory 2
  *   m2>p1     an answer of memory 2 arrives at process 1
- *   m2~p1     like m2>p1, for a read that took effect before memory 2 changed
+ *   m2~p1     like m2>p1, but the answer to a read shows an older content of memory 2
  *   p1>p2     a message of process 1 arrives at process 2
  *   t1        timer 0 of process 1 expires
  *   t1.1      timer 1 of process 1 expires

@@ -9,23 +9,27 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Value;
 
 /**
- * Reduces the work of the explorer (the model checker) by ending a read at once when the process no
- * longer needs its answer.
+ * Reduces the work of the explorer (the model checker) by completing a read at once when the
+ * process no longer needs its answer.
  *
  * <p>A process that reads at a majority of memories continues when a majority has answered. The
- * other reads are then <em>spent</em>. The explorer need not try different times at which a spent
- * read ends, provided that the program obeys the rules of {@link Explorer#readsMajorities}. One of
- * these rules says that a spent read delays only the next read of the same registers at that
- * memory. For the proof, take an execution in which a spent read A ends later, or never, and let A
- * end at once instead.
+ * other reads are then <em>spent</em>. A spent read can still matter, because a process has only
+ * one read of the same registers in flight per memory. The next such read waits until that one
+ * completes, and a newer read replaces a waiting read. By the rules of
+ * {@link Explorer#readsMajorities}, which the program must obey, a spent read delays nothing else.
+ *
+ * <p>Claim: the explorer need not try different times at which a spent read completes. For the
+ * proof, take an execution in which a spent read A completes later, or never. Let B be the read
+ * that waits for A. Change the execution so that A completes at once.
  *
  * <ul>
- *   <li>Call that next read B. It is the only operation that A delayed. B is now submitted sooner,
- *       and takes effect at the same time as in the original execution.
- *   <li>In the original execution B may never have been submitted, because a third read C replaced
- *       B while B waited for A. In the changed execution B is already in flight when C starts. B is
- *       also spent, because C was started only when nobody waited for B any more. So let B end when
- *       A ended originally.
+ *   <li>B is the only operation that A delayed. B is now submitted sooner, but can still take
+ *       effect at the same time as in the original execution.
+ *   <li>In the original execution, a newer read C may have replaced B while B was waiting, so that
+ *       B was never submitted. In the changed execution B is already in flight when C starts, so C
+ *       waits for B instead of A. B is spent too, because the process started C only when it no
+ *       longer needed B. Let B complete at the time at which A originally completed. Then C is
+ *       submitted at the same time as before.
  *   <li>In everything else the process continues as before. So do the other processes, because a
  *       read changes nothing.
  * </ul>

@@ -11,18 +11,21 @@ import java.util.stream.IntStream;
  * Renumbering the memories in an execution then gives another valid execution. So of several states
  * that differ only in the numbering of the memories, the explorer visits only one.
  *
- * <p>The explorer verifies that the roles are equal. A <em>node</em> is the state that a process
- * reaches after a sequence of inputs. Renumbering the memories in these inputs leads to a node that
- * is called the <em>image</em> of the original node. After an exploration {@link #check} goes
- * through every step that was computed. Suppose that an input leads from node A to node B. Then the
- * renumbered input must lead from the image of A to the image of B. The process must also send the
- * same requests and messages, apart from the renumbering. By induction over executions, every state
- * of the whole world is then a renumbering of a state that was seen.
+ * <p>The explorer verifies that each process really treats all memories alike. Take a state A that
+ * a process reaches after some sequence of inputs. (The code calls a process state a
+ * <em>node</em>.) If the memories are renumbered in these inputs, the process reaches a state A',
+ * the <em>image</em> of A.
+ *
+ * <p>After the exploration, the method {@link #check} visits every process step that was computed.
+ * Suppose that an input leads from state A to state B. Then the renumbered input must lead from the
+ * image A' to the image B'. The process must also send the same requests and messages, apart from
+ * the renumbering. By induction over executions, every reachable state of the whole system is then
+ * a renumbering of a state that was visited.
  *
  * <p>The memories hold the same regions and share one model ({@link MemoryAutomaton}), so they need
  * no check. The check ignores the order in which a process sends within one step. That order
- * matters if the process crashes in the middle of the step. So worlds whose processes crash within
- * steps are explored without this reduction.
+ * matters if the process crashes in the middle of the step. So if processes can crash within steps,
+ * this reduction is not used.
  */
 final class Symmetry {
   private final World world;
@@ -253,7 +256,7 @@ final class Symmetry {
           "process "
               + process
               + " does not treat all memories alike, so the memories are not interchangeable:"
-              + " explore without memoriesAlike()");
+              + " remove memoriesAlike() from the model checker's settings");
     }
   }
 }

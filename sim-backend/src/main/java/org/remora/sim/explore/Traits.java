@@ -150,7 +150,9 @@ final class Traits {
   private int region(Operation operation) {
     int region = regions.number(operation.region());
     if (region >= 1 << (Integer.SIZE - REGION_SHIFT)) {
-      throw new IllegalStateException("too many regions for the explorer");
+      throw new IllegalStateException(
+          "too many memory regions: the model checker supports at most "
+              + (1 << (Integer.SIZE - REGION_SHIFT)));
     }
     return region << REGION_SHIFT;
   }

@@ -25,26 +25,30 @@ import org.remora.memory.Value;
  * memory owns it. Every other event is owned by one process. Two events of different owners commute
  * unless one causes the other: both orders lead to the same state, with the same answers and
  * messages. So two adjacent events that commute can be swapped, and no process, memory or decision
- * notices. Without crash events {@link LazyOrders} makes full use of this. With crash events the
- * search covers only the executions of this form:
+ * notices.
+ *
+ * <p>The search has two modes. By default it generates no events for crashes; the section on
+ * crashes below shows why none are needed. In that mode the class {@link LazyOrders} chooses the
+ * orders to explore. In the other mode crashes are explicit events, and the search covers only the
+ * executions that obey three rules:
  *
  * <ol>
  *   <li><b>All processes start first</b>, in the order of their numbers. A start depends on nothing
  *       before it, and its requests may take effect arbitrarily late.
  *   <li><b>An effect is followed at once by the arrival of its answer, or by another effect at the
- *       same memory.</b> Take the last effect for which this does not hold. It commutes with the
- *       next event, because the next event is neither the arrival of its answer nor an effect at
- *       its memory. So move it later until it meets an event of these two kinds. If it meets no
- *       such event, no process learns of it, and the execution reaches the same decisions without
- *       it. The moved effect never separates another effect from the event that must directly
- *       follow that other effect, so the procedure ends. The memory goes through the same contents
- *       as before. If an effect was dropped at the end, the content that it produces still occurs
- *       in other executions, in which its answer arrives.
- *   <li>Assume that exactly two requests, A and B, are pending at a memory, and that they
- *       <b>commute</b> given its present content ({@link MemoryAutomaton#commute} tests this). Then
- *       the search can skip the order in which B takes effect between the effect of A and the
- *       arrival of A's answer. The two effects can be swapped, and the effect of A then moves later
- *       as in rule 2.
+ *       same memory.</b> Proof that this loses nothing: take the last effect that breaks the rule.
+ *       The next event is neither the arrival of its answer nor an effect at its memory, so the two
+ *       commute. Move the effect later until an event of one of these two kinds follows it. If
+ *       there is no such event, no process learns of the effect. Then drop it: the execution
+ *       reaches the same decisions without it. Neither change makes another effect break the rule,
+ *       so repeating this procedure ends. The memory goes through the same contents as before. If
+ *       an effect was dropped, the content that it produces still occurs in other executions, in
+ *       which its answer arrives.
+ *   <li><b>An effect is not separated from its answer by an effect that commutes with it.</b> This
+ *       rule applies only if exactly two requests, A and B, are pending at a memory, and they
+ *       commute given its present content ({@link MemoryAutomaton#commute} tests this). The search
+ *       then skips the order: effect of A, effect of B, arrival of A's answer. Proof: swap the two
+ *       effects, and then move the effect of A later as in rule 2.
  * </ol>
  *
  * <p>A state in which all live processes have made their last decision has no successors.
@@ -67,8 +71,8 @@ import org.remora.memory.Value;
  * first run's operations. The operations of the first run may take effect at a memory only until
  * the first operation of the new run takes effect there. So whether a memory refuses an old
  * operation depends only on the effects at that memory. Once refused, the operation may as well not
- * have been submitted. The rest of the argument about the order of effects is unchanged. {@link
- * Runs} describes an earlier run that stays active.
+ * have been submitted. The rest of the argument about the order of effects is unchanged. If the
+ * first run stays active after the restart, see the class {@link Runs}.
  */
 final class World {
   /** Receives each successor of a state with the events that lead there, or a broken property. */

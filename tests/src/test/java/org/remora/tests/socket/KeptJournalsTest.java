@@ -134,7 +134,7 @@ final class KeptJournalsTest {
       assertThatThrownBy(() -> MemoryHost.of(1, ANYWHERE, KEYS).durable(kept).start())
           .isInstanceOf(IOException.class);
       assertThat(host.number()).isEqualTo(1);
-      assertCommandRefuses(file, "is in use by another host");
+      assertCommandRefuses(file, "is in use by another memory host");
     }
   }
 

@@ -25,13 +25,14 @@ import org.remora.store.RestoreCommand;
 import org.remora.store.StoreServer;
 
 /**
- * Restores a backup into the new store of a group, through the group's log. Not thread-safe.
+ * Restores a backup into the empty store of a new group of replicas, by appending the backup to
+ * their replicated log. Not thread-safe.
  *
- * <p>The group starts as usual. The order of the log decides, for all replicas alike, whether a
- * backup or a client's command came first. If several backups compete, that order also decides
- * which backup is restored. Several servers may restore the same file at once. A server that stops
- * in the middle starts over after its restart, and no client can use the store before the
- * restoration is complete. The file is read part by part, and no replica needs a snapshot from
+ * <p>The replicas need no special start-up mode. If a client's write reaches the log before the
+ * backup does, all replicas refuse the backup. If several backups compete, the order of the log
+ * decides which backup is restored. Several servers may restore the same file at once. A server
+ * that stops in the middle starts over after its restart, and no client can use the store before
+ * the restoration is complete. The file is read part by part, and no replica needs a snapshot from
  * another replica. So only the replicas' heap limits the size of the backup.
  */
 public final class Restoration {

@@ -68,7 +68,7 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
           });
 
   /** The last reason why a replica gave no answer. */
-  private volatile String why = "too few replicas agree";
+  private volatile String why = "more replicas must agree than can be Byzantine";
 
   /** Whether this client ends the log. It then needs its connections for the final state. */
   private volatile boolean handsOver;
@@ -241,7 +241,7 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
     } catch (ExecutionException failed) {
       if (successor != null) {
         throw new StoreClient.NoAnswerException(
-            "this group has handed the store over to " + successor);
+            "this group has handed the store over to " + successor + "; use that group instead");
       }
       Throwable cause = failed.getCause();
       throw new StoreClient.NoAnswerException(

@@ -145,8 +145,8 @@ public final class ByzantineStoreServer implements AutoCloseable {
       answer(
           exchange,
           503,
-          "no answer yet: check that f + 1 replicas and a majority of the memories "
-              + "are running");
+          "no answer yet: check that a majority of the memories and at least f + 1 replicas "
+              + "are running, where f is the number of Byzantine replicas tolerated");
     } catch (ExecutionException stopped) {
       answer(exchange, 503, String.valueOf(stopped.getCause()));
     } catch (InterruptedException closed) {
