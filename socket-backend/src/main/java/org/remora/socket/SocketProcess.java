@@ -397,8 +397,7 @@ public final class SocketProcess implements Node {
     }
     String why = "process " + self + " was replaced by a newer run";
     failure = new IllegalStateException(why);
-    LOG.error(
-        "{}: another instance was started with the same number, so this instance stops", why);
+    LOG.error("{}: another instance was started with the same number, so this instance stops", why);
     loop.stop();
     // Frees the address and the connections. That needs another thread, because it waits for this
     // one.

@@ -12,8 +12,8 @@ import org.remora.memory.Value;
  * @param program the algorithm that the correct processes run
  * @param regions the algorithm's regions
  * @param input the value that this process would propose if it were correct
- * @param other a second value, for equivocation: the process can propose it as well as
- *     {@code input}
+ * @param other a second value, for equivocation: the process can propose it as well as {@code
+ *     input}
  * @param accomplices all Byzantine processes, including this one; they may use each other's keys
  */
 public record Assault(

@@ -17,8 +17,8 @@ import org.remora.sim.TraceEvent;
  * @param wrong a description of the violation
  * @param cause the exception, if the violation is that something was thrown
  * @param drawn the plan before shrinking; equal to {@code plan} if it was not shrunk
- * @param minimal whether all {@linkplain #simpler simpler} plans were run and none of them breaks
- *     the same requirement
+ * @param minimal true if every plan that is one step simpler was run, and none of them broke the
+ *     same requirement; see {@link #simpler}
  * @param runs the number of runs that shrinking took
  */
 public record Counterexample(
@@ -83,7 +83,7 @@ public record Counterexample(
             + wrong
             + "\n  under  "
             + plan
-            + "\n  again  -D"
+            + "\n  rerun  -D"
             + PLAN_PROPERTY
             + "='"
             + plan
@@ -95,8 +95,8 @@ public record Counterexample(
         + "\n  drawn  "
         + drawn
         + (minimal
-            ? "\n  minimal: nothing can be left out"
-            : "\n  perhaps not minimal: shrinking gave up")
+            ? "\n  this plan is minimal: no simplification of it breaks the requirement"
+            : "\n  this plan may not be minimal: shrinking reached its limit")
         + " ("
         + runs
         + " runs)";

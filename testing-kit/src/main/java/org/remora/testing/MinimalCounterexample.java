@@ -6,9 +6,10 @@ import net.jqwik.api.lifecycle.PropertyExecutor;
 import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 
 /**
- * A jqwik hook that shrinks a counterexample further than jqwik can. It acts when a property that
- * calls {@link Trial#check} has failed. It then also shrinks the order of events, and reports the
- * result as the failure. Put the hook on a property or its class:
+ * A jqwik hook that shrinks a counterexample further than jqwik can. jqwik shrinks only the
+ * generated parameters of a property. When a property that calls {@link Trial#check} has failed,
+ * this hook also simplifies the schedule: it keeps only the scheduling choices that the failure
+ * needs. It reports the result as the failure. Put the hook on a property or its class:
  * {@code @AddLifecycleHook(MinimalCounterexample.class)}.
  */
 public final class MinimalCounterexample implements AroundPropertyHook {

@@ -26,7 +26,9 @@ public sealed interface Order {
      */
     public Adversarial {
       if (events < 1) {
-        throw new IllegalArgumentException("an adversary must order at least one event");
+        throw new IllegalArgumentException(
+            "Order.Adversarial needs at least one event for the adversary to schedule, not "
+                + events);
       }
     }
   }

@@ -10,7 +10,7 @@ import org.remora.sim.Fault;
 /**
  * A pattern of related faults in a simulated run, such as the restart of all processes. Faults that
  * are chosen independently hardly ever form such a pattern. {@link Worlds#outages} adds outages to
- * random plans. All times are in nanoseconds of virtual time.
+ * randomly generated test scenarios ({@link Plan}). All times are in nanoseconds of virtual time.
  */
 public final class Outage {
   private static final long DELAY = Clock.DELAY_NANOS;
@@ -66,8 +66,8 @@ public final class Outage {
     checkPeriod(since, until);
     if (since < 12 * DELAY) {
       throw new IllegalArgumentException(
-          "this outage must begin at least 12 delays (of 1000 ns each) after the start, so that "
-              + "memories can fall behind first; it begins at "
+          "memoryEmptiedWhileOthersLag() must begin at 12000 ns or later, so that a memory can"
+              + " miss some writes first, but it begins at "
               + since
               + " ns");
     }
@@ -118,8 +118,8 @@ public final class Outage {
   private static void checkPeriod(long since, long until) {
     if (since < 0 || until < since || until - since < DELAY) {
       throw new IllegalArgumentException(
-          "the period of an outage must begin at 0 or later and last at least one delay (1000 ns), but is"
-              + " from "
+          "the time window of an outage must begin at 0 or later and last at least 1000 ns,"
+              + " but it is from "
               + since
               + " to "
               + until

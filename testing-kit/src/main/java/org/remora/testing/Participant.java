@@ -6,11 +6,12 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
- * Everything that the testing kit passes to the algorithm at one process: the process, its input,
- * its leaders, and the callbacks for its result.
+ * Everything that the testing kit passes to the algorithm at one process: the context of the
+ * process, its input, the leader changes that it will see, and the callbacks for its result.
  *
- * @param process its memories, links, clock, coin (random source) and signer
- * @param input what it proposes, and when
+ * @param process the context of the process: its memories, links, clock, coin (random source) and
+ *     signer
+ * @param input what the process proposes, and when
  * @param leaders the leader changes that the process sees; until the first change it sees process 1
  *     as the leader
  * @param decide receives the decision; to be called on the event loop

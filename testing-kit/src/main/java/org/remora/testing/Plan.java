@@ -15,8 +15,14 @@ import org.remora.sim.SimWorld;
 /**
  * Describes one simulated run: its processes, memories, order of events and faults. A plan and a
  * program determine a run completely. A plan can be written completely as one line of text, for
- * example {@code n=3 m=1 seed=17 flights=one-delay order=p1~m1,p2~m1 faults=m2@4000,p3#7
+ * example {@code n=3 m=1 seed=17 flights=one-delay order=p1~m1,p2~m1 faults=m1@4000,p3#7
  * byzantine=p1:two-faced}. {@link Trial#parse} reads that text.
+ *
+ * <p>The example has three processes and one memory. Every latency ({@code flights}) is the same
+ * fixed delay. The first event belongs to an operation of process 1 on memory 1, and the second to
+ * an operation of process 2 on that memory. Memory 1 crashes at 4,000 ns. Process 3 crashes after
+ * it has sent 7 operations and messages. Process 1 is Byzantine, with the behaviour {@code
+ * two-faced}.
  *
  * <p>The text may have these optional fields:
  *
@@ -69,11 +75,12 @@ public record Plan(
     int n = processes;
     if (n < 1 || memories < 0 || !byzantine.keySet().stream().allMatch(p -> p >= 1 && p <= n)) {
       throw new IllegalArgumentException(
-          "a plan needs n ≥ 1, m ≥ 0 and Byzantine processes from 1 to n, but has "
+          "a plan needs n ≥ 1 processes, m ≥ 0 memories, and Byzantine process ids from 1 to n,"
+              + " but it has "
               + n
               + " processes and "
               + memories
-              + " memories, Byzantine: "
+              + " memories, and its Byzantine processes are "
               + byzantine);
     }
     Objects.requireNonNull(tearing);
@@ -85,7 +92,9 @@ public record Plan(
     settings = Collections.unmodifiableSortedMap(new TreeMap<>(settings));
     if (!(leaders.isEmpty() || leaders.size() == n) || !(inputs.isEmpty() || inputs.size() == n)) {
       throw new IllegalArgumentException(
-          "if a plan has leader changes or inputs, it must list them for all " + n + " processes");
+          "a plan's lists 'inputs' and 'leaders' must be empty or have one entry for each of the "
+              + n
+              + " processes");
     }
     for (List<LeaderChange> changes : leaders) {
       long last = 0;

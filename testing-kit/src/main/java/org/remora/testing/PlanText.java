@@ -23,7 +23,10 @@ import org.remora.sim.Choice;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
 
-/** Writes a {@link Plan} as one line of text, and parses such lines. */
+/**
+ * Writes a {@link Plan} (the setup and the faults of one simulated run) as one line of text, and
+ * parses such lines.
+ */
 final class PlanText {
   private static final String NONE = "-";
   private static final List<String> FIELDS =
@@ -42,9 +45,12 @@ final class PlanText {
   static void checkSetting(String name) {
     if (!name.matches("[a-z]+(-[a-z]+)*") || isReserved(name)) {
       throw new IllegalArgumentException(
-          "a setting's name must consist of lower-case letters and dashes, and"
-              + " must not be the name of a plan's built-in field: "
-              + name);
+          "invalid setting name '"
+              + name
+              + "': use lower-case letters and dashes, and none of the reserved names "
+              + String.join(", ", FIELDS)
+              + ", "
+              + String.join(", ", MORE));
     }
   }
 
@@ -178,7 +184,11 @@ final class PlanText {
       int process = (int) numbers(SMALL + ":.*", word)[0];
       if (process < 1 || process > n || !seen.add(process)) {
         throw new IllegalArgumentException(
-            "the plan names an unknown or repeated process: " + word);
+            "in the plan's text, '"
+                + word
+                + "' must begin with a process id from 1 to "
+                + n
+                + ", and each id may appear only once per field name");
       }
       all.set(process - 1, parse.apply(word.substring(word.indexOf(':') + 1)));
     }
@@ -238,7 +248,7 @@ final class PlanText {
                 new IllegalArgumentException(
                     "unknown behaviour "
                         + name
-                        + "; the trial knows "
+                        + "; the Byzantine behaviours available in this test are "
                         + behaviours.stream().map(Behaviour::name).toList()));
   }
 

@@ -14,10 +14,11 @@ import org.remora.memory.ProcessSet;
 import org.remora.sim.Fault;
 
 /**
- * Generators (jqwik arbitraries) for a {@link Plan} and its parts. They shrink a failing plan to
- * fewer processes, memories and faults, earlier crashes, simpler behaviours and latencies, and
- * fewer events whose order an adversary chooses. They do not shrink the order of the events
- * themselves; {@link MinimalCounterexample} does that.
+ * Generators (jqwik arbitraries) for a {@link Plan}, the scenario of one simulated run, and for its
+ * parts. They shrink a failing plan to fewer processes, memories and faults, earlier crashes, and
+ * simpler behaviours and latencies. They also reduce how many events an adversarial scheduler may
+ * reorder. They do not simplify the schedule that this scheduler chose; {@link
+ * MinimalCounterexample} does that.
  *
  * <p>To run jqwik properties, put the engine {@code net.jqwik:jqwik} on the class path. JUnit tests
  * over seeds ({@link TrialTest}) do not use this class.

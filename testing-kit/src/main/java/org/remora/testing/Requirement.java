@@ -87,7 +87,7 @@ public interface Requirement {
                   + run.world().events()
                   + " events ("
                   + run.end()
-                  + "), decided: "
+                  + "); decisions of other processes: "
                   + run.decisions();
         });
   }

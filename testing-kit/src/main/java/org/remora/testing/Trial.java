@@ -94,7 +94,7 @@ public final class Trial {
    * decided or given up, and none is going to restart.
    */
   public Trial eventsMax(long others) {
-    require(others >= 1);
+    requirePositive("eventsMax", others);
     Trial trial = new Trial(this);
     trial.eventsMax = others;
     return trial;
@@ -102,7 +102,7 @@ public final class Trial {
 
   /** Sets the longest virtual time of a run, in nanoseconds; unlimited by default. */
   public Trial nanosMax(long others) {
-    require(others >= 1);
+    requirePositive("nanosMax", others);
     Trial trial = new Trial(this);
     trial.nanosMax = others;
     return trial;
@@ -158,7 +158,7 @@ public final class Trial {
 
   /** Sets the largest number of runs that shrinking may take; 5,000 by default. */
   public Trial shrinkRunsMax(int others) {
-    require(others >= 1);
+    requirePositive("shrinkRunsMax", others);
     Trial trial = new Trial(this);
     trial.shrinkRunsMax = others;
     return trial;
@@ -169,7 +169,7 @@ public final class Trial {
    * about half a minute.
    */
   public Trial shrinkEventsMax(long others) {
-    require(others >= 1);
+    requirePositive("shrinkEventsMax", others);
     Trial trial = new Trial(this);
     trial.shrinkEventsMax = others;
     return trial;
@@ -182,10 +182,10 @@ public final class Trial {
     return trial;
   }
 
-  private static void require(boolean positive) {
-    if (!positive) {
+  private static void requirePositive(String setter, long limit) {
+    if (limit < 1) {
       throw new IllegalArgumentException(
-          "a trial's limit on events, time or runs must be at least 1");
+          "the limit passed to " + setter + "() must be at least 1, not " + limit);
     }
   }
 

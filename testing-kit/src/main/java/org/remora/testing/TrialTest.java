@@ -9,7 +9,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A JUnit test that checks a trial over many seeds. The method takes a {@link Trials} parameter.
+ * A JUnit test that runs a {@link Trial} (an algorithm, its faults and its requirements) in the
+ * simulator with many seeds. The method takes a {@link Trials} parameter.
  *
  * <pre>{@code
  * @TrialTest(runs = 2_000)

@@ -9,8 +9,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs a {@link Trial} (an algorithm, its faults and its requirements) in a JUnit test: over a
- * range of seeds, or with one {@link Plan} from a system property.
+ * Runs a {@link Trial} (an algorithm, its faults and its requirements) in a JUnit test, once for
+ * each seed of a range. If a system property describes a single run (a {@link Plan}), only that run
+ * is replayed.
  */
 public final class Trials {
   private final long from;

@@ -23,8 +23,9 @@ import org.remora.sim.SimWorld;
  * returns a new object.
  *
  * <p>A bound on faults, such as {@link #minority}, is a function of the number of processes or
- * memories. Crashed processes and Byzantine processes have separate bounds. The total number of
- * faulty processes never exceeds the larger of these two bounds.
+ * memories. Crashed processes and Byzantine processes have separate bounds, but the bounds do not
+ * add up: the larger one also limits the total. For example, if at most 2 processes crash and at
+ * most 1 is Byzantine, then at most 2 are faulty in all.
  */
 public final class Worlds {
   /** With more processes the adversary chooses between broadcasts instead of single messages. */
@@ -190,7 +191,7 @@ public final class Worlds {
    * listed from the simplest on.
    */
   public Worlds byzantine(IntUnaryOperator most, List<Behaviour> chosenFrom) {
-    require(!chosenFrom.isEmpty(), "at least one behaviour is needed");
+    require(!chosenFrom.isEmpty(), "byzantine() needs at least one Byzantine behaviour");
     return with(
         other -> {
           other.byzantine = most;
@@ -208,7 +209,7 @@ public final class Worlds {
    * Some worlds have no adversary.
    */
   public Worlds adversarial(int eventsMax) {
-    require(eventsMax >= 0, "the number of events that the adversary orders must not be negative");
+    require(eventsMax >= 0, "the number of events passed to adversarial() must not be negative");
     return with(other -> other.adversarialMax = eventsMax);
   }
 
@@ -314,7 +315,7 @@ public final class Worlds {
    * longer one.
    */
   public Worlds unstable(long nanos) {
-    require(nanos >= 6, "the period of faults set by unstable() must be at least 6 ns");
+    require(nanos >= 6, "the duration passed to unstable() must be at least 6 ns");
     return with(other -> other.unstableNanos = nanos);
   }
 
@@ -551,8 +552,8 @@ public final class Worlds {
       List<Fault> failures = faults.stream().filter(Worlds::isFailure).toList();
       require(
           !failures.isEmpty(),
-          "the predicate given to tolerating() rejects a plan that has no crashes "
-              + "or restarts, but must accept such plans");
+          "the predicate passed to tolerating() must accept every plan without crashes"
+              + " or restarts, but it rejected one");
       faults.remove(failures.get(random.nextInt(failures.size())));
     }
     return plan.withFaults(faults);

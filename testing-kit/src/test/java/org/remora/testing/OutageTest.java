@@ -124,10 +124,10 @@ class OutageTest {
   @Test
   void aPeriodWithoutRoomIsRefused() {
     assertThatThrownBy(() -> Outage.allProcessesRestart(2 * UNTIL, UNTIL))
-        .hasMessageContaining("at least one delay");
+        .hasMessageContaining("last at least 1000 ns");
     assertThatThrownBy(() -> Outage.someMemoriesEmptied(0))
-        .hasMessageContaining("at least one delay");
+        .hasMessageContaining("last at least 1000 ns");
     assertThatThrownBy(() -> Outage.memoryEmptiedWhileOthersLag(0, UNTIL))
-        .hasMessageContaining("at least 12 delays");
+        .hasMessageContaining("must begin at 12000 ns or later");
   }
 }

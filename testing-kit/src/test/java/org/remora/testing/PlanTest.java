@@ -175,7 +175,7 @@ class PlanTest {
     }
     assertThat(counts).containsExactly(0, 1, 2);
     assertThatThrownBy(() -> worlds.tolerating(plan -> false).draw(1))
-        .hasMessageContaining("rejects a plan that has no crashes");
+        .hasMessageContaining("must accept every plan without crashes");
   }
 
   @Test
@@ -212,7 +212,7 @@ class PlanTest {
     assertThat(Removal.ofProcess(led, 3).leaders()).containsExactly(others, others);
     Plan silent = Plan.of(2, 0, 1).withInputs(List.of(Input.NONE, Input.NONE));
     assertThat(trial.parse(silent.toString())).isEqualTo(silent);
-    assertThatThrownBy(() -> trial.settings("seed")).hasMessageContaining("seed");
+    assertThatThrownBy(() -> trial.settings("seed")).hasMessageContaining("'seed'");
     assertThatThrownBy(() -> trial.settings("Quorum")).hasMessageContaining("Quorum");
   }
 
@@ -234,7 +234,8 @@ class PlanTest {
         "n=3 m=1 seed=1 flights=uneven order=in-time faults=m2@0 byzantine=-; does not exist: m2@0",
         "n=3 m=1 seed=1 flights=uneven order=in-time faults=- byzantine=- lead=1:9>4; at most 3",
         "n=3 m=1 seed=1 flights=uneven order=in-time faults=- byzantine=- lead=1:9>1,5>2; times must not decrease",
-        "n=3 m=1 seed=1 flights=uneven order=in-time faults=- byzantine=- lead=4:9>1; unknown or repeated process",
+        "n=3 m=1 seed=1 flights=uneven order=in-time faults=- byzantine=- lead=4:9>1;"
+            + " must begin with a process id from 1 to 3",
         "n=3 m=1 seed=1 flights=uneven order=in-time faults=- byzantine=- propose=1:a; cannot parse this part",
         "n=3 m=1 seed=1 flights=uneven order=in-time faults=- byzantine=- torn=x; unknown kind of"
             + " torn",

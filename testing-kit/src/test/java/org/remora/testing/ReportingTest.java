@@ -61,7 +61,10 @@ class ReportingTest {
     assertThat(failures).hasSize(1);
     assertThat(failures.get(0))
         .startsWith("termination is broken: processes [")
-        .contains("\n  under  n=2 m=0 seed=", "\n  drawn  ", "minimal: nothing can be left out");
+        .contains(
+            "\n  under  n=2 m=0 seed=",
+            "\n  drawn  ",
+            "this plan is minimal: no simplification of it breaks the requirement");
     assertThat(failures.get(0)).contains("\n  picture: " + diagram.toAbsolutePath());
     assertThat(Files.readString(diagram)).startsWith("<svg").contains("termination is broken");
   }
@@ -72,7 +75,10 @@ class ReportingTest {
     assertThat(failures).hasSize(1);
     assertThat(failures.get(0))
         .startsWith("termination is broken: processes [")
-        .contains("\n  under  n=2 m=0 seed=", "order=in-time", "minimal: nothing can be left out");
+        .contains(
+            "\n  under  n=2 m=0 seed=",
+            "order=in-time",
+            "this plan is minimal: no simplification of it breaks the requirement");
   }
 
   @Test

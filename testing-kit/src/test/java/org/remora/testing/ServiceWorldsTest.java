@@ -109,7 +109,7 @@ class ServiceWorldsTest {
 
   @Test
   void badSettingsAreRefused() {
-    assertThatThrownBy(() -> WORLDS.setting("seed", 1, 2)).hasMessageContaining("seed");
+    assertThatThrownBy(() -> WORLDS.setting("seed", 1, 2)).hasMessageContaining("'seed'");
     assertThatThrownBy(() -> WORLDS.setting("ring", 2, 1)).hasMessageContaining("min ≤ max");
     assertThatThrownBy(() -> Plan.of(1, 0, 1).number("ring")).hasMessageContaining("ring=NUMBER");
   }

@@ -135,7 +135,9 @@ class ShrinkingTest {
     assertThat(trial.parse(found.plan().toString())).isEqualTo(found.plan());
     assertThat(found.report())
         .contains(
-            "agreement is broken", "minimal: nothing can be left out", "again  -Dremora.plan=");
+            "agreement is broken",
+            "this plan is minimal: no simplification of it breaks the requirement",
+            "rerun  -Dremora.plan=");
   }
 
   @Test
@@ -147,7 +149,8 @@ class ShrinkingTest {
                 .require(Requirement.termination())
                 .shrinkRunsMax(2));
     assertThat(found.minimal()).isFalse();
-    assertThat(found.report()).contains("perhaps not minimal: shrinking gave up (");
+    assertThat(found.report())
+        .contains("this plan may not be minimal: shrinking reached its limit (");
   }
 
   @Test

@@ -21,11 +21,12 @@ import org.remora.memory.Value;
 
 /**
  * The conformance suite for the memories of a backend: registers, permissions, fences and crashes.
- * A backend extends this class, creates its machine in {@link #machine}, and runs the inherited
- * tests. {@link ProcessConformance} tests the processes.
+ * A backend extends this class, implements {@link #machine} to create a test cluster of processes
+ * and memories, and runs the inherited tests. {@link ProcessConformance} tests the processes.
  *
- * <p>Each test states the property that it tests. A test of a race runs {@link #rounds} rounds on
- * each of {@link #machines} machines.
+ * <p>Each test states the property that it tests. A test of a race repeats the race on one or more
+ * clusters: {@link #machines} gives the number of clusters, and {@link #rounds} the repetitions on
+ * each.
  */
 public abstract class MemoryConformance {
   private static final int VALUE_BYTES = 64;

@@ -5,9 +5,9 @@ import java.util.Arrays;
 /**
  * Searches for a small set of crashes that stops the consensus algorithm Hybrid Ben-Or on a graph
  * of shared-memory links. Let n be the number of nodes, S the surviving nodes, and N[S] these nodes
- * together with their neighbours. The algorithm stops if |N[S]| &le; n/2; such a set S is called a
- * witness. The search looks for a large witness, because more survivors mean fewer crashes. Options
- * and reports call this search the "attack".
+ * together with their neighbours. Consensus can make no progress if |N[S]| &le; n/2; such a set S
+ * is called a witness. The search looks for a large witness, because more survivors mean fewer
+ * crashes. Options and reports call this search the "attack".
  *
  * <p>The search uses simulated annealing to minimise |N[S]|. Each step replaces one member of S by
  * another node. In half of the steps the new node is chosen uniformly; in the others it is at most

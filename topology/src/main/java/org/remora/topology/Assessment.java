@@ -11,10 +11,11 @@ import java.util.concurrent.CompletionException;
  * The known bounds on how many crashes consensus tolerates on a graph of shared-memory links.
  * Certificates prove lower bounds; witnesses (counterexamples) give upper bounds.
  *
- * @param tolerance the best bounds
- * @param certificates every certificate that was tried
+ * @param tolerance the tightest known lower and upper bounds
+ * @param certificates the lower bound from each proof method that was tried
  * @param witness a set of surviving nodes that, together with their neighbours, are not a majority
- * @param split two groups of nodes that share no memory
+ * @param split two groups of nodes such that no memory is accessible to both. They give an upper
+ *     bound that holds for every consensus algorithm
  * @param spectrum bounds on the eigenvalues of the graph's Laplacian
  */
 public record Assessment(
@@ -60,7 +61,7 @@ public record Assessment(
     CompletableFuture<Split> parted =
         attack.thenApplyAsync(
             found -> {
-              effort.listener().accept("looking for two groups that share no memory");
+              effort.listener().accept("looking for two sets of nodes with no memory in common");
               long steps = Math.max(20_000L, Math.min(20L * graph.nodes(), 2_000_000L));
               return SplitSearch.search(graph, found, steps, new SeedStream(coins, "split"));
             });
@@ -97,7 +98,7 @@ public record Assessment(
     OptionalInt exact = OptionalInt.empty();
     Witness witness;
     if (n <= effort.exactNodesMax()) {
-      effort.listener().accept("computing the exact tolerance");
+      effort.listener().accept("computing the exact crash tolerance");
       ExactTolerance.Result result = ExactTolerance.of(graph, effort.exact());
       certificates.add(Certificate.sure(Certificate.Kind.EXACT, result.lower()));
       witness = larger(result.witness(), attack.join());
@@ -131,8 +132,8 @@ public record Assessment(
         || !split.separates(graph)
         || tolerance.certified() >= tolerance.refuted()) {
       throw new IllegalStateException(
-          "internal error: the search found crashes that stop consensus, but they "
-              + "contradict the graph or its proved tolerance");
+          "internal error: a counterexample from the search is invalid for this graph,"
+              + " or needs no more crashes than the graph is proved to tolerate");
     }
     return new Assessment(tolerance, certificates, witness, split, spectrum);
   }

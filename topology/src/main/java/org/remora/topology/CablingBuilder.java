@@ -104,7 +104,7 @@ final class CablingBuilder {
               + "'"
               + (before.line() > 0 ? " of line " + before.line() : "")
               + " differ only in "
-              + (sameToTheEye ? "spaces or invisible characters" : "case or dashes")
+              + (sameToTheEye ? "spaces or invisible characters" : "letter case or dashes")
               + ": use the same spelling, or clearly different names");
     }
     alike++;
@@ -217,7 +217,7 @@ final class CablingBuilder {
       notes.add(
           alike
               + (alike == 1 ? " name differs" : " names differ")
-              + " from another only in case or dashes, such as "
+              + " from another name only in letter case or dashes, such as "
               + alikeExample
               + ": they are treated as different names");
     }

@@ -6,11 +6,13 @@ import java.util.Arrays;
  * Derives a lower bound on a graph's crash tolerance from its vertex connectivity κ: the number of
  * nodes that must be removed to disconnect the graph.
  *
- * <p>Let the graph have n nodes. Consensus stops only if the survivors and their neighbours are not
- * a majority. Then there is a set T of ⌈n/2⌉ nodes in which no node is a survivor or adjacent to
- * one. So all nodes of T and all their neighbours have crashed. T has at least κ neighbours outside
- * T, unless all other nodes are its neighbours. Stopping consensus therefore takes at least min(n,
- * ⌈n/2⌉ + κ) crashes, and the graph tolerates one fewer.
+ * <p>Let the graph have n nodes. Suppose that crashes stop consensus. Then the survivors and their
+ * neighbours are not a majority. So at least ⌈n/2⌉ nodes are neither survivors nor neighbours of
+ * survivors. Let T be a set of ⌈n/2⌉ such nodes. All nodes of T and all their neighbours have
+ * crashed. If every node outside T is a neighbour of T, all n nodes have crashed. Otherwise,
+ * removing the neighbours of T disconnects T from the rest, so T has at least κ neighbours outside
+ * T. Stopping consensus therefore takes at least min(n, ⌈n/2⌉ + κ) crashes, and the graph tolerates
+ * one fewer.
  */
 final class Connectivity {
   private Connectivity() {}

@@ -50,8 +50,8 @@ public sealed interface Construction {
       changes = List.copyOf(changes);
       if (initialNodes < 2 || permutations < 0 || matchings < 0 || permutations + matchings < 1) {
         throw new BadGraphException(
-            "a random graph needs at least two nodes and at least one"
-                + " permutation or matching");
+            "a random graph needs 'initialNodes' of at least 2; 'permutations' and 'matchings'"
+                + " must not be negative, and must not both be 0");
       }
       if (initialNodes > PlanRequest.NODES_MAX
           || (long) initialNodes * (permutations + (long) matchings) > 2L * PlanRequest.LINKS_MAX) {
@@ -62,14 +62,14 @@ public sealed interface Construction {
       }
       if (!choices.isEmpty() && choices.size() != permutations + matchings) {
         throw new BadGraphException(
-            "'choices' must be empty or have one number for each permutation"
-                + " and each matching");
+            "in the construction of a random graph, the list 'choices' must be empty, or its"
+                + " length must be the sum of 'permutations' and 'matchings'");
       }
     }
 
     @Override
     public String name() {
-      return "random layers ("
+      return "random graph (links from "
           + permutations
           + " permutations, "
           + matchings

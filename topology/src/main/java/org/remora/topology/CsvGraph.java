@@ -83,7 +83,7 @@ final class CsvGraph {
       cabling.note(
           alone.size()
               + (alone.size() == 1 ? " node has" : " nodes have")
-              + " no cable, such as "
+              + " no cable, for example the node "
               + cabling.name(alone.iterator().next()));
     }
     Cabling read = cabling.build();
@@ -107,9 +107,9 @@ final class CsvGraph {
     if (doubtful) {
       throw CablingBuilder.error(
           line,
-          "'"
+          "cannot tell whether '"
               + name
-              + "' may be a header or a node: add the header node_a,node_b as the first row");
+              + "' is a column header or a node: add the header node_a,node_b as the first row");
     }
   }
 
@@ -152,7 +152,10 @@ final class CsvGraph {
     }
     CablingBuilder cabling = new CablingBuilder(true);
     read.notes().forEach(cabling::note);
-    cabling.note("names like " + read.nodes().get(0).name() + " are read as a device and its port");
+    cabling.note(
+        "names like "
+            + read.nodes().get(0).name()
+            + " are split at the colon into device and port");
     for (Cabling.Node node : read.nodes()) {
       int index = cabling.node(device(node), 0);
       node.attributes().forEach((key, value) -> cabling.attribute(index, key, value, 0));
@@ -242,9 +245,17 @@ final class CsvGraph {
     } else if (cabling.hasNode(b)) {
       throw CablingBuilder.error(
           total.line(),
-          "'" + a + "," + b + "' may be a total or a cable: delete the row, or rename the node");
+          "cannot tell whether '"
+              + a
+              + ","
+              + b
+              + "' is a spreadsheet's total row or a cable: delete the row if it is a total,"
+              + " or else rename the node '"
+              + a
+              + "'");
     } else {
-      cabling.note("the total in line " + total.line() + " is not counted as a cable");
+      cabling.note(
+          "line " + total.line() + " looks like a spreadsheet's total row, and is ignored");
     }
   }
 

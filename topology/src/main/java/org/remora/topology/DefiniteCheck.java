@@ -1,7 +1,9 @@
 package org.remora.topology;
 
 /**
- * Proves bounds on the eigenvalues of an n×n Laplacian L by two Cholesky factorisations.
+ * Proves that the eigenvalues of a graph's n×n Laplacian L lie between two bounds a and b. The
+ * trivial eigenvalue 0, which belongs to the constant vector, is exempt. The proof uses two
+ * Cholesky factorisations.
  *
  * <p>Let u be the unit roundoff, and γ = (n+1)u/(1 − 2(n+1)u). Suppose that Cholesky's method
  * succeeds in floating point on a symmetric matrix M, and returns the factor R. Then RᵀR = M + E
@@ -9,11 +11,11 @@ package org.remora.topology;
  * RᵀR has no negative eigenvalue, M has no eigenvalue below −γ·trace(M) (Demmel 1989; Higham,
  * Accuracy and Stability, theorem 10.7).
  *
- * <p>Up to this error, factorising M = b·I − L proves an upper bound b, and factorising M = L − a·I
- * + (κ/n)·J proves a lower bound a. Here I is the identity, J is the matrix of ones, and κ is a
- * constant above a. The term with J exempts the eigenvalue 0 of the constant vector from the lower
- * bound. The entries of M are rounded, too. Their error is bounded with the largest row sum of M,
- * and added to the error of the factorisation.
+ * <p>Up to this error, factorising M = b·I − L proves the upper bound b, and factorising M = L −
+ * a·I + (κ/n)·J proves the lower bound a. Here I is the identity, J is the matrix of ones, and κ is
+ * a constant above a. The term with J moves the trivial eigenvalue from 0 up to κ, so that it does
+ * not violate the lower bound. The entries of M are rounded, too. The check derives a bound on that
+ * rounding error from the largest row sum of M, and adds it to the error of the factorisation.
  */
 final class DefiniteCheck {
   /** The largest matrix, for time: n³/3 multiplications, about a second at 2,000 rows. */

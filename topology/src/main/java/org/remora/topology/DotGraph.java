@@ -17,8 +17,8 @@ import org.remora.topology.DotLexer.Token;
  * Reads and writes graphs in DOT, following Graphviz's grammar: chains, sets of nodes, subgraphs,
  * ports, defaults.
  *
- * <p>This is a parser of our own, because JGraphT's importer silently drops links to sets and
- * subgraphs.
+ * <p>This is a parser of our own, because JGraphT's importer silently drops every edge that ends at
+ * a set of nodes or at a subgraph, such as <code>a -- {b c}</code>.
  */
 final class DotGraph {
   private static final int DEPTH_MAX = 200;
@@ -79,12 +79,13 @@ final class DotGraph {
     }
     if (besideLine > 0) {
       cabling.note(
-          "words that are separated only by spaces, as in line "
+          "a name with spaces needs quotes: without them, as in line "
               + besideLine
-              + ", are read as separate nodes: a name with spaces needs quotes");
+              + ", each word is read as a separate node");
     }
     if (invisible > 0) {
-      cabling.note("edges with style=invis are ignored; the file has " + invisible);
+      cabling.note(
+          "ignored " + invisible + (invisible == 1 ? " edge" : " edges") + " with style=invis");
     }
     return cabling.build();
   }

@@ -1,12 +1,13 @@
 package org.remora.topology;
 
 /**
- * Finds edge weights that bring the eigenvalues of a graph's Laplacian closer together. This helps
- * for graphs whose nodes have different degrees.
+ * Finds edge weights with which {@link HaemersBound} can prove a higher crash tolerance for a
+ * graph. This helps for graphs whose nodes have different degrees.
  *
  * <p>{@link HaemersBound} derives a crash tolerance from an interval [low, high] that contains the
- * eigenvalues. That proof is valid for any weights, and good weights prove a higher tolerance (Xiao
- * and Boyd 2004, fastest distributed linear averaging).
+ * eigenvalues of the graph's Laplacian. The smaller high/low is, the higher the tolerance. The
+ * derivation is valid for any edge weights, so this class chooses weights that bring the
+ * eigenvalues closer together (Xiao and Boyd 2004, fastest distributed linear averaging).
  *
  * <p>A subgradient method minimises log(high/low). It starts from the better of two weightings:
  * equal weights, or the weight 1/max(degree(u), degree(v)) for each edge (u, v). If the method is

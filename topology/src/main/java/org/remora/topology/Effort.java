@@ -3,13 +3,15 @@ package org.remora.topology;
 import java.util.function.Consumer;
 
 /**
- * The planner's limits on computing time, and the listener for progress.
+ * Limits on the time that the planner spends to choose which nodes share memory, and to prove how
+ * many crashes that graph tolerates. Also holds the listener for progress.
  *
  * @param exactNodesMax the exact crash tolerance is computed for graphs of up to this many nodes
- * @param exact a callback that periodically decides whether that computation continues
+ * @param exact is called periodically during that computation, and can cancel it
  * @param attackSteps the number of steps in the heuristic search for crashes that stop consensus; 0
  *     derives the number from the graph's size
- * @param weightsNodesMax edge weights are optimised for graphs of up to this many nodes
+ * @param weightsNodesMax edge weights are optimised for graphs of up to this many nodes; good
+ *     weights prove a higher crash tolerance
  * @param listener gets one line for each stage of the work; may be called from two threads
  */
 public record Effort(

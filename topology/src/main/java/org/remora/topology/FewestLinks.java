@@ -11,10 +11,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Call a set of surviving nodes bad if these nodes and their neighbours are not a majority. The
  * crash of all other nodes then stops consensus. New links repair a bad set if they give it enough
- * neighbours for a majority. The tolerance rises once all of the largest bad sets are repaired. The
- * search keeps a list of such sets. Each round finds the fewest links that repair every listed set.
- * An exact search then looks for another bad set of that size in the graph with these links. If it
- * finds such a set, the set is added to the list, and a new round begins.
+ * neighbours for a majority. Let the graph have n nodes and tolerate f crashes. To tolerate f + 1
+ * crashes, it must have no bad set of n − f − 1 nodes.
+ *
+ * <p>The search keeps a list of bad sets of that size. Each round finds the fewest links that
+ * repair every listed set. An exact search then looks for another bad set of n − f − 1 nodes in the
+ * graph with these links. If it finds such a set, the set is added to the list, and a new round
+ * begins.
  *
  * <p>The links of the final round are enough, because the exact search found no further bad set.
  * Fewer links are not enough, because a listed set would stay bad.

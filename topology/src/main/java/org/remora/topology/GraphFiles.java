@@ -16,15 +16,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes graph files. The file extension selects the format. JSON plans, CSV edge lists,
- * DOT and GraphML can be read and written. GML, node-link JSON and tab-separated tables can only be
- * read.
+ * Reads and writes graph files. The file extension selects the format. The planner's own JSON files
+ * ({@link Plan}), CSV edge lists, DOT and GraphML can be read and written. GML, node-link JSON and
+ * tab-separated tables can only be read.
  *
  * <p>A CSV file has a header that names the two ends of a link, like {@code node_a,node_b}, and a
  * row for each link; a row without the second name is a node without links. DOT and GraphML store a
  * node's zone (such as its rack) in the node attribute {@code zone}. Files are written as UTF-8.
- * Input may also be in the other encodings that spreadsheets save. docs/TOPOLOGY.md lists which
- * irregular input is merged, reported in a note, or rejected.
+ * Input may also be in the other encodings that spreadsheets save. docs/TOPOLOGY.md lists how
+ * irregular input, such as duplicate links, is handled: whether it is accepted, reported to the
+ * user, or rejected.
  */
 public final class GraphFiles {
   private static final Set<String> WRITTEN = Set.of("csv", "dot", "graphml", "json");

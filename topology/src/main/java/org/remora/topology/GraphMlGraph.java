@@ -238,8 +238,8 @@ final class GraphMlGraph {
       cabling.note(
           groups
               + (groups == 1
-                  ? " group is not counted as a node"
-                  : " groups are not counted as nodes"));
+                  ? " node is only a container of other nodes, and is left out"
+                  : " nodes are only containers of other nodes, and are left out"));
     }
     for (Open edge : edges) {
       int a = end(cabling, names, edge, edge.source);
@@ -278,7 +278,10 @@ final class GraphMlGraph {
     }
     if (node.isGroup) {
       throw CablingBuilder.error(
-          edge.line, "an edge ends at the group " + names.getOrDefault(id, id) + ", not at a node");
+          edge.line,
+          "an edge must not end at "
+              + names.getOrDefault(id, id)
+              + ", which is a container of other nodes");
     }
     return cabling.node(names.getOrDefault(id, id), edge.line);
   }

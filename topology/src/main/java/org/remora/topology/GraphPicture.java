@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
  * Draws the graph of a {@link Plan} as SVG, and marks the smallest known set of crashes that stops
  * consensus. The nodes are placed on a circle, grouped by zone (such as a rack).
  *
- * <p>Squares are the surviving nodes; together with their neighbours they are not a majority. All
- * other nodes crash. If the plan has no zones, the nodes are grouped by kind: survivors, crashed
- * neighbours of survivors, and other crashed nodes. These kinds of nodes differ in shape as well as
- * in colour. The colours (Okabe and Ito's palette) stay distinct for colour-blind readers and in
- * greyscale.
+ * <p>The surviving nodes are drawn as squares; all other nodes crash. Consensus stops because the
+ * survivors and their neighbours together are not a majority. If the plan has no zones, the nodes
+ * are grouped by kind: survivors, crashed neighbours of survivors, and other crashed nodes. These
+ * kinds of nodes differ in shape as well as in colour. The colours (Okabe and Ito's palette) stay
+ * distinct for colour-blind readers and in greyscale.
  */
 public final class GraphPicture {
   /** The largest plan that makes a picture. */
@@ -326,17 +326,21 @@ public final class GraphPicture {
     double y = 2 * center + font;
     text("text", title(), "x", font, "y", y, "font-size", 1.3 * font, "font-weight", "bold");
     if (stuck > 0) {
-      entry(1, true, true, "survivors that are stuck: " + stuck);
-      entry(2, false, true, "crashed neighbours of survivors: " + (read - stuck));
-      entry(3, false, false, "other crashed nodes: " + (n - read) + " (at least half of all)");
-      line(4, SURVIVOR, "", "link of a stuck survivor");
+      entry(1, true, true, "surviving nodes, which cannot reach consensus: " + stuck);
+      entry(2, false, true, "crashed nodes with a surviving neighbour: " + (read - stuck));
+      entry(
+          3,
+          false,
+          false,
+          "crashed nodes with no such neighbour: " + (n - read) + " (at least half of all nodes)");
+      line(4, SURVIVOR, "", "link of a surviving node");
     }
     int hidden = 0;
     EdgeList edges = plan.graph().edgeList();
     for (int i = 0; i < edges.size(); i++) {
       hidden += survivor[edges.from(i)] || survivor[edges.to(i)] ? 0 : 1;
     }
-    line(5, LINK, "", drawsAll() ? "other link" : "other links: " + hidden + ", not drawn");
+    line(5, LINK, "", drawsAll() ? "other link" : "other links (not drawn): " + hidden);
     if (reinforcement != null) {
       String more = "add these links, and any " + reinforcement.tolerance() + " nodes may crash";
       line(6, ADDED, "9 5", more);

@@ -2,7 +2,8 @@ package org.remora.topology;
 
 /**
  * Bounds the eigenvalues of a large n×n Laplacian L. The method repeatedly multiplies three random
- * vectors by a matrix derived from L, and checks that they stay short.
+ * vectors by a matrix derived from L, and checks that their norms stay small. The idea: if an
+ * eigenvalue lay outside the estimated bounds, the norms would almost certainly grow exponentially.
  *
  * <p>Let c be the centre and w the half-width of an estimated interval of the eigenvalues. Let I be
  * the identity, J the matrix of ones, and M = L + (c/n)·J. M has the same eigenvalues as L, except
@@ -12,10 +13,10 @@ package org.remora.topology;
  *
  * <p>Suppose that an eigenvalue of M is at least w·cosh φ away from c, for some φ &gt; 0. Let v be
  * its unit eigenvector. Then |v·x_k| ≥ cosh(kφ)·|v·x_0|. For a small threshold s, the probability
- * of |v·x_0| &lt; s is below p = s·√(2/π). The probability that this happens for all three
- * independent start vectors is below p³. So if all three |x_k| are below cosh(kφ)·(s − E), where E
- * allows for rounding, the method concludes that no such eigenvalue exists. It errs with a
- * probability below p³.
+ * of |v·x_0| &lt; s is below p = s·√(2/π). The three start vectors are independent, so the
+ * probability that |v·x_0| &lt; s for all three is below p³. So if all three |x_k| are below
+ * cosh(kφ)·(s − E), where E allows for rounding, the method concludes that no such eigenvalue
+ * exists. It errs with a probability below p³.
  *
  * <p>E is computed as follows. Let η_j bound the norm of the rounding error in step j. Later steps
  * multiply this error by U_{k−j}(B), a Chebyshev polynomial of the second kind. Along v, this

@@ -1,13 +1,16 @@
 package org.remora.topology;
 
 /**
- * Derives a lower bound on a graph's crash tolerance from bounds on its Laplacian eigenvalues.
+ * Derives a lower bound on a graph's crash tolerance from bounds on its Laplacian eigenvalues. The
+ * edges of the graph are shared-memory links. Consensus continues as long as the surviving nodes
+ * and their neighbours are a majority.
  *
  * <p>Let the graph have n nodes, let low and high be the bounds on the eigenvalues, and let ρ =
  * (high − low)/(high + low). Haemers (1995) proved that |S||T| ≤ ρ²·(n − |S|)(n − |T|) for any
  * disjoint node sets S and T with no edge between them. A crash of f nodes stops consensus only if
  * the set S of the n − f survivors has no edge to some set T of ⌈n/2⌉ other nodes. For such a T,
- * the inequality gives an upper bound on |S|, and thus a lower bound on f.
+ * the inequality gives an upper bound on |S|, and thus a lower bound on the number f of crashes
+ * that are needed to stop consensus.
  */
 final class HaemersBound {
   private HaemersBound() {}

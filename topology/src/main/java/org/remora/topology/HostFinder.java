@@ -166,7 +166,7 @@ final class HostFinder {
     }
     reason =
         others
-            ? "all devices that are not switches by name or role"
+            ? "all devices whose name or role does not mark them as a switch"
             : byRole ? "by role" : "by name";
     return true;
   }

@@ -6,7 +6,7 @@ import java.util.stream.IntStream;
 
 /**
  * The random permutations and matchings from which a planned graph is built. Each of them is called
- * a layer. A permutation links each node to its image, and a matching links each node to its
+ * a layer. A permutation π links each node i to node π(i), and a matching links each node to its
  * partner. The graph consists of the links of all layers. This class updates the layers when nodes
  * are added or removed.
  *
@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  * cycle after a uniformly random node, or forms a cycle of its own (as in the Chinese restaurant
  * process). A node is removed by joining its two neighbours in the cycle. The steps for matchings
  * are in {@link #growMatching} and {@link #shrinkMatching}. Because the distribution stays uniform,
- * the tolerance that {@link SeedCertificate} proves for newly generated layers also holds for
+ * the crash tolerance that {@link SeedCertificate} proves for newly generated layers also holds for
  * changed layers with the same number of nodes. Proof: docs/TOPOLOGY.md.
  */
 final class Layers {
@@ -231,7 +231,7 @@ final class Layers {
       }
     }
     throw new IllegalStateException(
-        "a matching of an odd number of nodes must leave one node"
-            + " unmatched, but all nodes are matched");
+        "internal error: the number of nodes is odd, but a matching of the random graph"
+            + " has no unmatched node");
   }
 }

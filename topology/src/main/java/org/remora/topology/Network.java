@@ -71,7 +71,11 @@ public final class Network {
     switches = CompactGraph.of(n, between);
     List<String> all = new ArrayList<>(cabling.notes());
     if (direct > 0) {
-      all.add("cables between two hosts are ignored; the file has " + direct);
+      all.add(
+          "ignored "
+              + direct
+              + (direct == 1 ? " cable that connects" : " cables that connect")
+              + " one host directly to another");
     }
     notes = List.copyOf(all);
     for (int h = 0; h < hosts.length; h++) {

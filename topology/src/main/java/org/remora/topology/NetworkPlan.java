@@ -68,7 +68,8 @@ public record NetworkPlan(
                 less.graph(),
                 d,
                 new Construction.Other(
-                    "selected to survive losses of devices: " + less.construction().name()),
+                    less.construction().name()
+                        + ", chosen because no single device failure was found to stop it"),
                 zones,
                 request.queuePairs(),
                 request.seed().derive("coins"),
@@ -93,7 +94,8 @@ public record NetworkPlan(
   public static Group group(Network network, int size, Seed seed) {
     int n = network.hostCount();
     if (size < 1 || size > n) {
-      throw new BadGraphException("a group must have 1 to " + n + " hosts, not " + size);
+      throw new BadGraphException(
+          "a consensus group in this network must have 1 to " + n + " hosts, not " + size);
     }
     Zones zones = network.zones();
     SeedStream chance = new SeedStream(seed, "group");

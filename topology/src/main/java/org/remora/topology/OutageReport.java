@@ -11,11 +11,11 @@ import java.util.List;
  * @param devices the number of devices
  * @param survived how many devices may fail, no matter which; at most 2, and proved by trying every
  *     combination
- * @param isExact true if some combination of {@code survived + 1} failures stops consensus, or if
- *     {@code survived} is 2; false if only some of these combinations were tried, and none of them
- *     stopped consensus
- * @param tried how many combinations were tried for the largest number of failures that was
- *     examined
+ * @param isExact whether the search finished: either it found {@code survived + 1} failures that
+ *     stop consensus, or it reached its limit of two failures. If false, the search tried only some
+ *     combinations of {@code survived + 1} failures, and none of them stopped consensus
+ * @param tried how many combinations the search tried in its last stage: single failures in the
+ *     first stage, pairs of failures in the second
  * @param fatal the names of devices whose combined loss stops consensus, empty if none are known
  */
 public record OutageReport(
@@ -54,20 +54,19 @@ public record OutageReport(
   /** The result in one line. */
   public String text() {
     if (!isExact) {
-      return (survived == 0 ? "" : "any 1 of " + devices + " may be lost; ")
+      return (survived == 0 ? "" : "survives the loss of any 1 of " + devices + "; ")
           + tried
-          + (survived == 0 ? " cases of one lost device" : " cases of two lost devices")
-          + " were tried, and none stops the service; the other cases were not tried";
+          + (survived == 0 ? " single failures" : " combinations of two failures")
+          + " were tried, and none stops the service; the rest were not tried";
     }
     if (survived == 0) {
       return "the loss of " + fatal.get(0) + " alone stops the service";
     }
-    return "any "
+    return "survives the loss of any "
         + survived
         + " of "
         + devices
-        + " may be lost"
-        + (fatal.isEmpty() ? "" : ", but not " + String.join(" and ", fatal))
+        + (fatal.isEmpty() ? "" : ", but not of " + String.join(" and ", fatal))
         + ": all cases were tried";
   }
 }

@@ -15,9 +15,11 @@ import java.util.TreeMap;
  * communicate if their switches are in the same connected part of the network. Consensus survives
  * only if the hosts of a single part can continue on their own.
  *
- * <p>If consensus survives the loss of some devices, it also survives the loss of any subset of
- * them. So for a device in a rack, the search tests only the loss of the whole rack. For a host
- * with a single switch, it tests only the loss of that switch.
+ * <p>This class searches for one or two failures that stop consensus. Only the worst cases need to
+ * be tried, because losing more devices never helps. Losing a rack is at least as bad as losing a
+ * device in it, so the search tries the rack and skips its devices. If a host has a single switch,
+ * losing that switch cuts the host off, and is at least as bad as losing the host. So the search
+ * tries the switch and skips the host.
  */
 final class Outages {
   /** The limit on the steps of all trials together: a few seconds. */

@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
  *
  * @param labels the nodes' names; node i of {@code graph} is called {@code labels.get(i)}
  * @param graph the links
- * @param degree how many links a node was allowed
+ * @param degree the maximum number of links per node that was allowed
  * @param construction how the graph was constructed
  * @param assessment how many crashes the graph tolerates, with the proofs
  * @param zones the zone (such as the rack) of each node, or null
  * @param zoneReport how the graph is spread over its zones, null without zones
- * @param queuePairs the queue pairs that the links need on a network card
+ * @param queuePairs how many RDMA queue pairs each link needs, and how many a network card may hold
  */
 public record Plan(
     List<String> labels,
@@ -87,19 +87,20 @@ public record Plan(
     if (construction instanceof Construction.RandomLayers layers) {
       notes.add(
           layers.seed().carriesCertificate()
-              ? "the seed certificate assumes that the seed was random, and was not "
-                  + "selected among several"
-              : "the seed was picked by hand, so no proof can rely on the graph being random");
+              ? "the proof of crash tolerance for random graphs (certificate 'seed') holds only if"
+                  + " the seed was random, and was not picked from several seeds"
+              : "the seed is so short that it counts as picked by hand, so the proof of crash"
+                  + " tolerance for random graphs does not apply");
     }
     if (!graph.isConnected()) {
       notes.add("the graph is not connected");
     }
     if (assessment.spectrum().method().equals(SpectrumBounds.DEGREE)) {
       notes.add(
-          "eigenvalues were left out: for more than "
+          "eigenvalues were not computed: for more than "
               + Assessment.SPECTRUM_NODES
-              + " nodes they take minutes to compute, and prove less than the seed "
-              + "certificate");
+              + " nodes that takes minutes, and the proof for random graphs"
+              + " (certificate 'seed') gives a higher crash tolerance");
     }
     return notes;
   }

@@ -11,11 +11,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Adds or removes nodes in the graph of a {@link Plan}, and changes few of the other links.
  *
- * <p>Some plans are unions of random permutations and matchings of the nodes, called layers. In
- * such a plan, a new node is inserted into each permutation after a uniformly random node. This
- * removes at most one edge and adds two per permutation. The layers stay uniformly distributed, so
- * the proof of tolerance that relies on their randomness (the seed certificate) still applies. That
- * proof requires the user to choose the change without looking at the edges.
+ * <p>In some plans, the edges come from random permutations and matchings of the nodes. A
+ * permutation links each node to its successor in a cycle, and a matching links the nodes in pairs.
+ * In each permutation, a new node is inserted after a uniformly random node. This removes at most
+ * one edge and adds two. When a node is removed, its predecessor is linked to its successor. The
+ * class {@code Layers} has the corresponding steps for matchings.
+ *
+ * <p>After these steps, the permutations and matchings are still uniformly distributed. So the
+ * proof of crash tolerance for random graphs (the seed certificate) still applies. It applies only
+ * if the user's choice of the nodes to add or remove does not depend on the current edges.
  *
  * <p>In other plans, a new node x replaces random edges (u, v) by (u, x) and (x, v) (Singla et al.,
  * Jellyfish, 2012). Afterwards, a proof applies only if it does not depend on how the graph was
@@ -49,7 +53,7 @@ public final class PlanChange {
     Zones after = null;
     if (before != null) {
       if (zones == null || zones.size() != labels.size()) {
-        throw new BadGraphException("each new node needs a zone, as the plan has zones");
+        throw new BadGraphException("the plan uses zones, so each new node needs one");
       }
       List<String> each = new ArrayList<>(before.perNode());
       each.addAll(zones);

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
  * the {@code with} methods give changed copies.
  *
  * @param labels the nodes' names, in order, all different
- * @param degree how many links a node may have
- * @param budgets how many links each single node may have, at most {@code degree}; empty if every
- *     node may have {@code degree} links
+ * @param degree the maximum number of links, common to all nodes
+ * @param budgets an individual maximum for each node, at most {@code degree}; empty if every node
+ *     may have {@code degree} links
  * @param zones the zone (such as the rack) of each node, or null
  * @param evenSpread whether a node's neighbours must be spread evenly over the other zones, even if
  *     another graph is proved to tolerate more crashes; all zones must then have the same size
@@ -61,7 +61,7 @@ public record PlanRequest(
     for (int budget : budgets) {
       if (budget < 1 || budget > degree) {
         throw new BadGraphException(
-            "a node's degree budget must be from 1 to " + degree + ", not " + budget);
+            "a node's maximum number of links must be from 1 to " + degree + ", not " + budget);
       }
     }
     if (zones != null && zones.nodes() != n) {
@@ -73,7 +73,7 @@ public record PlanRequest(
     }
     if (evenSpread && (zones == null || !RackLift.fits(zones))) {
       throw new BadGraphException(
-          "spreading links evenly over zones needs three zones or more, all of the same size");
+          "to spread links evenly, there must be at least three zones, all of the same size");
     }
     if ((long) n * degree > 2L * LINKS_MAX) {
       throw new BadGraphException(
@@ -90,7 +90,7 @@ public record PlanRequest(
               + degree
               + " needs "
               + (long) degree * queuePairs.perLink()
-              + " queue pairs per network card, but the budget is "
+              + " queue pairs per network card, but the queue pair budget of a card is "
               + queuePairs.budget()
               + ": the degree can be at most "
               + queuePairs.degreeMax());

@@ -7,11 +7,13 @@ import java.util.List;
  * Checks every claim of a {@link Plan}, such as how many crashes its graph tolerates, by
  * recomputing the claim from the graph's edges. Nothing else in the plan is trusted.
  *
- * <p>If a proof relies on the graph being generated from a random seed, the verifier generates the
- * edges from that seed again and compares them with the plan. If a proof uses other random numbers,
- * the verifier repeats it with new random numbers, and with more iterations than the planner used.
- * The verifier cannot tell whether the seed was really random or was selected among many seeds. It
- * assumes a random seed, and reports this assumption.
+ * <p>Some claims have a probabilistic proof, of one of two kinds. The first kind relies on the
+ * graph being generated from a random seed. The verifier generates the edges from that seed again,
+ * and compares them with the plan. It cannot tell whether the seed was really random or was
+ * selected among many seeds. It assumes a random seed, and reports this assumption.
+ *
+ * <p>The second kind is a randomised, iterative computation. The verifier repeats it with new
+ * random numbers, and with more iterations than the planner used.
  */
 public final class PlanVerifier {
   /**
@@ -58,12 +60,12 @@ public final class PlanVerifier {
     check(
         tolerance.refuted() + " crashes can stop consensus",
         witness.refutes(graph) && witness.crashes(n) == tolerance.refuted(),
-        "counterexample: a set of " + witness.size() + " survivors");
+        "the plan's example of such crashes leaves " + witness.size() + " survivors");
     Split split = plan.assessment().split();
     check(
-        "no algorithm survives every set of " + tolerance.impossible() + " crashes",
+        "no consensus algorithm can tolerate " + tolerance.impossible() + " crashes",
         split.separates(graph) && split.crashes(n) == tolerance.impossible(),
-        "two groups of " + split.size() + " nodes that share no memory");
+        "two groups of " + split.size() + " nodes each, with no memory accessible to both");
     int universal = UniversalBound.tolerance(n, graph.maxDegree());
     check(
         "no graph of this degree tolerates more than " + tolerance.universal() + " crashes",
@@ -75,7 +77,7 @@ public final class PlanVerifier {
       check(
           "no network card needs more than " + plan.queuePairs().budget() + " queue pairs",
           plan.queuePairs().allows(graph),
-          "the busiest card needs " + plan.queuePairs().needed(graph));
+          "the busiest card needs " + plan.queuePairs().needed(graph) + " queue pairs");
     }
   }
 
@@ -87,7 +89,7 @@ public final class PlanVerifier {
       found.addAll(Assessment.simple(graph, plan.construction()));
     } catch (BadGraphException e) {
       check(
-          "the graph comes from " + plan.construction().name(),
+          "the graph matches its stated construction: " + plan.construction().name(),
           false,
           String.valueOf(e.getMessage()));
     }
@@ -96,7 +98,7 @@ public final class PlanVerifier {
     if (claimed.stream().anyMatch(c -> c.kind().isSpectral())
         || spectrum.low() > bounds.low()
         || spectrum.high() < bounds.high()) {
-      effort.listener().accept("bounding the eigenvalues again");
+      effort.listener().accept("rechecking the bounds on the eigenvalues");
       bounds = Assessment.spectrum(graph, coins, 1.5);
       found.addAll(Assessment.spectral(graph, bounds));
     }
@@ -106,7 +108,7 @@ public final class PlanVerifier {
         "recomputed: within " + bounds.low() + " to " + bounds.high());
     double lambda = Spectrum.of(graph, bounds).lambda();
     check(
-        "lambda is at most " + spectrum.lambda(),
+        "the second largest absolute eigenvalue (lambda) is at most " + spectrum.lambda(),
         lambda <= spectrum.lambda(),
         "recomputed: " + lambda);
     for (Certificate claim : claimed) {
@@ -139,7 +141,7 @@ public final class PlanVerifier {
     }
     if (claim.kind() == Certificate.Kind.WEIGHTED
         && plan.graph().nodes() <= DefiniteCheck.NODES_MAX) {
-      effort.listener().accept("weighting the edges again");
+      effort.listener().accept("rechecking the proof that uses edge weights");
       recomputed = Assessment.weighted(plan.graph()).tolerance();
     }
     for (Certificate other : found) {
@@ -164,7 +166,7 @@ public final class PlanVerifier {
           "the graph is too large for the exact search");
       return;
     }
-    effort.listener().accept("computing the exact tolerance again");
+    effort.listener().accept("rechecking the exact crash tolerance");
     ExactTolerance.Result result = ExactTolerance.of(plan.graph(), effort.exact());
     check(
         "certificate exact: " + claim.tolerance(),
@@ -173,7 +175,7 @@ public final class PlanVerifier {
     if (plan.tolerance().exact().isPresent()) {
       int exact = plan.tolerance().exact().getAsInt();
       check(
-          "the tolerance is exactly " + exact,
+          "the crash tolerance is exactly " + exact,
           result.isExact() && result.lower() == exact,
           "recomputed: " + result.lower() + " to " + result.upper());
     }
@@ -187,13 +189,17 @@ public final class PlanVerifier {
     }
     ZoneReport found = ZoneReport.of(plan.graph(), zones, plan.tolerance().certified());
     check(
-        "zones: any "
+        "consensus survives the loss of any "
             + claimed.lossesSurvived()
-            + " may be lost, and "
+            + " zones, and "
             + claimed.innerEdges()
             + " links have both ends in the same zone",
         found.equals(claimed),
-        "recomputed: any " + found.lossesSurvived() + " zones, " + found.innerEdges() + " links");
+        "recomputed: survives the loss of any "
+            + found.lossesSurvived()
+            + " zones; "
+            + found.innerEdges()
+            + " links lie inside a zone");
   }
 
   private void check(String claim, boolean confirmed, String finding) {

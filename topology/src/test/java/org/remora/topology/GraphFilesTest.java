@@ -140,7 +140,8 @@ class GraphFilesTest {
     javax.xml.parsers.DocumentBuilderFactory.newInstance()
         .newDocumentBuilder()
         .parse(file.toFile());
-    assertThat(Files.readString(file)).contains("survivors that are stuck", ">rack ");
+    assertThat(Files.readString(file))
+        .contains("surviving nodes, which cannot reach consensus", ">rack ");
     Plan large = Planner.plan(PlanRequest.of(501, 4).withSeed(Graphs.seed(1)));
     assertThatThrownBy(() -> GraphPicture.svg(large)).hasMessageContaining("500");
   }

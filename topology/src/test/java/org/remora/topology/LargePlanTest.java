@@ -19,7 +19,7 @@ class LargePlanTest {
     assertThat(plan.tolerance().certifiedBy()).isEqualTo(Certificate.Kind.SEED);
     assertThat(plan.assessment().spectrum().method()).isEqualTo("degree");
     assertThat(plan.assessment().certificates()).noneMatch(c -> c.kind().isSpectral());
-    assertThat(plan.notes()).anyMatch(note -> note.startsWith("eigenvalues were left out"));
+    assertThat(plan.notes()).anyMatch(note -> note.startsWith("eigenvalues were not computed"));
 
     StringWriter text = new StringWriter();
     PlanJson.write(plan, text);

@@ -267,7 +267,7 @@ class PlannerTest {
     assertThatThrownBy(() -> PlanRequest.of(50_000, 20_000))
         .hasMessageContaining("with 50000 nodes the degree can be at most 800");
     assertThatThrownBy(() -> PlanRequest.of(10, 4).withEvenSpread())
-        .hasMessageContaining("evenly over zones");
+        .hasMessageContaining("to spread links evenly");
   }
 
   /** A verifier must notice every lie. */

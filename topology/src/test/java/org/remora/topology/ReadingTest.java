@@ -126,7 +126,7 @@ class ReadingTest {
     assertThat(links("a.csv", table)).isEqualTo("a-b a-c");
     assertThat(notes("a.csv", table))
         .containsExactly(
-            "the total in line 8 is not counted as a cable",
+            "line 8 looks like a spreadsheet's total row, and is ignored",
             "1 line above the header is ignored",
             "columns not used: remarks, length");
   }
@@ -134,7 +134,8 @@ class ReadingTest {
   @Test
   void aTotalThatMayBeACableIsRefused() throws IOException {
     assertThat(refusal("a.csv", "node_a,node_b\n1,2\n2,6\ntotal,6\n"))
-        .startsWith("line 4: 'total,6' may be a total or a cable");
+        .startsWith(
+            "line 4: cannot tell whether 'total,6' is a spreadsheet's total row or a cable");
     assertThat(links("a.csv", "node_a,node_b\ntotal,b\nb,6\ntotal,6\n"))
         .isEqualTo("total-b total-6 b-6");
   }
@@ -145,7 +146,7 @@ class ReadingTest {
     String next = first.equals("a,b") ? "b,c" : first.replace('1', '3').replace('2', '4');
     assertThat(refusal("a.csv", first + "\n" + next + "\n"))
         .startsWith("line 1: '")
-        .contains("may be a header or a node");
+        .contains("is a column header or a node");
   }
 
   @Test
@@ -153,7 +154,8 @@ class ReadingTest {
     assertThat(links("a.csv", "Source;Target;Weight\nx;y;1\n1;2;a,b\n")).isEqualTo("x-y 1-2");
     assertThat(refusal("a.csv", "web;db\nweb;x\na;b\nx;db1\n"))
         .isEqualTo(
-            "line 3: 'a' may be a header or a node: add the header node_a,node_b as the first row");
+            "line 3: cannot tell whether 'a' is a column header or a node:"
+                + " add the header node_a,node_b as the first row");
   }
 
   @Test
@@ -168,14 +170,14 @@ class ReadingTest {
     String ports = "From,To\nleaf1:swp1,spine1:swp1\nleaf1:swp2,spine2:swp1\n";
     assertThat(links("a.csv", ports)).isEqualTo("leaf1-spine1 leaf1-spine2");
     assertThat(notes("a.csv", ports))
-        .containsExactly("names like leaf1:swp1 are read as a device and its port");
+        .containsExactly("names like leaf1:swp1 are split at the colon into device and port");
     assertThat(Cabling.read(folder.resolve("a.csv")).cables().get(1).portA()).isEqualTo("swp2");
     assertThat(links("a.csv", "From,To\nh:7001,h:7002\n")).isEqualTo("h:7001-h:7002");
     assertThat(links("a.csv", "From,To\nr1:n1,r1:n2\n")).isEqualTo("r1:n1-r1:n2");
     assertThat(links("a.csv", "node_a,node_b\nh:eth1,h:eth2\n")).isEqualTo("h:eth1-h:eth2");
     assertThat(links("a.dot", "graph { a -- b; b -- c [style=invis] }")).isEqualTo("a-b");
     assertThat(notes("a.dot", "graph { a -- b; b -- c [style=invis] }"))
-        .containsExactly("edges with style=invis are ignored; the file has 1");
+        .containsExactly("ignored 1 edge with style=invis");
   }
 
   @Test
@@ -232,7 +234,7 @@ class ReadingTest {
   @Test
   void namesThatLookAlikeAreNotTwoNodesInSilence() throws IOException {
     assertThat(refusal("a.csv", "node_a,node_b\nWeb-2,a\nweb-2,b\n"))
-        .startsWith("line 3: node 'web-2' and node 'Web-2' of line 2 differ only in case");
+        .startsWith("line 3: node 'web-2' and node 'Web-2' of line 2 differ only in letter case");
     String racks = "node_a,node_b,rack_a,rack_b\na,b,rack A,rack B\na,c,rack\u00a0A,rack B\n";
     GraphFiles.GraphFile read = GraphFiles.read(file("a.csv", racks));
     assertThat(read.zones()).isEqualTo(Zones.of(List.of("rack A", "rack B", "rack B")));
@@ -240,8 +242,8 @@ class ReadingTest {
     assertThat(refusal("a.csv", racks.replace("\u00a0A", " a"))).contains("zone 'rack a'");
     assertThat(notes("a.dot", "graph { A -- a }"))
         .containsExactly(
-            "1 name differs from another only in case or dashes, such as A and a: they are"
-                + " treated as different names");
+            "1 name differs from another name only in letter case or dashes, such as A and a:"
+                + " they are treated as different names");
     assertThat(refusal("a.dot", "graph { \"r A\" -- b; \"r\u00a0A\" -- c }"))
         .contains("differ only in spaces or invisible characters");
   }
@@ -409,7 +411,8 @@ class ReadingTest {
     assertThat(links(file)).isEqualTo("a-b b-c");
     GraphFiles.GraphFile read = GraphFiles.read(file);
     assertThat(read.zones()).isEqualTo(Zones.of(List.of("r1", "r2", "r1")));
-    assertThat(read.notes()).containsExactly("1 group is not counted as a node");
+    assertThat(read.notes())
+        .containsExactly("1 node is only a container of other nodes, and is left out");
     assertThat(Cabling.read(file).cables().get(1).portB()).isEqualTo("p");
   }
 
@@ -434,7 +437,7 @@ class ReadingTest {
     assertThat(refusal("a.graphml", graphml(nodes + "<hyperedge/></graph>")))
         .startsWith("line 1: a hyperedge joins several nodes");
     assertThat(refusal("a.graphml", graphml(nodes + "<edge source='a' target='g'/></graph>")))
-        .isEqualTo("line 1: an edge ends at the group g, not at a node");
+        .isEqualTo("line 1: an edge must not end at g, which is a container of other nodes");
     assertThat(refusal("a.graphml", graphml("<graph/><graph/>")))
         .startsWith("line 1: a second graph begins");
     assertThat(refusal("a.graphml", graphml(""))).isEqualTo("the file has no <graph>");

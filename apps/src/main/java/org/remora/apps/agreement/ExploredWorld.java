@@ -213,7 +213,8 @@ abstract class ExploredWorld {
         "omit --faulty-processes: --exhaustive already explores every crash; to crash process P"
             + " before it starts, use --crash-process P@0");
     Set<Integer> crashed = options.world().processCrashes(processes).keySet();
-    check(crashed.size() < processes,
+    check(
+        crashed.size() < processes,
         "at least one process must be correct, but these options make all of them faulty");
     return crashed;
   }
@@ -295,7 +296,8 @@ abstract class ExploredWorld {
   private static int faulty(HuntOptions options, int processes, int otherwise) {
     @Nullable Integer given = options.faultyProcesses(processes - 1);
     int faulty = given == null ? otherwise : given;
-    check(faulty < processes,
+    check(
+        faulty < processes,
         "at least one process must be correct, but these options make all of them faulty");
     return faulty;
   }

@@ -122,9 +122,11 @@ public final class CoordinationCommand implements Callable<Integer> {
           "Stops when its standard input ends, so that it does not outlive its parent process.")
   private boolean untilInputEnds;
 
-  @Option(names = "--json", description =
-      "Once the server listens, prints its replica number and addresses as one JSON object. With"
-          + " --explain, prints the report as JSON.")
+  @Option(
+      names = "--json",
+      description =
+          "Once the server listens, prints its replica number and addresses as one JSON object. With"
+              + " --explain, prints the report as JSON.")
   private boolean json;
 
   @Option(
@@ -254,8 +256,9 @@ public final class CoordinationCommand implements Callable<Integer> {
           settings.withServers(file.clients(), false).withReportedStores(file.storeOf(self), null));
     }
     file.number(
-        "--with-memory hosts the memory with the same"
-            + " number as this replica, so --number", self, file.group().memories().size());
+        "--with-memory hosts the memory with the same" + " number as this replica, so --number",
+        self,
+        file.group().memories().size());
     Host memory;
     try {
       MemorySettings given = new MemorySettings(List.of(file.memory(self)));

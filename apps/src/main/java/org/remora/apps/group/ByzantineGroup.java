@@ -129,9 +129,10 @@ final class ByzantineGroup {
       return FinalState.of(predecessor.log, predecessor.verifier(), all);
     } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
       throw settings.mistake(
-          "state", e.getMessage() +
-              "; copy the state file written by 'remora client hand-over' to the path in this"
-                  + " setting");
+          "state",
+          e.getMessage()
+              + "; copy the state file written by 'remora client hand-over' to the path in this"
+              + " setting");
     }
   }
 
@@ -151,8 +152,8 @@ final class ByzantineGroup {
       throw settings.mistake("memories", String.valueOf(e.getMessage()));
     }
     if (member > all.processes()) {
-      throw settings.mistake("memories",
-          "the file has no public key for memory " + (member - replicas));
+      throw settings.mistake(
+          "memories", "the file has no public key for memory " + (member - replicas));
     }
     return PeerAuthentication.signed(
         signer(

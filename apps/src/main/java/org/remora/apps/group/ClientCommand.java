@@ -216,7 +216,8 @@ public final class ClientCommand implements Runnable {
               changed.before().isEmpty()
                   ? "not changed: the key does not have the expected value; it is missing or empty"
                   : "not changed: the key does not have the expected value;"
-                      + " its value is " + changed.before());
+                      + " its value is "
+                      + changed.before());
     }
     return changed.done() ? ExitCode.HOLDS : ExitCode.FAILS;
   }
@@ -269,8 +270,10 @@ public final class ClientCommand implements Runnable {
               + " new group starts from that file."
               + " Needs the key of the administrator. If it fails, run it again.")
   int handOver(
-      @Parameters(paramLabel = "NEXT.yaml", description =
-          "The group file of the new group, which continues from this group's final state.")
+      @Parameters(
+              paramLabel = "NEXT.yaml",
+              description =
+                  "The group file of the new group, which continues from this group's final state.")
           Path next) {
     GroupFile file = group();
     HandOver handOver = HandOver.of(file, next);
@@ -504,8 +507,10 @@ public final class ClientCommand implements Runnable {
           .getErr()
           .println("remora client: no answer from replicas " + silent + "; repeat the command");
     } else {
-      out().println("Nothing was changed." + (lost ?
-          " To continue without the changes that may be lost, add --yes." : ""));
+      out()
+          .println(
+              "Nothing was changed."
+                  + (lost ? " To continue without the changes that may be lost, add --yes." : ""));
     }
     return accepted || !(lost || waits) ? ExitCode.HOLDS : ExitCode.FAILS;
   }

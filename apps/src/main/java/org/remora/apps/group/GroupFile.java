@@ -80,7 +80,8 @@ public final class GroupFile {
         if (begun < replicas.size() - 1) {
           throw replicaEntries
               .get(begun)
-              .mistake("added",
+              .mistake(
+                  "added",
                   "in the list 'replicas', those marked 'added' must come after all others");
         }
         begun++;
@@ -326,7 +327,8 @@ public final class GroupFile {
       }
       predecessor = read(part.path("succeeds")).byzantine(successors + 1);
       if (predecessor == null) {
-        throw part.mistake("succeeds",
+        throw part.mistake(
+            "succeeds",
             "this setting names the previous group's file, but that file has no section"
                 + " 'byzantine'");
       }

@@ -17,8 +17,7 @@ final class LossText {
     switch (report.loss()) {
       case NONE -> text.append("No data loss blocks the log, so there is nothing to accept.\n");
       case UNREACHABLE -> {
-        text.append(
-            "The log is blocked: too few reachable memories still hold its entries.\n");
+        text.append("The log is blocked: too few reachable memories still hold its entries.\n");
         report.emptiedMemories().forEach(m -> text.append("  memory " + m + ": lost contents\n"));
         silentMemories(report, text);
         text.append(
@@ -47,8 +46,7 @@ final class LossText {
         members(report, text);
         text.append("The log can be restored from replica " + report.source())
             .append(
-                ", which has all acknowledged changes up to"
-                    + " entry " + report.newest() + ".\n")
+                ", which has all acknowledged changes up to" + " entry " + report.newest() + ".\n")
             .append(
                 "Changes after that entry may be lost if only replicas marked * applied them.\n");
         if (!report.silentReplicas().isEmpty()) {

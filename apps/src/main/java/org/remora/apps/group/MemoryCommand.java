@@ -207,8 +207,10 @@ public final class MemoryCommand implements Callable<Integer> {
       converter = MemorySettings.PolicyConverter.class)
   private Durability.@Nullable Policy fsync;
 
-  @Option(names = "--json", description =
-      "Print JSON: one object with the address at start-up, and one with statistics at shutdown.")
+  @Option(
+      names = "--json",
+      description =
+          "Print JSON: one object with the address at start-up, and one with statistics at shutdown.")
   private boolean asJson;
 
   @Override

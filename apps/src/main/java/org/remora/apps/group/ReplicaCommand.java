@@ -108,8 +108,9 @@ public final class ReplicaCommand implements Callable<Integer> {
           "Stops when its standard input ends, so that it does not outlive its parent process.")
   private boolean untilInputEnds;
 
-  @Option(names = "--json", description =
-      "At start-up, prints the replica's number and addresses as a JSON object.")
+  @Option(
+      names = "--json",
+      description = "At start-up, prints the replica's number and addresses as a JSON object.")
   private boolean json;
 
   ReplicaCommand() {}

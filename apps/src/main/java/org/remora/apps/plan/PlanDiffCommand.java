@@ -31,12 +31,17 @@ import picocli.CommandLine.Spec;
 final class PlanDiffCommand extends PlanTask {
   @Spec private CommandSpec spec;
 
-  @Parameters(index = "0", paramLabel = "A", description =
-      "The file with the graph before the change, such as a JSON plan or a CSV of links.")
+  @Parameters(
+      index = "0",
+      paramLabel = "A",
+      description =
+          "The file with the graph before the change, such as a JSON plan or a CSV of links.")
   private Path before = Path.of("");
 
-  @Parameters(index = "1", paramLabel = "B", description =
-      "The file with the graph after the change.")
+  @Parameters(
+      index = "1",
+      paramLabel = "B",
+      description = "The file with the graph after the change.")
   private Path after = Path.of("");
 
   @Option(names = "--json", description = "Print one JSON object.")

@@ -249,8 +249,8 @@ class AgreeTest {
   void theReportFitsAScreen() {
     Ran ran = Ran.remora(PMP + "--processes 1000 --propose", "x".repeat(65_536));
     assertThat(ran.lines()).hasSizeLessThan(25).allMatch(line -> line.length() < 200);
-    assertThat(ran.out()).contains(
-        "… and 989 more processes, of which 989 decided, the last after 3 delays");
+    assertThat(ran.out())
+        .contains("… and 989 more processes, of which 989 decided, the last after 3 delays");
   }
 
   @Test

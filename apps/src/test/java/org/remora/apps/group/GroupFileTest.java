@@ -77,8 +77,9 @@ class GroupFileTest {
     Ran ran = Ran.remora("client --group", file(GOOD.replace("log:", later)).toString(), "status");
 
     assertThat(ran.code()).isEqualTo(2);
-    assertThat(ran.err()).contains(
-        ":11: added: in the list 'replicas', those marked 'added' must come after all others");
+    assertThat(ran.err())
+        .contains(
+            ":11: added: in the list 'replicas', those marked 'added' must come after all others");
   }
 
   @ParameterizedTest

@@ -234,9 +234,12 @@ class GroupTest {
     Path group = startWithoutStores();
     assertThat(client(group, "--patience 60 put colour red").err()).isEmpty();
     assertThat(client(group, "accept-loss"))
-        .isEqualTo(new Ran(0,
-            "No data loss blocks the log, so there is nothing to accept.\n"
-                + "Nothing was changed.\n", ""));
+        .isEqualTo(
+            new Ran(
+                0,
+                "No data loss blocks the log, so there is nothing to accept.\n"
+                    + "Nothing was changed.\n",
+                ""));
     end(running.remove(1));
     end(running.remove(0));
     start("memory 1", "memory --number 1 --group " + group);

@@ -18,8 +18,8 @@ public enum Peer {
   /** JGroups-raft. */
   JGROUPS_RAFT("JGroups-raft", "JGroupsRaft", "TCP, in-memory log; measured at the leader"),
   /** Aeron Cluster. */
-  AERON_CLUSTER("Aeron Cluster", "AeronCluster",
-      "replicas and client over UDP; idle threads yield the CPU"),
+  AERON_CLUSTER(
+      "Aeron Cluster", "AeronCluster", "replicas and client over UDP; idle threads yield the CPU"),
   /** SOFAJRaft. */
   SOFAJRAFT("SOFAJRaft", "SofaJRaft", "TCP, RocksDB without fsync; measured at the leader"),
   /** Apache Ratis. */

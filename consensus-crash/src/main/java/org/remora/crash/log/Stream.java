@@ -70,8 +70,8 @@ import org.remora.memory.Value;
  *       earlier leader was already overwriting entry c + 1 + D, so it had written all entries up to
  *       c + S. The position that is not torn therefore holds an index above c + D.
  *   <li>All W positions of c + 1 + D to c + S are torn. Then the position before them, that of c +
- *       D, holds the entry that was acknowledged last. The torn writes were overwriting entry
- *       c + 1 + D or a later one, so the entry acknowledged last has at least index c + D + S.
+ *       D, holds the entry that was acknowledged last. The torn writes were overwriting entry c + 1
+ *       + D or a later one, so the entry acknowledged last has at least index c + D + S.
  * </ul>
  *
  * <p>In each case the new leader reads an index above c + D, and so sees that it is behind.

@@ -17,9 +17,9 @@ import org.remora.memory.ValueWriter;
  * command returns whether it took effect, and the previous value of the key. A query for a key
  * returns its value, and a query without a key ({@link Value#BOTTOM}) returns a {@link Summary}.
  *
- * <p>A store that has never been changed can be restored from a backup, piece by piece
- * ({@link RestoreCommand}). Like all commands, the pieces go through the log. So the replicas agree
- * on whether a client's command or a piece of a backup came first. If several backups compete, the
+ * <p>A store that has never been changed can be restored from a backup, piece by piece ({@link
+ * RestoreCommand}). Like all commands, the pieces go through the log. So the replicas agree on
+ * whether a client's command or a piece of a backup came first. If several backups compete, the
  * replicas also agree on which backup is restored. From the first piece to the last, the store
  * refuses everything else. So no client can read a half-restored store or write to it. Repeated
  * pieces have no effect, so any server that has the backup may start over at any time.

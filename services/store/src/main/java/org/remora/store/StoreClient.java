@@ -29,9 +29,9 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client of the replicated key-value store, whose servers are started with the command
- * {@code remora replica}. It sends a request to one replica, and to the next replica if the first
- * does not answer, until the request times out.
+ * A client of the replicated key-value store, whose servers are started with the command {@code
+ * remora replica}. It sends a request to one replica, and to the next replica if the first does not
+ * answer, until the request times out.
  *
  * <pre>{@code
  * StoreClient store = StoreClient.withToken(List.of(new InetSocketAddress("10.0.0.1", 7301)), token);
@@ -44,9 +44,9 @@ import org.jspecify.annotations.Nullable;
  * to close.
  *
  * <p>Using this client loads little of Remora. Besides the JDK, it needs {@link KeyValueClient},
- * {@code Download} and {@link StoreSecurity}, which uses one class of the module
- * {@code remora-memory-model}. The method {@link #awaitReady} also needs {@code Readiness} and its
- * JSON parser.
+ * {@code Download} and {@link StoreSecurity}, which uses one class of the module {@code
+ * remora-memory-model}. The method {@link #awaitReady} also needs {@code Readiness} and its JSON
+ * parser.
  */
 public final class StoreClient implements KeyValueClient {
   private static final long PAUSE_MILLIS = 50;

@@ -4,10 +4,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The result of a search by the explorer (the model checker). After a complete search,
- * {@code states}, {@code transitions} and {@code revisits} are the same in every run, so a change
- * in them means a change in coverage. With several worker threads these numbers can differ in rare
- * cases; see {@link Explorer}.
+ * The result of a search by the explorer (the model checker). After a complete search, {@code
+ * states}, {@code transitions} and {@code revisits} are the same in every run, so a change in them
+ * means a change in coverage. With several worker threads these numbers can differ in rare cases;
+ * see {@link Explorer}.
  *
  * @param states the number of different states, including the initial one
  * @param transitions the number of transitions between states; a transition may consist of several

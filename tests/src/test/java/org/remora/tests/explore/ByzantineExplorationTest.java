@@ -109,8 +109,8 @@ class ByzantineExplorationTest {
     Report report = cheapQuorum(3, 3, 1, null).depthMax(events).bytesMax(8L << 30).run();
     assertThat(report.violation()).isEmpty();
     assertThat(report.neverSeen())
-        .doesNotContain("a process aborts the fast path",
-            "one process aborts with A and another with B");
+        .doesNotContain(
+            "a process aborts the fast path", "one process aborts with A and another with B");
     // Cut off at a depth, it is not the same to the state: see Explorer.
     assertThat(report.states()).isCloseTo(states, withPercentage(0.01));
   }
@@ -152,7 +152,8 @@ class ByzantineExplorationTest {
   @ParameterizedTest
   @CsvSource({"PANIC_WITHOUT_REVOKING", "READ_BEFORE_REVOKING"})
   void aBrokenRevocationIsFound(Mutation mutation) {
-    isFound(cheapQuorum(2, 1, 0, mutation),
+    isFound(
+        cheapQuorum(2, 1, 0, mutation),
         "the rule that processes abort only with the decided value");
   }
 
@@ -163,8 +164,8 @@ class ByzantineExplorationTest {
     assertThat(report.violation()).isEmpty();
     assertThat(report.exhausted()).isTrue();
     assertThat(report.neverSeen())
-        .containsExactly("a process aborts the fast path",
-            "one process decides and another aborts");
+        .containsExactly(
+            "a process aborts the fast path", "one process decides and another aborts");
   }
 
   @Test

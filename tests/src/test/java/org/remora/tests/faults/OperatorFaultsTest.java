@@ -170,8 +170,9 @@ class OperatorFaultsTest {
           """
               .formatted(entry);
       assertThat(cluster.runClient(1, "accept-loss"))
-          .isEqualTo(loss +
-              "Nothing was changed. To continue without the changes that may be lost, add"
+          .isEqualTo(
+              loss
+                  + "Nothing was changed. To continue without the changes that may be lost, add"
                   + " --yes.\n");
       assertThat(cluster.status(1).orElseThrow().health()).isEqualTo("CUT_OFF");
       assertThat(cluster.runClient(0, "accept-loss", "--yes")).isEqualTo(loss + "Accepted.\n");
