@@ -9,18 +9,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Chooses a graph of shared-memory links for a cluster and proves how many crashes the graph
- * tolerates.
+ * tolerates. The caller limits the degree, which is the number of links per node.
  *
- * <p>If a node may be linked to at least half of the nodes, the planner takes a bipartite graph or
- * a ring. Where the degree permits, this graph tolerates the crash of all nodes but one. If fewer
- * links are allowed and there are at most 64 nodes, the planner compares circulant, well-known and
- * random graphs by their exact tolerance. For more nodes it takes a polarity graph (built from a
- * projective plane) or a union of random permutations or matchings, whichever has the higher proved
- * tolerance.
+ * <p>If the degree is at least ⌊n/2⌋ for n nodes, the planner builds a dense graph. Depending on n
+ * and the degree, that is a complete bipartite graph, or a ring in which each node has up to ⌊n/2⌋
+ * links. This graph tolerates the crash of all nodes but one. The exception is a degree of exactly
+ * ⌊n/2⌋ where n·⌊n/2⌋ is odd: one node then lacks a link, and the tolerance is lower.
  *
- * <p>If the nodes are in zones, such as racks, the planner compares two other graphs by their
- * proved tolerance. The first is a union of random permutations or matchings without edges inside a
- * zone. The second connects pairs of zones by random matchings of their nodes.
+ * <p>If the degree is smaller and there are at most 64 nodes, the planner compares candidates by
+ * their exact tolerance: circulant graphs, graphs from the literature, and random graphs. For more
+ * nodes it takes a polarity graph (built from a projective plane) or a random graph, whichever has
+ * the higher proved tolerance. A random graph is a union of random matchings or permutations; a
+ * permutation π links each node v to π(v).
+ *
+ * <p>If the nodes are in zones, such as racks, the planner instead compares the following two
+ * graphs by their proved tolerance. The first is a random graph without edges inside a zone. The
+ * second connects pairs of zones by random matchings of their nodes.
  *
  * <p>All methods give the same result for the same arguments, and may be called from any thread.
  * They use one extra thread to search for crashes that stop consensus.
@@ -191,7 +195,8 @@ public final class Planner {
     }
     if (h % 2 == 0) {
       return new Built(
-          SmallGraphs.ring(n, h / 2), new Construction.Other("ring of near neighbours"));
+          SmallGraphs.ring(n, h / 2),
+          new Construction.Other("ring with links from each node to its nearest nodes"));
     }
     CompactGraph ring = SmallGraphs.ring(n, (h - 1) / 2);
     // Node v and its near-antipode v + h: a matching of all but one.
@@ -200,7 +205,8 @@ public final class Planner {
       edges.add(v, v + h);
     }
     return new Built(
-        CompactGraph.of(n, edges), new Construction.Other("ring of near neighbours with chords"));
+        CompactGraph.of(n, edges),
+        new Construction.Other("ring with links to the nearest nodes and across the ring"));
   }
 
   private static int seedTolerance(int n, int d) {
@@ -312,7 +318,8 @@ public final class Planner {
     }
     CompactGraph lifted = RackLift.of(zones, bases, new SeedStream(request.seed(), "lift"));
     return new Built(
-        fill(request, lifted), new Construction.Other("lift of a graph of " + racks + " racks"));
+        fill(request, lifted),
+        new Construction.Other("random node-to-node matchings between " + racks + " racks"));
   }
 
   private static CompactGraph complete(int n) {
@@ -349,7 +356,7 @@ public final class Planner {
     request
         .effort()
         .listener()
-        .accept("ranking " + all.size() + " graphs by a quick search for fatal crashes");
+        .accept("ranking " + all.size() + " graphs by their estimated crash tolerance");
     int[] fatal = new int[all.size()];
     for (int i = 0; i < fatal.length; i++) {
       SeedStream attack = new SeedStream(request.seed(), "ranking " + i);

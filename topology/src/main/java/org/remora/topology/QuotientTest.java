@@ -1,22 +1,23 @@
 package org.remora.topology;
 
 /**
- * Proves a crash tolerance from bounds [low, high] on a graph's Laplacian eigenvalues. The test
+ * Proves that consensus survives a given number of crashes on a graph whose edges join nodes that
+ * share memory. The test starts from bounds [low, high] on the graph's Laplacian eigenvalues. It
  * uses eigenvalue interlacing, and is stronger than {@link HaemersBound}.
  *
- * <p>Crashes stop consensus only if the set S of survivors has no edge to some set T of at least
- * half of the n nodes. Suppose that such sets exist, with s and t nodes. Let B be the other b
- * nodes. Let x be the mean number of edges from a node of T into B, and y the mean number from a
- * node of S into B. The Laplacian's quotient matrix for the partition (T, B, S) has the eigenvalue
- * 0 and two other eigenvalues. Their sum is x(1 + t/b) + y(1 + s/b), and their product is xy·n/b.
- * By interlacing, both lie in [low, high]. Counting edges also gives x ≤ Δ, y ≤ Δ and xt + ys ≤ Δb,
- * where Δ is the largest degree. If no pair (x, y) satisfies all these conditions, S and T cannot
- * exist.
+ * <p>Let S be the set of surviving nodes. Crashes stop consensus only if there is a set T of at
+ * least half of the n nodes, none of which is in S or has an edge to S. Suppose that such sets
+ * exist, with s and t nodes. Let B be the other b nodes. Let x be the mean number of edges from a
+ * node of T into B, and y the mean number from a node of S into B. The Laplacian's quotient matrix
+ * for the partition (T, B, S) has the eigenvalue 0 and two other eigenvalues. Their sum is x(1 +
+ * t/b) + y(1 + s/b), and their product is xy·n/b. By interlacing, both lie in [low, high]. Counting
+ * edges also gives x ≤ Δ, y ≤ Δ and xt + ys ≤ Δb, where Δ is the largest degree. If no pair (x, y)
+ * satisfies all these conditions, S and T cannot exist.
  *
  * <p>For a fixed x, every condition is linear in y. The test bisects the range of x until every
  * interval is ruled out. An interval is ruled out if no y satisfies the conditions, even with the
- * most permissive coefficients in that interval. Derived for this library; proof in
- * docs/TOPOLOGY.md.
+ * most permissive coefficients in that interval. The test was derived for this library, and is
+ * proved in docs/TOPOLOGY.md.
  */
 final class QuotientTest {
   private static final int CUTS_MAX = 20_000;

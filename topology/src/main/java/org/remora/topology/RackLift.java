@@ -10,8 +10,9 @@ import java.util.Map;
  * nodes (a random lift: Bilu and Linial 2006, Valadarsky et al. 2016).
  *
  * <p>A node has no neighbour in its own rack, and exactly one neighbour in each adjacent rack. The
- * cables between two racks can therefore be bundled. {@link SeedCertificate} does not apply to
- * these graphs, so their crash tolerance is proved from their eigenvalues.
+ * cables between two racks can therefore be bundled. The crash tolerance of these graphs is proved
+ * from their eigenvalues. The proof in {@link SeedCertificate} does not apply, because it needs
+ * edges that are chosen at random among all nodes.
  */
 final class RackLift {
   private RackLift() {}

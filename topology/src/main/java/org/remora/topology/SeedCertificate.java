@@ -5,7 +5,8 @@ import java.util.function.IntToDoubleFunction;
 /**
  * Proves a crash tolerance for a randomly generated graph, without looking at its edges. The result
  * holds with overwhelming probability. The graph must be a union of independent, uniformly random
- * permutations and matchings of its n nodes.
+ * permutations and matchings of its n nodes. A permutation π contributes the edge {v, π(v)} for
+ * each node v.
  *
  * <p>Let s be the number of surviving nodes, and t = ⌈n/2⌉. A tolerance of f = n − s holds unless
  * there are disjoint sets S and T of s and t nodes with no edge between them. Call such a pair (S,
@@ -16,10 +17,10 @@ import java.util.function.IntToDoubleFunction;
  * <pre>Pr[some bad pair] ≤ n!/(s! t! (n−s−t)!) · Pperm(s,t)^permutations · Pmatch(s,t)^matchings.
  * </pre>
  *
- * <p>The result is the largest f for which this bound is at most 2^−64. Derived for this library
- * and proved in docs/TOPOLOGY.md. Everything is computed in logarithms. To cover rounding, a margin
- * is added before the comparison with 2^−64. The margin is 2^−46 times the sum of the magnitudes of
- * all terms, which is far above the error of the logarithms and of their sums.
+ * <p>The result is the largest f for which this bound is at most 2^−64. The bound was derived for
+ * this library, and is proved in docs/TOPOLOGY.md. Everything is computed in logarithms. To cover
+ * rounding, a margin is added before the comparison with 2^−64. The margin is 2^−46 times the sum
+ * of the magnitudes of all terms, which is far above the error of the logarithms and of their sums.
  */
 final class SeedCertificate {
   /** The failure probability of a certificate, as a power of two. */

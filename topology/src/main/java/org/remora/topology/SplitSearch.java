@@ -4,12 +4,14 @@ import java.util.Arrays;
 
 /**
  * Looks for two large groups of processes such that no memory is accessible to both groups (a
- * {@link Split}).
+ * {@link Split}). If messages between two such groups are delayed, neither group can tell whether
+ * the other has crashed. So no consensus algorithm survives the crash of all processes outside one
+ * group.
  *
  * <p>The search assigns each memory to one of two sides. A process belongs to the group of a side
  * if all memories that it can access are on that side. Simulated annealing moves memories between
- * the sides. The groups that it finds give an upper bound on the crashes that any algorithm
- * survives. Larger groups may exist.
+ * the sides. The groups that it finds give an upper bound on the crash tolerance. Larger groups may
+ * exist, and would tighten the bound.
  */
 final class SplitSearch {
   private final CompactGraph graph;

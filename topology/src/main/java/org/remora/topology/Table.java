@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a text table that was saved by a spreadsheet or written by hand. Any common separator is
- * accepted. Titles may precede the header. Blank rows, divider lines and comments may appear
- * between the rows. A row may omit empty values at its end.
+ * accepted. Other lines, such as a caption, may precede the header row. Blank rows, divider lines
+ * and comments may appear between the rows. A row may omit empty values at its end.
  *
- * @param <H> the meaning of the columns, as the header gives it
+ * @param <H> the type of the parsed header row, which says what each column holds
  */
 final class Table<H extends Table.Header> {
   /** The meaning of a table's columns. */

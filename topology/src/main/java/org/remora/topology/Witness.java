@@ -3,13 +3,13 @@ package org.remora.topology;
 import java.util.Arrays;
 
 /**
- * A counterexample to a claimed crash tolerance: the consensus algorithm Hybrid Ben-Or does not
- * terminate if only the processes in this set survive.
+ * A set of processes that refutes a claimed crash tolerance. If only these processes survive, the
+ * consensus algorithm Hybrid Ben-Or does not terminate.
  *
- * <p>Let S be the survivors among n processes, and N[S] the survivors together with their
- * neighbours. Hybrid Ben-Or terminates if and only if N[S] is a majority: |N[S]| &gt; n/2
- * [ABCGPT18]. A witness is an S with |N[S]| &le; n/2, so the crash of the other n − |S| processes
- * stops the algorithm.
+ * <p>Two processes are neighbours if they share memory. Let S be the survivors among n processes,
+ * and N[S] the survivors together with their neighbours. Hybrid Ben-Or terminates if and only if
+ * N[S] is a majority: |N[S]| &gt; n/2 [ABCGPT18]. A witness is an S with |N[S]| &le; n/2, so the
+ * crash of the other n − |S| processes stops the algorithm.
  */
 public final class Witness {
   private final int[] survivors;

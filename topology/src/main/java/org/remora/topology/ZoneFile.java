@@ -11,10 +11,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A table file that lists the nodes of a plan, one per row. A row gives the node's zone (such as
- * its rack), its degree (how many links it may have), or both. The header is {@code node,zone},
- * {@code node,degree} or {@code node,zone,degree}; the columns may be in any order. The file may
- * use any separator and encoding that {@link GraphFiles} accepts. Instances are immutable.
+ * A table file that lists the nodes of a cluster, one per row, as input for planning the links
+ * between them. A row gives the node's zone (such as its rack), its degree (how many links it may
+ * have), or both. The header is {@code "node,zone"}, {@code "node,degree"} or {@code
+ * "node,zone,degree"}; the columns may be in any order. The file may use any separator and encoding
+ * that {@link GraphFiles} accepts. Instances are immutable.
  */
 public final class ZoneFile {
   private static final List<String> NODE =
@@ -44,7 +45,7 @@ public final class ZoneFile {
     int count = 0;
     for (List<String> row = table.next(); row != null; row = table.next()) {
       if (Table.isTotal(row)) {
-        nodes.note("the total in line " + table.line() + " is not counted as a node");
+        nodes.note("line " + table.line() + " is a row of totals, and is not counted as a node");
       } else {
         add(table.line(), row, columns, nodes, count++);
       }
@@ -173,7 +174,7 @@ public final class ZoneFile {
     String folded = Names.folded(node);
     for (String label : labels) {
       if (Names.folded(label).equals(folded)) {
-        return "; it has the similar name " + label;
+        return "; did you mean " + label + "?";
       }
     }
     return "";

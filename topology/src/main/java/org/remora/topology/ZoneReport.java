@@ -13,10 +13,10 @@ import java.util.Map;
  *     its own
  * @param neighboursInOneZoneIdeal the value of {@code neighboursInOneZoneMax} if neighbours were
  *     spread evenly: ⌈max degree / (zones − 1)⌉
- * @param lossesSurvived the number of failed zones that Hybrid Ben-Or survives, no matter which
- *     zones fail
+ * @param lossesSurvived a number of failed zones that Hybrid Ben-Or is proved to survive, no matter
+ *     which zones fail. This is a lower bound: the algorithm may survive more
  * @param lossesFatal the size of the smallest known set of zones whose failure stops Hybrid Ben-Or,
- *     or 0 if no such set is known. It equals {@code lossesSurvived + 1} if both numbers are exact
+ *     or 0 if no such set is known. If it equals {@code lossesSurvived + 1}, both numbers are exact
  */
 public record ZoneReport(
     int innerEdges,

@@ -202,7 +202,7 @@ class ReadingTest {
     assertThat(read.largestBudget()).isEqualTo(4);
     assertThat(read.notes())
         .containsExactly(
-            "the total in line 4 is not counted as a node",
+            "line 4 is a row of totals, and is not counted as a node",
             "columns not used: remark",
             "ignored the no-break spaces, repeated spaces or invisible characters in 1 name");
     assertThat(ZoneFile.read(file("z.csv", "node,zone\na,\nb,\n")).notes())
@@ -213,7 +213,7 @@ class ReadingTest {
     assertThat(zoneRefusal("node,degree\na,some\n"))
         .endsWith("line 2: a degree must be a whole number, not 'some'");
     assertThat(catchThrowableOfType(BadGraphException.class, () -> read.zonesFor(List.of("A"))))
-        .hasMessage("the zones file does not name node A; it has the similar name a");
+        .hasMessage("the zones file does not name node A; did you mean a?");
   }
 
   private String zoneRefusal(String text) throws IOException {

@@ -33,11 +33,11 @@ import org.remora.verbs.channel.PeerAuthentication;
  * atomic, and no write lands after its permission was revoked. It also tests compare-and-swap, if
  * the cards offer it.
  *
- * <p>One machine {@linkplain #serve hosts a memory}. The other {@linkplain #run runs} three
- * processes that use this memory through the cards for a while, and counts the violations that the
- * processes observe. A violation proves that the cards, or their settings, are unsuitable. A run
- * without violations does not prove that the cards are suitable, but more samples give more
- * confidence.
+ * <p>One machine hosts a memory, by calling {@link #serve}. The other machine calls {@link #run}.
+ * That method starts three processes that use the memory through the cards for a while, and counts
+ * the violations that the processes observe. A violation proves that the cards, or their settings,
+ * are unsuitable. A run without violations does not prove that the cards are suitable, but more
+ * samples give more confidence.
  */
 public final class CardProbe {
   /** The port where a probe's host listens, unless another one is chosen. */
@@ -418,7 +418,7 @@ public final class CardProbe {
         "no write lands after its permission was revoked",
         rounds,
         violations,
-        refused + " writes refused; a revocation takes " + median(took));
+        refused + " writes correctly refused; revoking the permission takes " + median(took));
   }
 
   /** Writes again and again, until a write is not acknowledged. */

@@ -11,8 +11,9 @@ import org.remora.verbs.nic.Wakeup;
 
 /**
  * Polls an RDMA card for work completions and connection events, on behalf of an event loop. Only
- * the loop's polling thread may use the card. So never submit tasks to this loop with {@link
- * EventLoop#execute}: that method may run the task on the calling thread.
+ * the loop's polling thread may use the card. So submit tasks to this loop with {@link
+ * EventLoop#put(Runnable)}, which only queues them. Never use {@link EventLoop#execute}: if the
+ * loop is idle, that method runs the task on the calling thread.
  */
 final class CardWaiter implements Waiter {
   /** The process or host that handles the work. */

@@ -4,8 +4,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The regions that a host has described on one connection, by number. Every operation looks its
- * region up here, and a map would allocate an {@link Integer} for each number above 127.
+ * Finds a region's location and access rights ({@link Geometry}) by region number, for one
+ * connection to a memory's host. Every operation looks its region up here. The class uses sorted
+ * arrays, because a map would allocate an {@link Integer} for each lookup of a number above 127.
  */
 final class Geometries {
   /** The first {@link #size} are in use, sorted. */

@@ -16,8 +16,9 @@ import org.remora.memory.RegionTable;
  * @param key the RDMA key for accessing the region; 0 if the process has no rights
  * @param registration a number that changes whenever the host registers the region with its card
  *     again. The key may stay the same in that case, because a card may reuse keys
- * @param rights bits: {@link #READ}, {@link #WRITE}, and {@link #PLAIN} if a card lacks atomic
- *     operations
+ * @param rights the bits {@link #READ} and {@link #WRITE}, and the flag {@link #PLAIN}. That flag
+ *     is set if the host's or the process's card lacks atomic operations. The process then writes
+ *     words with ordinary RDMA writes
  * @param fence the state of the region's {@link Fence}, which admits only operations tagged with
  *     the current epoch number; null if the region has no fence
  */

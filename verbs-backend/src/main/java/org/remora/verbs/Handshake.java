@@ -13,15 +13,17 @@ import org.remora.memory.remote.Authentication;
  * anything.
  *
  * <pre>
- *   process                                                host
- *     connection request, private data:   HELLO      →     now an unauthenticated connection
- *                                         CHALLENGE  ←     private data of the acceptance
- *     message:                            PROVE      →     verifies the process's proof
- *                                         PROVEN     ←     the host's proof
- *                                      or REPLACED   ←     a newer run of the process was admitted
- *
- *                                      or REFUSED    ←     private data of the rejection
+ *   process          host
+ *     HELLO      →                 in the connection request
+ *                ←   CHALLENGE     in the acceptance; the process is not authenticated yet
+ *                ←   or REFUSED    in the rejection; the handshake ends here
+ *     PROVE      →                 the process's proof of identity, which the host verifies
+ *                ←   PROVEN        the host's proof of identity
+ *                ←   or REPLACED   if the host has admitted a newer run of the process
  * </pre>
+ *
+ * <p>HELLO, CHALLENGE and REFUSED travel as the payload of the RDMA connection manager's own
+ * messages (its "private data"). The others are messages on the new connection.
  *
  * <p>A {@link Run} lasts from one start of a process to its end; a newer run has a larger epoch
  * number. After PROVEN, the process sends {@link Wire#OPEN}, and only then gets RDMA keys. The
@@ -36,10 +38,11 @@ import org.remora.memory.remote.Authentication;
  *   REPLACED   | tag = 11 (1) | epoch of the newer run (8) | a PROVEN message |
  * </pre>
  *
- * <p>The nonce of a HELLO also identifies the run of the process. It consists of {@link
- * Run#greeting} (16 bytes), {@link Run#session} (8 bytes) and 8 random bytes. Older releases do not
- * distinguish runs, but their nonce has the same length. An older host treats all 32 bytes as
- * random. An older process sends 32 random bytes, and its run counts as {@link Run#UNNUMBERED}.
+ * <p>The nonce of a HELLO also identifies the run of the process. Its first 16 bytes are a magic
+ * number and the run's epoch ({@link Run#greeting}). The next 8 are the run's random id ({@link
+ * Run#session}), and the last 8 are random. Older releases do not distinguish runs, but their nonce
+ * has the same length. An older host treats all 32 bytes as random. An older process sends 32
+ * random bytes, and its run counts as {@link Run#UNNUMBERED}.
  *
  * <p>A proof is computed over the {@link #transcript}. The transcript holds the protocol's name,
  * which end sends the proof, the numbers of the process and the memory, and both nonces. It also
@@ -156,7 +159,7 @@ final class Handshake {
     int memory = in.getInt();
     int processes = in.getInt();
     if (memory != hello.memory()) {
-      return "wrong address: memory " + memory + " listens there";
+      return "wrong address: memory " + memory + " listens there, not memory " + hello.memory();
     }
     return hello.process() <= processes
         ? null

@@ -15,8 +15,9 @@ import org.remora.memory.RegionTable;
 import org.remora.verbs.nic.Access;
 
 /**
- * Holds the regions of one memory in their current state. It also limits the number and total size
- * of the regions that processes may define. Used only on the event loop of the memory's host.
+ * Holds the regions of one memory, with their contents and permissions. It also limits the number
+ * and total size of the regions that processes may define. Used only on the event loop of the
+ * memory's host.
  */
 final class HostedRegions {
   private final boolean atomics;

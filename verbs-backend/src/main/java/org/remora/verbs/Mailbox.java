@@ -12,11 +12,12 @@ import org.remora.verbs.nic.SendList;
 
 /**
  * Sends and receives the control messages between a process and a memory's host, through registered
- * buffers. While no receive buffer is free here, the peer's messages wait in the peer's card. So
- * the peer cannot make this side hold more messages than it has buffers.
+ * buffers. Each end has one mailbox, with a fixed number of receive buffers. While none of them is
+ * free, further messages wait in the sender's RDMA card. So a sender cannot make a mailbox hold
+ * more messages than fit into those buffers.
  *
- * <p>A memory's host stops receiving from a process while its answers to that process cannot be
- * sent. A process never stops receiving: if it did, both ends could wait for each other for ever.
+ * <p>While a host cannot send its answers to a process, the host stops receiving from that process.
+ * A process never stops receiving: if it did, both ends could wait for each other for ever.
  */
 final class Mailbox implements AutoCloseable {
   /** The number of buffers in each direction. */

@@ -46,18 +46,18 @@ import org.slf4j.LoggerFactory;
  * network card executes every read and write.
  *
  * <p>Each process has its own protection domain here. A region is registered in that domain with
- * exactly the process's rights, or not at all if the process has no rights. A stolen or guessed key
- * belongs to another domain and is therefore worthless.
+ * exactly the process's rights, or not at all if the process has no rights. A remote key (rkey)
+ * that a process steals or guesses belongs to another domain and is therefore worthless.
  *
- * <p>A connection names its process and must prove that identity ({@link PeerAuthentication})
- * before anything is registered for the process. The host authenticates too: in a group of n
- * processes, the host of memory m is member n + m. At most {@value #STRANGERS_MAX} connections may
- * be unauthenticated at once, each for a bounded time. Until the proof is verified, an existing
- * connection of the same process stays untouched.
+ * <p>A process that connects states its number. It must prove that identity ({@link
+ * PeerAuthentication}) before anything is registered for it. The host proves its own identity too.
+ * With n processes, the identities 1 to n are the processes, and n + m is the host of memory m. At
+ * most {@value #STRANGERS_MAX} connections may be unauthenticated at once, each for a bounded time.
+ * Until a process's proof is verified, an existing connection of the same process stays untouched.
  *
- * <p>When a process restarts, the host serves only its newest {@link Run}. The host closes the
- * queue pairs of the earlier run before it answers the newer run, and refuses the earlier run from
- * then on.
+ * <p>Each start of a process begins a new {@link Run}, and the host serves only the newest one. The
+ * host closes the queue pairs of the earlier run before it answers the newer run, and refuses the
+ * earlier run from then on.
  *
  * <p>The methods may be called from any thread.
  */
@@ -258,7 +258,12 @@ public final class MemoryHost implements Host {
     public Settings growsTo(int processesMax) {
       if (processesMax < processes || processesMax > PROCESSES_MAX) {
         throw new IllegalArgumentException(
-            "growsTo must be in " + processes + ".." + PROCESSES_MAX + ", not " + processesMax);
+            "growsTo (the most processes that the group may grow to) must be in "
+                + processes
+                + ".."
+                + PROCESSES_MAX
+                + ", not "
+                + processesMax);
       }
       growsTo = processesMax;
       return this;
@@ -307,7 +312,7 @@ public final class MemoryHost implements Host {
       MemoryHost host = new MemoryHost(this, spins);
       if (host.lockable >= 0) {
         LOG.info(
-            "memory {} may lock {} MiB of RAM; each region counts"
+            "memory {} is limited to {} MiB of locked RAM (ulimit -l); each region counts"
                 + " against this limit once per process, and there are {} processes."
                 + " To raise the limit: {}",
             number,
@@ -387,7 +392,10 @@ public final class MemoryHost implements Host {
       throw new IllegalStateException(e.getCause());
     } catch (TimeoutException e) {
       LOG.info(
-          "memory {}: not all processes were notified of region {} in time", number, region.id());
+          "memory {}: timed out announcing the new region {}; processes that missed the"
+              + " announcement will ask for the region when they need it",
+          number,
+          region.id());
       // Wait only once for a process that takes no messages, not again for every region.
       loop.put(
           () -> {
@@ -532,7 +540,9 @@ public final class MemoryHost implements Host {
       if (hello != null && hello.memory() == number && hello.process() > processes) {
         warnOfBeyond(hello.process());
       } else {
-        LOG.info("memory {} refuses a connection that names no process", number);
+        LOG.info(
+            "memory {} refuses a connection request that is malformed or meant for another memory",
+            number);
       }
       refuse(request.id());
       return;
@@ -652,7 +662,7 @@ public final class MemoryHost implements Host {
     try {
       connections.destroy(id, null);
     } catch (IOException e) {
-      LOG.warn("memory {}: cannot release a connection request", number, e);
+      LOG.warn("memory {}: cannot free the resources of an RDMA connection request", number, e);
     }
   }
 
@@ -773,7 +783,7 @@ public final class MemoryHost implements Host {
       if (bug instanceof CardFailedException) {
         LOG.error("memory {} stops as if crashed: {}", number, bug.getMessage());
       } else {
-        LOG.error("memory {} stops as if crashed", number, bug);
+        LOG.error("memory {} stops as if crashed: an unexpected exception was thrown", number, bug);
       }
     }
 

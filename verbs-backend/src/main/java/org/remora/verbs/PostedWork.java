@@ -12,9 +12,9 @@ import org.remora.verbs.nic.QueuePair;
 import org.remora.verbs.nic.SendList;
 
 /**
- * Tracks the operations that one process has posted to its queue pair for one memory. They are kept
- * in order until they are known to be complete. Each operation has a registered buffer that the
- * card sends from or reads into. Used only on the process's event loop.
+ * Tracks the operations that one process has posted to its queue pair for one memory. It keeps them
+ * in the order of posting, and removes each once it is known to be complete. Each operation has a
+ * registered buffer that the card sends from or reads into. Used only on the process's event loop.
  */
 final class PostedWork {
   private final int owner;

@@ -79,14 +79,16 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
       problems.add(
           new Problem(
               "there is no RDMA device",
-              "with a card: load its driver and ib_uverbs; without one: modprobe rdma_rxe; rdma"
-                  + " link add rxe0 type rxe netdev NAME; or run tests/soft-roce/run,"
+              "if this machine has an RDMA card, load its driver and ib_uverbs. Otherwise emulate"
+                  + " one with 'modprobe rdma_rxe' and 'rdma link add rxe0 type rxe netdev NAME'."
+                  + " Or run tests/soft-roce/run,"
                   + " which needs no card and no driver on this machine"));
     } else if (devices.stream().noneMatch(Readiness::isUp)) {
       problems.add(
           new Problem(
-              "no port is usable: a port must be active, and an Ethernet port needs an IPv4 address",
-              "ip link set NAME up; ip addr add ADDRESS/24 dev NAME"));
+              "no port of an RDMA card is usable: a port must be active, and an Ethernet port"
+                  + " needs an IPv4 address",
+              "run 'ip link set NAME up' and 'ip addr add ADDRESS/24 dev NAME'"));
     }
     if (!Files.exists(Path.of("/dev/infiniband/rdma_cm"))) {
       problems.add(
@@ -101,7 +103,9 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
     String relaxed = System.getenv(RELAXED);
     if (relaxed != null && !relaxed.isEmpty()) {
       problems.add(
-          new Problem("writes may land out of order: " + RELAXED + " is set", "unset " + RELAXED));
+          new Problem(
+              "writes may land out of order: the environment variable " + RELAXED + " is set",
+              "unset " + RELAXED));
     }
     if (problems.isEmpty()) {
       for (Device device : devices) {
@@ -149,7 +153,8 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
                   Access.LOCAL_WRITE | Access.REMOTE_WRITE | Access.REMOTE_READ)) {
         if (pair.isClosed() || memory.isClosed()) {
           throw new IOException(
-              "a queue pair or memory registration was closed right after it was " + "created");
+              "this check created a queue pair and a memory registration, but one of them was"
+                  + " unexpectedly closed");
         }
       }
     } catch (IOException e) {
@@ -171,15 +176,16 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
         advice.add(
             new Problem(
                 device.name() + " has no atomic operations",
-                "Remora's algorithms need no atomic operations; a program that uses"
-                    + " compare-and-swap needs them on all cards"));
+                "Remora's algorithms work without RDMA atomic operations; only a program that uses"
+                    + " compare-and-swap needs them, on all cards"));
       }
       if (device.ports().stream()
           .anyMatch(port -> port.active() && port.ethernet() && port.mtu() < MTU_BEST)) {
         advice.add(
             new Problem(
                 device.name() + " sends small packets",
-                "ip link set NAME mtu 4200, on the switch and the other machines as well"));
+                "run 'ip link set NAME mtu 4200', and set the same MTU on the switch and the"
+                    + " other machines"));
       }
       if (MELLANOX.equals(text(DEVICES.resolve(device.name()).resolve("device/vendor")))) {
         advice.add(
@@ -187,10 +193,10 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
                 "the firmware of "
                     + device.name()
                     + " may reorder writes, and this check cannot read its settings",
-                "mlxconfig -d PCI-ADDRESS query PCI_WR_ORDERING must not show"
-                    + " force_relax; mlxreg -d"
-                    + " PCI-ADDRESS --reg_name ROCE_ACCL --get must show"
-                    + " adaptive_routing_forced_en 0; then run 'remora devices --probe'"));
+                "check by hand: (1) 'mlxconfig -d PCI-ADDRESS query PCI_WR_ORDERING' must not show"
+                    + " force_relax; (2) 'mlxreg -d"
+                    + " PCI-ADDRESS --reg_name ROCE_ACCL --get' must show"
+                    + " adaptive_routing_forced_en 0; (3) run 'remora devices --probe'"));
       }
     }
     return List.copyOf(advice);

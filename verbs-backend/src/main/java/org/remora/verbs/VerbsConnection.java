@@ -32,12 +32,13 @@ import org.slf4j.LoggerFactory;
  * The completion identifies the refused operation. Both ends then reconnect the queue pair, and:
  *
  * <ul>
- *   <li>the refused operation ends with the outcome NAK (no permission). There is one exception: if
- *       the host has registered the region again in the meantime, and the process has the necessary
- *       rights, the operation is posted again;
- *   <li>operations posted after the refused operation are posted again. The memory has executed
- *       none of them, except possibly non-atomic writes that followed a refused read ({@link
- *       PostedWork});
+ *   <li>the refused operation is posted again if only its RDMA key was stale. That is the case if
+ *       the host has since registered the region again, and the process has the necessary rights.
+ *       Otherwise the operation ends with the outcome NAK (no permission);
+ *   <li>operations posted after the refused operation are posted again. Normally the memory has
+ *       executed none of them. But if the refused operation was a read, a later non-atomic write
+ *       may have been executed already, and then writes its value a second time. A compare-and-swap
+ *       is never executed twice, because it waits for earlier reads ({@link PostedWork});
  *   <li>if the queue pair broke because no answer came, all operations in flight end as UNKNOWN.
  *       The host's end has been reset by then, so each of these operations has already taken effect
  *       or never will.

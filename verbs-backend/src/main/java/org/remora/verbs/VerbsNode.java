@@ -41,11 +41,11 @@ import org.slf4j.LoggerFactory;
  * earlier run was only paused. From then on, memory hosts and other processes refuse the earlier
  * run. If that run resumes, it stops with a {@link #failure}.
  *
- * <p>This class is a {@link Machine} that contains only this one process. {@link #define} asks a
- * memory's host to define a region. The host must be configured to accept definitions from this
- * process ({@link MemoryHost.Settings#definers}). If an operation on the region is submitted after
- * that call, it runs after the region is defined. All processes of a group may define the same
- * region.
+ * <p>This class implements the {@link Machine} interface for this one process. {@link #define} asks
+ * a memory's host to define a region, which is an array of registers. The host must be configured
+ * to accept definitions from this process ({@link MemoryHost.Settings#definers}). If an operation
+ * on the region is submitted after that call, it runs after the region is defined. All processes of
+ * a group may define the same region.
  *
  * <p>The methods may be called from any thread.
  */
@@ -152,7 +152,10 @@ public final class VerbsNode implements Node {
      */
     public Settings hostsAfter(int processes) {
       if (processes < 1) {
-        throw new IllegalArgumentException("hostsAfter must be positive, not " + processes);
+        throw new IllegalArgumentException(
+            "hostsAfter (the number of processes that the memory hosts were started with)"
+                + " must be positive, not "
+                + processes);
       }
       hostsAfter = processes;
       return this;

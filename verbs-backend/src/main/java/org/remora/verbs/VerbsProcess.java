@@ -45,12 +45,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A process whose memories are reached through an RDMA card. It connects to all of them, and
+ * A process that accesses remote memories through an RDMA card. It connects to all of them, and
  * reconnects whenever a connection breaks.
  *
  * <p>Each start of a process is a {@link Run}, with an epoch number that orders it after the
- * earlier runs. The process sends no operation or message until that number is final. If a memory
- * host admits a newer run of the same process after that, this run stops.
+ * earlier runs. At start-up, the process raises that number if a memory host reports a larger one.
+ * The number is final once a majority of the hosts have admitted the run, or after a time limit.
+ * Only then does the process send operations and messages. If a host later admits a newer run of
+ * the same process, this run stops.
  */
 final class VerbsProcess implements ProcessContext {
   private static final Logger LOG = LoggerFactory.getLogger(VerbsProcess.class);
@@ -351,7 +353,9 @@ final class VerbsProcess implements ProcessContext {
   public Signer signer() {
     Signer known = signer;
     if (known == null) {
-      throw new IllegalStateException("this machine was built without a signer");
+      throw new IllegalStateException(
+          "this process was started without a signer: set one with VerbsNode.Settings.signer"
+              + " or VerbsMachine.Settings.signers");
     }
     return known;
   }
@@ -368,7 +372,7 @@ final class VerbsProcess implements ProcessContext {
       if (bug instanceof CardFailedException) {
         LOG.error("process {} stops as if crashed: {}", self, bug.getMessage());
       } else {
-        LOG.error("process {} stops as if crashed", self, bug);
+        LOG.error("process {} stops as if crashed: an unexpected exception was thrown", self, bug);
       }
     }
 

@@ -16,9 +16,9 @@ import org.remora.verbs.nic.ProtectionDomain;
 import org.remora.verbs.nic.QueuePair;
 
 /**
- * Sets up and holds one RDMA connection from a process to a memory host. Events of the connection
- * manager advance the setup step by step, so no thread waits for a host that does not answer. A
- * closed connection is never reused; the next connection is a new object.
+ * Sets up and holds one RDMA connection from a process to a memory host. Events of the RDMA
+ * connection manager (rdma_cm) advance the setup step by step, so no thread waits for a host that
+ * does not answer. A closed connection is never reused; the next connection is a new object.
  */
 final class WayConnection {
   private static final int STEP_MILLIS_MAX = 5_000;
@@ -65,7 +65,7 @@ final class WayConnection {
     final long epoch;
 
     private ReplacedException(long epoch) {
-      super("the host has admitted a newer run of this process");
+      super("the memory host refuses this process: a newer instance of it has connected");
       this.epoch = epoch;
     }
   }

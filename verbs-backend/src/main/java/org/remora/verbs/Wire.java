@@ -15,23 +15,31 @@ import org.remora.memory.remote.RegionCodec;
  * no messages.
  *
  * <p>The table shows each request and its answer, with their fields. A ticket is a number that
- * matches an answer to its request. A sequence is the first packet sequence number of a queue pair.
- * A {@link Geometry} gives a region's location and the process's rights. A region with a fence
- * accepts only operations that are tagged with its current epoch number. KEYS asks for the RDMA
- * keys of an epoch, and WISH asks the region to move to an epoch.
+ * matches an answer to its request.
  *
  * <pre>
- *   process to host                                host to process
- *   PROVE   see Handshake                          PROVEN
- *   OPEN    queue pair, sequence                   OPENED  queue pair, sequence, the process's sequence,
- *                                                          the host card's limit on reads in flight,
- *                                                          whether the host supports fences
- *   ASK     ticket, region                         TELL    ticket, geometry (ticket 0: no request)
- *   KEYS    ticket, region, epoch                  TELL
- *   WISH    ticket, region, epoch                  CHANGED
- *   CHANGE  ticket, region, permission             CHANGED ticket, whether granted, geometry
- *   DEFINE  region, descriptor                     DEFINED region, result
+ *   process to host                       host to process
+ *   PROVE   see Handshake                 PROVEN
+ *   OPEN    queue pair, sequence          OPENED  queue pair, sequence, the process's sequence,
+ *                                                 the host card's limit on reads in flight,
+ *                                                 whether the host supports fences
+ *   ASK     ticket, region                TELL    ticket, geometry
+ *   KEYS    ticket, region, epoch         TELL
+ *   WISH    ticket, region, epoch         CHANGED
+ *   CHANGE  ticket, region, permission    CHANGED ticket, whether granted, geometry
+ *   DEFINE  region, descriptor            DEFINED region, result
  * </pre>
+ *
+ * <p>OPEN connects the queue pairs that carry reads and writes. Each end sends the first packet
+ * sequence number of its queue pair ("sequence" in the table).
+ *
+ * <p>ASK requests a region's {@link Geometry}: the region's location and the process's rights. TELL
+ * delivers it. When a geometry is new or has changed, the host also sends TELL unasked, with ticket
+ * 0.
+ *
+ * <p>KEYS and WISH are for regions with a fence. Such a region has a current epoch number, and
+ * accepts only operations that are tagged with that number. KEYS asks for the RDMA keys of an
+ * epoch, and WISH asks the region to move to an epoch.
  *
  * <p>The host checks every message. A malformed message ends the connection of its sender.
  */
@@ -62,14 +70,15 @@ final class Wire {
   /** The reason why a definition was refused. */
   static String refusal(byte how) {
     return switch (how) {
-      case DIFFERS -> "another region of that number is defined already";
-      case MAY_NOT -> "this process may not define regions there";
+      case DIFFERS -> "a different region with the same id is defined already";
+      case MAY_NOT -> "the process may not define regions on this memory";
       case TOO_MUCH ->
           "the memory's limit on the number or total size of regions would be exceeded";
-      case TOO_LARGE -> "a register or the region is too large";
+      case TOO_LARGE ->
+          "the region is too large: the limits are about 4 MiB per register and 2 GiB in total";
       case TOO_FEW ->
-          "the region is for more processes than the host serves. Start the host with a larger"
-              + " --processes, or with the group file that the processes use";
+          "the region is defined for more processes than the host serves. Start the host with a"
+              + " larger --processes, or with the group file that the processes use";
       default -> "reason " + how + ", which this release does not know";
     };
   }
@@ -175,7 +184,7 @@ final class Wire {
   private static Value checked(Value encoded) {
     if (encoded.length() > BYTES_MAX - 64) {
       throw new IllegalArgumentException(
-          "the permission names too many processes to fit in one control message");
+          "the region's permission lists too many processes to fit in one control message");
     }
     return encoded;
   }

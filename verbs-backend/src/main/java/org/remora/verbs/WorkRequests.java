@@ -1,7 +1,7 @@
 package org.remora.verbs;
 
 /**
- * The work requests that a process has posted, counted as they are handed to its card.
+ * Counts of the work requests that a process has posted to its RDMA network card.
  *
  * @param writes RDMA writes
  * @param reads RDMA reads

@@ -235,7 +235,8 @@ class CardFaults {
         VerbsNode first = node(1, host);
         VerbsNode second = node(2, host)) {
       assertThatThrownBy(() -> get(first.defineAt(1, SLOTS)))
-          .hasMessageContaining("memory 1 refuses region slots: the region is for more processes")
+          .hasMessageContaining(
+              "memory 1 refuses region slots: the region is defined for more processes")
           .hasMessageContaining("--processes");
       get(first.defineAt(1, Region.of(4, "own", 1, 8, Permission.open(1), LegalChange.NEVER)));
       while (!said.toString(StandardCharsets.UTF_8).contains("process 2 does not reach memory 1")) {

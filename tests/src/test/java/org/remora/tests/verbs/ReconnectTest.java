@@ -180,7 +180,7 @@ class ReconnectTest {
           node,
           1,
           Region.of(5, "another", 4, 64, Permission.open(1), LegalChange.NEVER),
-          "another region of that number");
+          "a different region with the same id");
       refused(
           node,
           1,
@@ -194,14 +194,14 @@ class ReconnectTest {
             again,
             1,
             Region.of(5, "another", 4, 64, Permission.open(1), LegalChange.NEVER),
-            "another region of that number");
+            "a different region with the same id");
       }
       try (VerbsNode stranger = node(host.address())) {
         refused(
             stranger,
             1,
             Region.of(5, "another", 4, 64, Permission.open(1), LegalChange.NEVER),
-            "another region of that number");
+            "a different region with the same id");
       }
     }
   }

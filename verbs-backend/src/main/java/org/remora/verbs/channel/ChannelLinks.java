@@ -29,12 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@link Links} of one process to processes in other JVMs, over channels of any {@link
- * Transport}. Each pair of processes has one connection. The process with the higher number
- * connects, and reconnects when the connection breaks. The process with the lower number connects
- * only if it has had no connection for {@link Settings#greetingMillis}. That is needed after it has
- * restarted, because its peer may still use an address that leads to the earlier run. One thread
- * serves all connections.
+ * Carries messages between one process and processes in other JVMs, and so implements its {@link
+ * Links}. Each pair of processes has one connection, which is a message channel over any {@link
+ * Transport}. The process with the higher number connects, and reconnects when the connection
+ * breaks. The process with the lower number connects only if it has had no connection for {@link
+ * Settings#greetingMillis}. That is needed when the lower-numbered process has restarted: the other
+ * process may still be using the old address. One thread serves all connections.
  *
  * <p>Guarantees: between processes that do not crash, each message arrives exactly once, even if a
  * connection breaks in between, and messages of one sender arrive in order. The sender named with a
@@ -44,10 +44,11 @@ import org.slf4j.LoggerFactory;
  * messages to the peer are dropped, as in the socket backend. The limit is meant for peers that are
  * down. Set it high enough that a slow but live peer never reaches it.
  *
- * <p>A restarted process counts as a new peer. It receives the messages that its previous run had
- * not acknowledged. An earlier {@link Run} that was only paused is refused from then on: nothing
- * that it sends is delivered, and it receives nothing. That earlier run stops when more than half
- * of the other processes have refused it.
+ * <p>A restarted process counts as a new peer. Each start of a process is called a {@link Run}. The
+ * new run receives the messages that the earlier run had not acknowledged. Once a peer has accepted
+ * the new run, the peer refuses the earlier run, which may only have been paused. The peer then
+ * delivers nothing from the earlier run, and sends nothing to it. The earlier run stops when more
+ * than half of the other processes have refused it.
  */
 public final class ChannelLinks implements AutoCloseable {
   /**

@@ -7,27 +7,29 @@ import org.jspecify.annotations.Nullable;
  * Credit-based flow control for the frames ({@link ChannelFrame}) of one channel. It guarantees
  * that a receiver is never overrun, and that no sender waits for ever.
  *
- * <p><b>No overrun.</b> Every frame needs a buffer posted at the other end. A sender may send a
- * DATA frame only if the receiver has granted it. The receiver grants one DATA frame for each
- * buffer that it posts for data. The grant is the total number of frames granted since the start.
- * Every frame carries the current grant. A CREDIT frame has no data, and is sent only to deliver
- * the grant. So, at the receiver,
+ * <p><b>No overrun.</b> Every frame needs a buffer posted at the other end. A sender needs one
+ * credit for each DATA frame. The receiver issues one credit for each buffer that it posts for
+ * data. The total number of credits issued since the start is called the grant. Every frame carries
+ * the current grant. A CREDIT frame has no data, and is sent only to deliver the grant. So, at the
+ * receiver,
  *
  * <pre>buffers posted >= grant - DATA frames received + buffers set aside,</pre>
  *
- * <p>where {@value #SET_ASIDE} buffers are set aside for the frames that need no grant: one HELLO,
+ * <p>where {@value #SET_ASIDE} buffers are set aside for the frames that need no credit: one HELLO,
  * one END, one CLOSE, and two CREDIT frames. A peer sends a third CREDIT frame only after the
  * receiver has acknowledged the first CREDIT frame. The receiver posts that frame's buffer again
  * before it sends the acknowledgement.
  *
- * <p><b>No deadlock.</b> A grant travels with any frame that is sent. A separate CREDIT frame is
- * sent when the peer may send nothing more, or when at least half of the receive buffers are posted
- * but not granted yet. Suppose that end A wants to grant more frames, but may not send a CREDIT
- * frame because end B has not acknowledged the last two CREDIT frames. Every frame from B
- * acknowledges all CREDIT frames that B has received. So B has not yet used the additional grant in
- * those two frames, or its acknowledgement is already in flight. If B has nothing to send, it needs
- * no further grant. Otherwise B uses that grant for a DATA frame, which carries the acknowledgement
- * that A waits for.
+ * <p><b>No deadlock.</b> New credits travel with any frame that is sent. A separate CREDIT frame is
+ * sent when the peer has no credit left, or when at least half of the receive buffers are posted
+ * but have no credit issued yet.
+ *
+ * <p>Suppose that end A wants to issue more credits, but may not send a CREDIT frame because end B
+ * has not acknowledged the last two. Every frame from B acknowledges all CREDIT frames that B has
+ * received. So if B has used a credit from those two frames, an acknowledgement is already in
+ * flight. Otherwise B still has those credits. If B has nothing to send, it needs no more. If B
+ * does send, its DATA frame carries the acknowledgement that A waits for. In no case do both ends
+ * wait for each other.
  */
 final class Credits {
   /** Buffers posted beyond the grant, for HELLO, END, CLOSE and two CREDIT frames. */
@@ -76,7 +78,7 @@ final class Credits {
   /** Counts a received DATA frame; returns the problem with it, or null. */
   @Nullable String dataArrived() {
     if (granted - dataReceived <= 0) {
-      return "the peer sent a DATA frame that was not granted by flow control";
+      return "the peer sent a DATA frame without having flow-control credit for it";
     }
     dataReceived++;
     return null;

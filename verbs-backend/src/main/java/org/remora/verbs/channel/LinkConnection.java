@@ -27,8 +27,10 @@ import org.remora.memory.remote.LinkOutbox;
  * </pre>
  *
  * <p>A HELLO names its sender. A PROOF authenticates its sender, and is computed from both HELLOs.
- * If one end has already admitted a newer {@link Run} (a later start) of its peer, that end sends
- * REPLACED in place of its PROOF, and then waits for the peer to close the connection.
+ *
+ * <p>Each start of a process is a {@link Run}. Suppose that a process has restarted, and its new
+ * run has already connected to this end. On a connection with the old run, this end then sends
+ * REPLACED in place of its PROOF, and waits for the old run to close the connection.
  */
 final class LinkConnection {
   final RdmaChannel channel;
@@ -164,7 +166,7 @@ final class LinkConnection {
         return "the peer failed to authenticate as process " + peer;
       }
       links.refusedBy(peer);
-      return "the peer has admitted a newer run of this process";
+      return "the peer refuses this process: a newer instance of it has connected";
     }
     if (message instanceof LinkMessage.Proof proof && theirs != null) {
       if (!links.verify(peer, transcript(!connecting), proof.proof())) {

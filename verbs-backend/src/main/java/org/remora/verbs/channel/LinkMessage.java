@@ -12,8 +12,9 @@ import org.remora.memory.remote.Authentication;
 
 /**
  * The wire messages on a connection between two processes ({@link ChannelLinks}). Each end first
- * sends HELLO, then PROOF, then DATA and ACK. If the peer has been replaced by a later start of the
- * same process, the peer is sent REPLACED in place of PROOF.
+ * names itself with HELLO, then authenticates itself with PROOF, and then sends DATA and ACK. If a
+ * process has restarted and its old instance still connects, the old instance gets REPLACED in
+ * place of PROOF.
  */
 sealed interface LinkMessage {
   /** The length of a nonce. */

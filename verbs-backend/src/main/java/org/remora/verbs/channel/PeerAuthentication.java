@@ -14,7 +14,8 @@ import org.remora.memory.remote.Authentication;
  * are not signed one by one.
  *
  * <p>The members of a group are numbered: its n processes are 1 to n, and the host of memory m is n
- * + m. In a group that grows, n stays the number that the hosts were started with.
+ * + m. Here n is the number of processes that the hosts were started with. So the hosts keep their
+ * member numbers if processes are added later.
  *
  * <p>The methods are called by the thread that serves the connection. For connections to memories,
  * that thread is the process's event loop. Connections to other processes ({@link ChannelLinks})

@@ -87,7 +87,7 @@ final class RdmaWire implements Wire {
           channel.wireConnected();
         }
         case CONNECT_RESPONSE, TIMEWAIT_EXIT, ADDRESS_CHANGE, OTHER -> {}
-        case REJECTED -> broke("the peer refuses connections");
+        case REJECTED -> broke("the peer rejected the connection, or nothing listens on that port");
         case DISCONNECTED -> broke("the peer ended the connection without closing the channel");
         default ->
             broke(

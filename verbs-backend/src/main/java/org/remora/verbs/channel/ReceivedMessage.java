@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A received message, lent to its reader. A message that fits into one buffer is a view of the
  * buffer that it arrived in; a longer one was assembled in separate memory. Until a message is
- * released with {@link #close}, it takes up room that the peer could otherwise send into.
+ * released with {@link #close}, it occupies receive space, which limits how much more the peer can
+ * send.
  *
  * <p>Safe for use by several threads, with one exception: nobody may use the content during or
  * after {@link #close}, because the next message overwrites it.
@@ -43,7 +44,7 @@ public final class ReceivedMessage implements AutoCloseable {
     channel.selector.lock.lock();
     try {
       if (released) {
-        throw new IllegalStateException("this message was released");
+        throw new IllegalStateException("cannot read this message: it was already closed");
       }
       return content.asReadOnlyBuffer();
     } finally {

@@ -15,10 +15,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Implements {@link RdmaSelector} for every transport. Events of the network ({@link Fabric})
- * change the state of channels, and each channel reports its changes to {@link #update}. That
- * method maintains the set of keys that are ready for an operation of interest, so a selection need
- * not examine any other keys.
+ * Implements {@link RdmaSelector}, a selector like that of Java NIO, for both RDMA and TCP. The
+ * transport ({@link Fabric}) delivers network events. These change the state of channels, and each
+ * channel reports its changes to {@link #update}. That method maintains the set of selection keys
+ * that are ready for an operation of interest, so a selection need not examine any other keys.
  */
 final class SelectorCore implements RdmaSelector {
   /** Creates the transport's part of a selector. */

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the message channels of an {@link RdmaSelector} over TCP. The channels' events come from
- * a Java NIO selector that watches the sockets.
+ * The TCP transport for the message channels of an {@link RdmaSelector}, used in place of RDMA. The
+ * channels' events come from a Java NIO selector that watches the sockets.
  */
 final class TcpFabric implements Fabric {
   private static final Logger LOG = LoggerFactory.getLogger(TcpFabric.class);

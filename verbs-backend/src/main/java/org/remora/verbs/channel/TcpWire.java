@@ -169,7 +169,7 @@ final class TcpWire implements Wire {
       if (there > bytes) {
         PooledBuffer next = posted.peek();
         if (next == null) {
-          channel.violated("the peer sent more frames than were granted");
+          channel.violated("the peer sent more frames than its flow-control credit allows");
           return;
         }
         next.data.put(buffer.data.slice((int) bytes, there - (int) bytes));

@@ -8,13 +8,13 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Reads the asynchronous events of a card: those that belong to no work request.
+ * Reads the asynchronous events of an RDMA card: those that belong to no work request.
  *
  * <p>The kernel keeps each event until it is read. A peer causes an event with each access that is
  * refused, so unread events would fill the kernel's memory. Most events need no action, because the
- * queue pair concerned reports its failure as well. Two kinds of event do need action, because no
- * work request completes after them: the failure of the card, and the failure of a completion
- * queue.
+ * queue pair concerned reports its failure as well. Two kinds of event do need action: the failure
+ * of the card, and the failure of a completion queue. After these, no work request completes, so
+ * nothing else would report the failure.
  */
 final class CardEvents {
   private static final int QUEUE_ERROR = 0;
@@ -73,7 +73,7 @@ final class CardEvents {
         }
       }
     } catch (IOException e) {
-      failed("its events cannot be read: " + e.getMessage());
+      failed("cannot read the card's asynchronous events: " + e.getMessage());
     }
   }
 

@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import java.util.function.Consumer;
 
 /**
- * Reports the completions of work requests. {@link #poll} takes a batch and allocates nothing; the
- * other methods read the entries of that batch until the next poll.
+ * Reports the completions of work requests. {@link #poll} fetches a batch of completions without
+ * allocating; the other methods read the entries of that batch until the next poll.
  */
 public final class CompletionQueue extends Handle {
   /** The work request succeeded. */

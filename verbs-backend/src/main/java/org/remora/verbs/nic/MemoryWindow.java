@@ -3,8 +3,8 @@ package org.remora.verbs.nic;
 import java.io.IOException;
 
 /**
- * A memory window of type 2: a key to registered memory that works on one queue pair only. A work
- * request on that queue pair can invalidate the key.
+ * An RDMA memory window of type 2. It gives access to registered memory through a remote key (rkey)
+ * that is valid on one queue pair only. A work request on that queue pair can invalidate the key.
  */
 public final class MemoryWindow extends Handle {
   private int key;

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>There are two native libraries, both in this module's jar: our own, and {@code libdisni} for
  * the Java RDMA library DiSNI. This class loads DiSNI's classes and patches them to use the bundled
- * {@code libdisni}. If other code has loaded those classes earlier, they cannot be patched and find
- * only a {@code libdisni} on {@code java.library.path}.
+ * {@code libdisni}. If other code has loaded those classes earlier, they cannot be patched. DiSNI
+ * then looks for {@code libdisni} only on {@code java.library.path}.
  *
  * <p>With the system property {@value #LIBDISNI_PROPERTY} set to {@code system}, DiSNI always loads
  * the {@code libdisni} on {@code java.library.path}. Calls that DiSNI lacks still go through our
@@ -130,7 +130,7 @@ public final class Nic {
         if (!define(disni)) {
           whose =
               "classes of DiSNI were loaded before this backend could patch them."
-                  + " Use this backend before any class of com.ibm.disni,"
+                  + " Start this backend before your code loads any class of com.ibm.disni,"
                   + " or put a libdisni on java.library.path: ";
         }
       }

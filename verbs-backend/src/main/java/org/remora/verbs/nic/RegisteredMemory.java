@@ -4,8 +4,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * A direct buffer that the card may access. Once {@link #close} has returned, no access of a peer
- * reaches it any more, not even one that was in flight.
+ * A direct buffer that is registered with an RDMA card, so that the card may access it. Once {@link
+ * #close} has returned, no remote read or write touches the buffer, not even one that was in
+ * flight.
  */
 public final class RegisteredMemory extends Handle {
   private final Nic nic;
