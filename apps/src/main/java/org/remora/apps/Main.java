@@ -34,7 +34,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
 /** The root of the {@code remora} command. */
 @Command(
     name = "remora",
-    description = "Agreement over remote memories.",
+    description = "Consensus using shared or RDMA memory.",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     synopsisSubcommandLabel = "COMMAND",
@@ -113,7 +113,7 @@ public final class Main implements Runnable {
 
   @Override
   public void run() {
-    throw new ParameterException(spec.commandLine(), "a command is missing; see --help");
+    throw new ParameterException(spec.commandLine(), "no command was given; see --help");
   }
 
   /** Prints one line, without picocli's long usage text, which would hide it. */

@@ -63,7 +63,7 @@ final class AgreeText {
         "agreement",
         !report.agreement()
             ? "BROKEN: different values were decided"
-            : vacuous ? "holds: nobody decided" : "holds: no two decisions differ");
+            : vacuous ? "holds: nobody decided" : "holds: all decisions are equal");
     entry(
         "validity",
         !report.validity()
@@ -72,7 +72,7 @@ final class AgreeText {
                 ? "holds: nobody decided"
                 : plan.byzantine().isEmpty()
                     ? "holds: only proposed values were decided"
-                    : "holds trivially: it is not required when a process is Byzantine");
+                    : "not applicable: validity is required only if no process is Byzantine");
     if (!report.paths().isEmpty()) {
       entry("paths", paths());
     }
@@ -217,7 +217,7 @@ final class AgreeText {
         crashes("memory", plan.memoryCrashes(), m -> !report.crashedMemories().contains(m)));
     return parts.isEmpty()
         ? happened
-        : happened + "; planned, but the run ended first: " + listed(parts);
+        : happened + "; the run ended before these scheduled crashes: " + listed(parts);
   }
 
   private List<String> crashes(

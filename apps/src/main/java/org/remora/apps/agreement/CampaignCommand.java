@@ -49,7 +49,7 @@ import picocli.CommandLine.Spec;
     usageHelpWidth = 100,
     footer = {
       "",
-      "The column headed \"left\" counts the runs in which a process aborted without a decision.",
+      "The column \"left\" counts aborted runs: those in which a process gave up without deciding.",
       "",
       "Exit code: 0 if all properties held in every run so far, 1 if not, 2 for bad usage or bad",
       "input.",
@@ -108,7 +108,9 @@ public final class CampaignCommand implements Callable<Integer> {
   @Option(
       names = "--seed",
       paramLabel = "S",
-      description = "The first seed of configurations that have not run yet; 1 by default.")
+      description =
+          "The seed at which a new configuration starts; 1 by default. A resumed configuration"
+              + " continues with its next seed.")
   private long seed = 1;
 
   @Option(names = "--json", description = "Prints the summary as one JSON object.")

@@ -44,18 +44,18 @@ import picocli.CommandLine.Spec;
       "Exit code: 0 without a violation, 1 with one, 2 for bad usage or bad input.",
       "",
       "Examples:",
-      "  Random executions with crashes, slow memories and changing leaders:",
+      "  Check random executions with crashes, slow memories and changing leaders:",
       "    remora check --algorithm aligned-paxos --runs 10000 --seed 1",
-      "  Five processes (two Byzantine) and three memories (one crashed):",
+      "  Check five processes (two Byzantine) and three memories (one crashed):",
       "    remora check --algorithm fast-and-robust --processes 5 --faulty-processes 2 \\",
       "        --memories 3 --faulty-memories 1",
-      "  Two processes (one Byzantine), with the check of n >= 2f+1 disabled:",
+      "  Check two processes, one of them Byzantine, although that violates n >= 2f+1:",
       "    remora check --algorithm robust-backup --processes 2 --mutation too-few-processes",
-      "  Every execution of a small system:",
+      "  Check every execution of a small system:",
       "    remora check --algorithm protected-memory-paxos --exhaustive --memories 3",
-      "  Every execution of the broadcast with a Byzantine sender:",
+      "  Check every execution of the broadcast with a Byzantine sender:",
       "    remora check --algorithm robust-backup --exhaustive",
-      "  The replicated log, with crashes, restarts, and members that come and go:",
+      "  Check the replicated log with crashes, restarts and membership changes:",
       "    remora check --algorithm log --runs 10000",
       "  Break a safety rule, find the violation and draw it:",
       "    remora check --algorithm disk-paxos --exhaustive --mutation skip-final-read --trace"
@@ -85,15 +85,18 @@ public final class CheckCommand implements Callable<Integer> {
             + " preferential-paxos. It has 0 to 5 memories: by default 1, but none for paxos."
             + " --crash-process P@0 crashes process P before it starts. The scenario depends on"
             + " the algorithm:",
-        "  crash-only Paxos    two processes propose competing values",
-        "  hybrid-ben-or       two rounds on --graph, with all coin flips;",
-        "                      only one round if 3 or 4 processes are live",
-        "  robust-backup       only its broadcast; process 1 is Byzantine",
-        "  preferential-paxos  only the step that chooses among the inputs;",
-        "                      process 1 is Byzantine",
-        "  cheap-quorum        the whole algorithm, with --faulty-processes 0 or 1",
-        "  log                 two replicas both act as leader, and each",
-        "                      appends one entry for a client"
+        "  crash-only Paxos    Two processes propose competing values.",
+        "  hybrid-ben-or       Explores two rounds on the graph from --graph,",
+        "                      with every outcome of the coin flips. If 3 or 4",
+        "                      processes are live, explores only one round.",
+        "  robust-backup       Explores only the algorithm's broadcast.",
+        "                      Process 1 is Byzantine.",
+        "  preferential-paxos  Explores only the step that chooses among the",
+        "                      inputs. Process 1 is Byzantine.",
+        "  cheap-quorum        Explores all steps of the algorithm.",
+        "                      --faulty-processes must be 0 or 1.",
+        "  log                 Two replicas act as leader at the same time.",
+        "                      Each appends one entry for a client."
       })
   private boolean exhaustive;
 
@@ -189,8 +192,7 @@ public final class CheckCommand implements Callable<Integer> {
         world.boundsRetries() || retries == null,
         "--retries does not apply to "
             + world.name()
-            + ": the option limits how often timers expire, and this exploration has no such"
-            + " limit");
+            + ": use it only with the crash-only Paxos algorithms or with 'log'");
     int retryCount = retries == null ? 0 : retries;
     int mebibytes = memoryLimit == null ? MEBIBYTES_DEFAULT : memoryLimit;
     Explorer explorer = world.explorer(retryCount);

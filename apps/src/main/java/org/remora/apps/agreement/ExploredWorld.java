@@ -119,7 +119,7 @@ abstract class ExploredWorld {
     List<String> useless = world.beyondLog();
     check(
         useless.isEmpty(), String.join(", ", useless) + " cannot be combined with --algorithm log");
-    check(processes(world, 2) == 2, "with --exhaustive, the log must have exactly 2 processes");
+    check(processes(world, 2) == 2, "--algorithm log with --exhaustive needs --processes 2");
     check(
         world.processCrashes(2).isEmpty() && options.faultyProcesses(1) == null,
         "omit --crash-process and --faulty-processes: for --algorithm log, --exhaustive already"

@@ -36,17 +36,18 @@ final class HuntOptions {
       paramLabel = "F",
       description =
           "Exactly F processes fail; the seed determines which and how. They crash, or are"
-              + " Byzantine if the algorithm tolerates that. By default F is random, within what"
-              + " the algorithm tolerates. If other faults are given, the default is 0.")
+              + " Byzantine if the algorithm tolerates that. Default: 0 if another option sets"
+              + " faults (such as --faulty-memories), otherwise a random number that the algorithm"
+              + " tolerates.")
   private @Nullable Integer faultyProcesses;
 
   @Option(
       names = "--faulty-memories",
       paramLabel = "F",
       description =
-          "Exactly F memories crash; the seed determines which and when. By default F is random,"
-              + " within what the algorithm tolerates. If other faults are given, the default is"
-              + " 0.")
+          "Exactly F memories crash; the seed determines which and when. Default: 0 if another"
+              + " option sets faults (such as --faulty-processes), otherwise a random number that"
+              + " the algorithm tolerates.")
   private @Nullable Integer faultyMemories;
 
   @Option(
@@ -62,8 +63,8 @@ final class HuntOptions {
       names = "--events",
       paramLabel = "N",
       description =
-          "Stops an execution after N events and counts it as one without a decision. The default"
-              + " is far more than any decision takes.",
+          "Stops an execution after N events and counts it as undecided. The default is far more"
+              + " events than any decision needs.",
       converter = RangeConverter.Positive.class)
   private @Nullable Integer events;
 

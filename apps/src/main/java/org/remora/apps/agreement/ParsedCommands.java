@@ -9,9 +9,10 @@ import org.remora.checking.Laboratory;
 import org.remora.topology.Assessment;
 
 /**
- * Creates simulator runs from the command lines that are printed by {@code remora table
- * --evidence}. This class parses them with the option parsers of {@code remora} itself, so a user
- * can repeat each run.
+ * Builds the simulator runs for {@code remora table}. The table describes each run as a command
+ * line, which the option {@code --evidence} prints. This class builds the run from that line, with
+ * the same option parsers as {@code remora} itself. So a user who enters the printed line repeats
+ * that run.
  */
 final class ParsedCommands implements Laboratory.Commands {
   @Override

@@ -61,8 +61,8 @@ public final class TableCommand implements Callable<Integer> {
       names = "--runs",
       paramLabel = "N",
       description =
-          "How many random runs test each number of faults; 200 by default."
-              + " Algorithms for Byzantine faults get a sixth of that number.",
+          "The number of random runs per fault count; 200 by default. Algorithms for Byzantine"
+              + " faults get a sixth of that number.",
       converter = RunsConverter.class)
   private @Nullable Integer runs;
 

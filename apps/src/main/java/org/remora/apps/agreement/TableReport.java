@@ -43,7 +43,7 @@ record TableReport(
     List<String[]> cells = new ArrayList<>();
     cells.add(
         new String[] {
-          "algorithm", "faults", "processes", "memories", "delays", "beyond its fault limit"
+          "algorithm", "faults", "processes", "memories", "delays", "with too many faults"
         });
     rows.forEach(row -> cells.add(cells(row)));
     lines(cells, i -> i == 0 ? List.of() : note(rows.get(i - 1)), text);
@@ -68,7 +68,8 @@ record TableReport(
               column.name(),
               column.forCrashes().claim().algorithm(),
               byzantine == null
-                  ? "; a single process that lies about the decision breaks this algorithm"
+                  ? "; this algorithm does not tolerate even one process that lies about the"
+                      + " decision"
                   : ", for Byzantine faults " + byzantine.claim().algorithm()));
       if (column.scale().survived() != null) {
         text.append("    ").append(column.scale().survived().shows()).append('\n');
@@ -134,7 +135,9 @@ record TableReport(
   private List<String> note(Measurement row) {
     List<String> notes = new ArrayList<>();
     if (!row.holds()) {
-      notes.add("    does not meet its claim");
+      notes.add(
+          "    the measured safety, fault tolerance or delays are not as claimed for this"
+              + " algorithm");
     }
     if (evidence) {
       StringBuilder lines = new StringBuilder();

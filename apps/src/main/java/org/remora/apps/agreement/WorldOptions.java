@@ -67,19 +67,25 @@ final class WorldOptions {
       names = "--algorithm",
       paramLabel = "NAME",
       description = {
-        "The algorithm. With n processes and m memories, these tolerate f crashes:",
+        "The algorithm. Each of the following tolerates f crashes under the stated condition (n"
+            + " processes, m memories):",
         "  paxos                   n >= 2f+1, over messages",
         "  disk-paxos              n >= f+1, m >= 2f+1",
         "  protected-memory-paxos  n >= f+1, m >= 2f+1",
-        "  aligned-paxos           n+m >= 2f+1 in any mix",
-        "  hybrid-ben-or           the live processes and their graph neighbours must be a"
-            + " majority; no memory may crash",
-        "For n >= 2f+1 processes of which f may be Byzantine, and m >= 2g+1 "
-            + "memories of which g may crash:",
-        "  robust-backup           Paxos; receivers replay the sender to check its messages",
-        "  preferential-paxos      the same; decides one of the f+1 inputs of highest priority",
+        "  aligned-paxos           n+m >= 2f+1, where f counts crashed processes",
+        "                          and crashed memories together",
+        "  hybrid-ben-or           the live processes plus their graph neighbours",
+        "                          (even crashed ones) must together be a",
+        "                          majority; no memory may crash",
+        "The following algorithms tolerate f Byzantine processes and g crashed memories, if n >="
+            + " 2f+1 and m >= 2g+1:",
+        "  robust-backup           Paxos in which a receiver validates a message",
+        "                          by re-running the sender's steps",
+        "  preferential-paxos      like robust-backup, but decides one of the f+1",
+        "                          inputs with the highest priority",
         "  cheap-quorum            decides in one round trip, or aborts",
-        "  fast-and-robust         decides in one round trip, or by preferential-paxos"
+        "  fast-and-robust         decides in one round trip, or falls back to",
+        "                          preferential-paxos"
       })
   private @Nullable String algorithm;
 
@@ -87,9 +93,9 @@ final class WorldOptions {
       names = "--processes",
       paramLabel = "N",
       description =
-          "The number of processes, 1 to 1,000 (at most 100 on backends other than sim, 25 for"
-              + " Byzantine faults, 10,000 over a graph). The default is 3, or the number of"
-              + " nodes in --graph.",
+          "The number of processes. The default is 3, or the number of nodes in --graph. The limit"
+              + " is 1,000 in the simulator (10,000 with --graph or --degree), and 100 on other"
+              + " backends. For algorithms that tolerate Byzantine faults, the limit is 25.",
       converter = ProcessesConverter.class)
   private @Nullable Integer processes;
 
@@ -97,8 +103,8 @@ final class WorldOptions {
       names = "--memories",
       paramLabel = "M",
       description =
-          "The number of memories, 0 to 1,000; by default 3, for paxos 0. hybrid-ben-or has one per"
-              + " process.",
+          "The number of memories, 0 to 1,000. The default is 3 (0 for paxos). hybrid-ben-or has"
+              + " one per process.",
       converter = MemoriesConverter.class)
   private @Nullable Integer memories;
 
@@ -153,10 +159,11 @@ final class WorldOptions {
       names = "--crash-process",
       paramLabel = "P@TIME",
       description =
-          "Crashes process P at TIME, such as 2@1.5. TIME counts from the start: in message"
-              + " delays in the simulator, in milliseconds on other backends. With time 0 the"
-              + " process never takes a step. May be given for several processes. In the"
-              + " simulator, a crashed leader is replaced after 10 delays.",
+          "Crashes process P at TIME; for example, 2@1.5 crashes process 2 at time 1.5. TIME counts"
+              + " from the start: in message delays in the simulator, in milliseconds on other"
+              + " backends. With time 0 the process never takes a step. May be given for several"
+              + " processes. In the simulator, a crashed leader is replaced after 10 message"
+              + " delays.",
       converter = Crash.Converter.class)
   private List<Crash> processCrashes = new ArrayList<>();
 
@@ -200,9 +207,10 @@ final class WorldOptions {
       names = "--latency",
       paramLabel = "KIND",
       description =
-          "How long a message, a request to a memory or its answer takes in the simulator:"
-              + " constant, exactly one delay (the default); uniform, 0.5 to 1.5 delays; wide, 0.5"
-              + " to 3; heavy-tailed, mostly little more than one delay, sometimes up to 1,000.",
+          "The latency of each message, memory request and memory response in the simulator. KIND"
+              + " is 'constant' (always 1, the default), 'uniform' (0.5 to 1.5), 'wide' (0.5 to 3)"
+              + " or 'heavy-tailed' (mostly just over 1, sometimes up to 1,000). The numbers are in"
+              + " the simulator's unit of time, which reports call a delay.",
       converter = LatencyConverter.class)
   private @Nullable Flights latency;
 
@@ -311,7 +319,8 @@ final class WorldOptions {
     Integer wanted = processes(simulated);
     check(
         wanted == null || wanted == nodes,
-        String.format("--processes %s: the graph has %,d nodes", processes, nodes));
+        String.format(
+            "--processes %s does not match the graph, which has %,d nodes", processes, nodes));
     return shared;
   }
 
@@ -336,7 +345,8 @@ final class WorldOptions {
     check(
         values.size() <= processCount,
         String.format(
-            "--propose: %,d values are too many for %,d processes", values.size(), processCount));
+            "--propose has %,d values, but at most %,d are allowed: one per"
+                + " process", values.size(), processCount));
     for (int p = 1; p <= values.size(); p++) {
       int length = values.get(p - 1).length();
       check(length > 0, String.format("--propose: the value of process %d is empty", p));
@@ -366,7 +376,8 @@ final class WorldOptions {
     check(
         all.size() <= processCount,
         String.format(
-            "--priorities: %,d values are too many for %,d processes", all.size(), processCount));
+            "--priorities has %,d values, but at most %,d are allowed: one per"
+                + " process", all.size(), processCount));
     return all;
   }
 
@@ -543,7 +554,7 @@ final class WorldOptions {
       return switch (text) {
         case "cas" -> ConsensusObjects.COMPARE_AND_SWAP;
         case "registers" -> ConsensusObjects.REGISTERS;
-        default -> throw new BadValueException(" " + text + ": must be cas or registers");
+        default -> throw new BadValueException("'cas' or 'registers'", text);
       };
     }
   }
@@ -554,7 +565,7 @@ final class WorldOptions {
       return switch (text) {
         case "shared" -> Coin.SHARED;
         case "local" -> Coin.LOCAL;
-        default -> throw new BadValueException(" " + text + ": must be shared or local");
+        default -> throw new BadValueException("'shared' or 'local'", text);
       };
     }
   }

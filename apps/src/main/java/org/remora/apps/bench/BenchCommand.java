@@ -62,7 +62,7 @@ public final class BenchCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "NAME",
-      description = "What to measure: log or failover.",
+      description = "The benchmark to run: 'log' (latency and throughput) or 'failover'.",
       converter = BenchmarkConverter.class)
   private Benchmark benchmark = Benchmark.LOG;
 
@@ -92,9 +92,9 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--byzantine",
       description =
           "For 'bench log': also measures logs that tolerate a Byzantine replica. These are"
-              + " Remora's Byzantine log (three replicas), Hybster (three) and PBFT (four)."
-              + " Hybster is measured twice: with its trusted counters in the replicas' JVM, and"
-              + " with each counter in its own JVM. Each log is measured with every transport"
+              + " Remora's Byzantine log (three replicas), Hybster (three) and PBFT (four). Hybster"
+              + " is measured twice: once with its trusted counters in the replicas' JVM, and once"
+              + " with each counter in a separate JVM. Each log is measured with every transport"
               + " given in --over.")
   private boolean byzantine;
 
@@ -338,7 +338,7 @@ public final class BenchCommand implements Callable<Integer> {
             peer.commandName()
                 + " is not built under "
                 + directory
-                + "; build the peers with ./mvnw -q -Ppeers -DskipTests package");
+                + "; build the systems for --against with ./mvnw -q -Ppeers -DskipTests package");
       }
     }
     return peers;
@@ -356,7 +356,10 @@ public final class BenchCommand implements Callable<Integer> {
       List<String> known = Names.all(Peer.class);
       if (!known.contains(text)) {
         throw new BadInputException(
-            "unknown peer " + text + "; known: all, " + String.join(", ", known));
+            "--against: unknown system "
+                + text
+                + "; choose 'all' or one of "
+                + String.join(", ", known));
       }
       return new Peers(List.of(Names.constant(Peer.class, text)));
     }

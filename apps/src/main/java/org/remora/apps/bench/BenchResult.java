@@ -174,7 +174,7 @@ final class BenchResult {
         new XYChartBuilder()
             .width(1100)
             .height(700)
-            .title("Appends to a replicated log")
+            .title("Replicated log: append latency and throughput")
             .xAxisTitle("commands/s")
             .yAxisTitle("median latency, µs")
             .build();

@@ -6,10 +6,12 @@ import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * Tells a long-running command when to stop: when the process gets a termination signal or,
- * optionally, when its standard input ends. A parent process can use that option to stop the
- * command. The command closes this object to report that it has shut down. After a signal, the JVM
- * waits a limited time for that report, and then exits.
+ * Tells a long-running {@code remora} command to stop. A termination signal always triggers the
+ * stop. Optionally, the end of standard input does too, so that a parent process can stop the
+ * command by closing that stream.
+ *
+ * <p>The command closes this object once it has shut down. After a signal, a shutdown hook waits a
+ * limited time for that call, and then the JVM exits.
  */
 public final class Ending implements AutoCloseable {
   private static final long CLOSE_SECONDS_MAX = 10;

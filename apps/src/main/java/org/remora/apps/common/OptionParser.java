@@ -22,8 +22,8 @@ public final class OptionParser {
     CommandLine parser = new CommandLine(command);
     // First, because the settings below apply only to the subcommands that exist.
     subcommands.forEach(parser::addSubcommand);
-    ITypeConverter<Integer> ints = number(Integer::valueOf, "a whole number of 32 bits");
-    ITypeConverter<Long> longs = number(Long::valueOf, "a whole number of 64 bits");
+    ITypeConverter<Integer> ints = number(Integer::valueOf, "a 32-bit integer");
+    ITypeConverter<Long> longs = number(Long::valueOf, "a 64-bit integer");
     ITypeConverter<Double> doubles = number(Double::valueOf, "a number");
     return parser
         // A proposal may begin with @.

@@ -87,7 +87,7 @@ final class AdminServer implements AutoCloseable {
           yield new Page(health.serves() ? 200 : 503, health.name());
         }
         case "/metrics" -> metrics(server.figures().get(ANSWER_SECONDS_MAX, TimeUnit.SECONDS));
-        default -> new Page(404, "the pages are /health and /metrics");
+        default -> new Page(404, "no such page; use /health or /metrics");
       };
     } catch (ExecutionException | TimeoutException e) {
       return new Page(503, "the replica does not answer: " + e);

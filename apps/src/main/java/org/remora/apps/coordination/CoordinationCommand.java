@@ -42,7 +42,8 @@ import picocli.CommandLine.Spec;
       "",
       "Without --group, this process is the whole service. With --group, it is one server of",
       "several: start one for each replica in the group file.",
-      "Stops at a signal, or with --until-input-ends at the end of standard input.",
+      "Runs until it receives a termination signal. With --until-input-ends, it also stops when"
+          + " standard input ends.",
       "Exit code: 0 after a requested stop, 1 if it failed, 2 for bad usage or bad input."
     })
 public final class CoordinationCommand implements Callable<Integer> {
@@ -119,7 +120,8 @@ public final class CoordinationCommand implements Callable<Integer> {
   @Option(
       names = "--until-input-ends",
       description =
-          "Stops when its standard input ends, so that it does not outlive its parent process.")
+          "Stops the server when standard input ends, so that the server does not outlive its"
+              + " parent process.")
   private boolean untilInputEnds;
 
   @Option(

@@ -60,19 +60,22 @@ final class CoordinationOptions {
       names = "--tick-millis",
       paramLabel = "N",
       description =
-          "The length of a tick; 2000 by default. Session time-outs are from 2 to 20 ticks.")
+          "The length of a tick (ZooKeeper's tickTime), in milliseconds; 2000 by default. By"
+              + " default, session time-outs range from 2 to 20 ticks.")
   private @Nullable Integer tickMillis;
 
   @Option(
       names = "--session-millis-min",
       paramLabel = "N",
-      description = "The shortest session time-out; 2 ticks by default.")
+      description =
+          "The shortest session time-out, in milliseconds; by default 2 times --tick-millis.")
   private @Nullable Integer sessionMillisMin;
 
   @Option(
       names = "--session-millis-max",
       paramLabel = "N",
-      description = "The longest session time-out; 20 ticks by default.")
+      description =
+          "The longest session time-out, in milliseconds; by default 20 times --tick-millis.")
   private @Nullable Integer sessionMillisMax;
 
   @Option(
@@ -91,8 +94,8 @@ final class CoordinationOptions {
       names = "--sweep-millis",
       paramLabel = "N",
       description =
-          "Time between two sweeps, which delete expired container and TTL nodes; 60000 by"
-              + " default.")
+          "The time between two sweeps, in milliseconds; 60000 by default. A sweep deletes expired"
+              + " container and TTL nodes.")
   private @Nullable Integer sweepMillis;
 
   @Option(
@@ -114,8 +117,9 @@ final class CoordinationOptions {
       names = "--require-auth",
       paramLabel = "SCHEMES",
       description =
-          "Clients must authenticate with one of these schemes before anything else: sasl, digest,"
-              + " x509, separated by commas.",
+          "A comma-separated list of authentication schemes, chosen from sasl, digest and x509. A"
+              + " client must authenticate with one of the listed schemes before it does anything"
+              + " else.",
       converter = SchemesConverter.class)
   private @Nullable Schemes requireAuth;
 

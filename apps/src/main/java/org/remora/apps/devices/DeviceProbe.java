@@ -88,7 +88,8 @@ final class DeviceProbe {
             : holds
                 ? "these RDMA cards can be used: they passed all checks of the behaviour that the"
                     + " algorithms require"
-                : "do not use these cards as they are set up: see \"Write order\" in docs/RDMA.md");
+                : "these RDMA cards failed a check, so do not use them with their current settings;"
+                    + " see \"Write order\" in docs/RDMA.md");
     return holds ? ExitCode.HOLDS : ExitCode.FAILS;
   }
 

@@ -56,9 +56,9 @@ public final class DevicesCommand implements Callable<Integer> {
       names = "--probe",
       paramLabel = "HOST",
       description =
-          "Tests the cards of this machine and of one that runs --serve: the order "
-              + "of writes, atomic 8-byte words, compare-and-swap, and the revocation of "
-              + "permissions.",
+          "Tests the RDMA cards of this machine and of HOST, which must run 'remora devices"
+              + " --serve'. The tests cover the order of writes, atomic 8-byte words,"
+              + " compare-and-swap, and the revocation of permissions.",
       converter = DeviceProbe.HostConverter.class)
   private @Nullable InetSocketAddress probe;
 

@@ -18,8 +18,8 @@ import org.remora.store.byzantine.ByzantineStoreServer;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * Runs a replica of the key-value store on the Byzantine log, and the server for its clients, until
- * the command is told to stop.
+ * Runs one replica of the Byzantine fault-tolerant key-value store, together with the server that
+ * its clients connect to. Both run until the process is asked to shut down.
  */
 final class ByzantineReplicaProcess {
   /** The numbers, signature and header of a request, in addition to its command. */
@@ -93,8 +93,8 @@ final class ByzantineReplicaProcess {
           group.stateFile()
               + ": "
               + e.getMessage()
-              + "; the settings 'members', 'run' and 'administrator' of this group must be the"
-              + " same as when 'remora client hand-over' wrote that file");
+              + "; the settings 'members', 'run' and 'administrator' of this group must not have"
+              + " changed since 'remora client hand-over' wrote this state file");
     }
   }
 }

@@ -68,7 +68,8 @@ public final class ClientCommand implements Runnable {
       scope = CommandLine.ScopeType.INHERIT,
       paramLabel = "SECONDS",
       defaultValue = "10",
-      description = "How long to retry until a replica answers (default ${DEFAULT-VALUE}).")
+      description =
+          "How many seconds to keep retrying if no replica answers (default ${DEFAULT-VALUE}).")
   private int patience;
 
   @Option(
@@ -214,7 +215,8 @@ public final class ClientCommand implements Runnable {
       out()
           .println(
               changed.before().isEmpty()
-                  ? "not changed: the key does not have the expected value; it is missing or empty"
+                  ? "not changed: the key does not have the expected value; the key is missing or"
+                      + " its value is empty"
                   : "not changed: the key does not have the expected value;"
                       + " its value is "
                       + changed.before());
@@ -287,7 +289,8 @@ public final class ClientCommand implements Runnable {
             } else {
               out()
                   .println(
-                      "This group has ended, and its final state is saved. Copy "
+                      "This group has permanently stopped accepting commands, and its final state"
+                          + " is saved. Copy "
                           + state
                           + " to each replica of "
                           + next
@@ -333,13 +336,14 @@ public final class ClientCommand implements Runnable {
       name = "resize",
       description =
           "Changes limits of the running log: how many entries a memory keeps, how many may be"
-              + " undecided at once, and how large an entry may be. Leave the group file"
-              + " unchanged: it must keep the original settings.")
+              + " undecided at once, and how large an entry may be. Do not copy the new limits into"
+              + " the group file: a replica stops if that file differs from the settings that the"
+              + " log began with.")
   int resize(
       @Option(
               names = "--ring",
               paramLabel = "N",
-              description = "The number of entries that a memory keeps.")
+              description = "The number of log entries that each memory keeps in its ring buffer.")
           @Nullable Integer ring,
       @Option(
               names = "--window",
@@ -374,7 +378,7 @@ public final class ClientCommand implements Runnable {
               + " it, use 'remora replica --restore'.")
   int backup(
       @Parameters(paramLabel = "FILE") Path file,
-      @Option(names = "--force", description = "Replaces a file that exists.") boolean force) {
+      @Option(names = "--force", description = "Overwrites FILE if it exists.") boolean force) {
     Path target = new OutputFile("FILE", file).path();
     refuseToReplace(target, force);
     return ask(
@@ -444,8 +448,8 @@ public final class ClientCommand implements Runnable {
         "Resumes a log that is blocked because most memories have lost their contents. Prints"
             + " what the replicas still have, and what could be missing. Changes nothing without"
             + " --yes.",
-        "Exits with 1 if a loss remains to be accepted with --yes, or if too few memories are"
-            + " reachable."
+        "Exits with 1 if data was lost and that loss has not been accepted with --yes, or if too"
+            + " few memories are reachable."
       })
   int acceptLoss(
       @Option(

@@ -136,7 +136,7 @@ public final class GroupFile {
       return;
     }
     if (tls != null && !top.has("byzantine")) {
-      throw top.mistake("tls", "not supported with transport rdma, which needs a key-file");
+      throw top.mistake("tls", "not supported with transport rdma; use 'key-file' instead");
     }
     for (YamlMap memory : memoryEntries) {
       for (String key : MemorySettings.SOCKETS_ONLY) {
@@ -306,8 +306,8 @@ public final class GroupFile {
     if (tls == null) {
       throw top.mistake(
           "byzantine",
-          "a Byzantine group needs tls: with a shared key-file, any member could "
-              + "impersonate another");
+          "a Byzantine group needs the setting 'tls', because a shared key-file would let any"
+              + " member impersonate another");
     }
     if (members.replicas().size() < replicas.size()
         || members.memories().size() < memories.size()
@@ -329,8 +329,8 @@ public final class GroupFile {
       if (predecessor == null) {
         throw part.mistake(
             "succeeds",
-            "this setting names the previous group's file, but that file has no section"
-                + " 'byzantine'");
+            "this setting must name the file of the Byzantine group that this group replaces, but"
+                + " the named file has no section 'byzantine'");
       }
     }
     return new ByzantineGroup(part, replicas.size(), predecessor);

@@ -30,16 +30,16 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
     ByzantineGroup from = file.byzantine();
     if (from == null || from.log().administrator() == 0) {
       throw new BadInputException(
-          "this group cannot hand its state over to a new group: that needs a Byzantine group"
-              + " whose group file has had the setting 'administrator' since the first start");
+          "this group cannot hand its state over to a new group. Only a Byzantine group can, and"
+              + " only if 'administrator' was set in its group file before its first start");
     }
     ByzantineGroup to = GroupFile.read(next).byzantine();
     if (to == null || !to.succeeds(from)) {
       throw new BadInputException(
           next
-              + " is not this group's successor: in its section 'byzantine', set 'succeeds' to"
-              + " the path of this group's file, and 'state' to the path where the final state is"
-              + " to be written");
+              + " is not configured as the successor of the running group. In the successor's"
+              + " section 'byzantine', set 'succeeds' to the path of the running group's file, and"
+              + " 'state' to the path where the final state is to be written");
     }
     if (Files.exists(to.stateFile())) {
       throw OutputFile.notWritable("state", to.stateFile(), "it exists already");

@@ -11,10 +11,13 @@ import org.remora.memory.Names;
 import org.remora.memory.Region;
 
 /**
- * The memory regions that a memory host creates itself ({@code --define}). Normally the processes
- * define their regions, but a Byzantine process could give them wrong permissions. The regions are
- * for the consensus instances 1, 2, … of one algorithm. Every process must configure its instances
- * with the same limits as the host ({@code --value-bytes} and {@code --broadcasts}).
+ * Builds the regions that a memory host creates itself when it is started with {@code --define}.
+ * Normally the processes create their regions, but a Byzantine process could give them wrong
+ * permissions.
+ *
+ * <p>The host creates the regions that one algorithm needs for its consensus instances 1 to K
+ * ({@code --instances}). These regions depend on two limits, {@code --value-bytes} and {@code
+ * --broadcasts}. Every process must therefore use the same limits as the host.
  */
 final class HostDefined {
   /** The settings that select the regions. */

@@ -167,7 +167,7 @@ public interface HostedMemory {
         throw new BadInputException("--define: " + e.getMessage());
       } catch (IOException e) {
         throw new BadInputException(
-            "cannot start a memory behind an RDMA card at "
+            "cannot start a memory on the RDMA card at "
                 + address.getHostString()
                 + ": "
                 + e.getMessage()

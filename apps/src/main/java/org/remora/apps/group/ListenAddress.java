@@ -21,7 +21,8 @@ record ListenAddress(Endpoint endpoint, String text) {
   InetSocketAddress card() {
     String host = endpoint.host();
     if (host == null) {
-      throw new IllegalArgumentException("must be HOST:PORT of an RDMA card, not " + text);
+      throw new IllegalArgumentException(
+          "must be HOST:PORT (HOST is the address of an RDMA card), not " + text);
     }
     InetSocketAddress address = new InetSocketAddress(host, endpoint.port());
     if (address.isUnresolved()) {

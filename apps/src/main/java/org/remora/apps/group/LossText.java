@@ -15,7 +15,8 @@ final class LossText {
   static String of(LossReport report) {
     StringBuilder text = new StringBuilder();
     switch (report.loss()) {
-      case NONE -> text.append("No data loss blocks the log, so there is nothing to accept.\n");
+      case NONE -> text.append(
+          "The log is not blocked by lost data, so there is no loss to accept.\n");
       case UNREACHABLE -> {
         text.append("The log is blocked: too few reachable memories still hold its entries.\n");
         report.emptiedMemories().forEach(m -> text.append("  memory " + m + ": lost contents\n"));
@@ -28,8 +29,8 @@ final class LossText {
       }
       case LOG -> {
         text.append(
-            "The group file marks replicas as 'added' to an existing log, but no memory holds"
-                + " that log.\n");
+            "The group file marks replicas as 'added', which requires an existing log, but no"
+                + " memory holds one.\n");
         members(report, text);
         text.append(
             "If you accept the loss, the log restarts empty: all acknowledged changes are lost.\n");
@@ -48,9 +49,11 @@ final class LossText {
             .append(
                 ", which has all acknowledged changes up to" + " entry " + report.newest() + ".\n")
             .append(
-                "Changes after that entry may be lost if only replicas marked * applied them.\n");
+                "A later change may be lost if all replicas that applied it are marked *.\n");
         if (!report.silentReplicas().isEmpty()) {
-          text.append("The log waits for " + replicas(report.silentReplicas()))
+          text.append(
+                  "The log is blocked, waiting for an answer from "
+                  + replicas(report.silentReplicas()))
               .append(
                   ". Start each missing replica first, with its 'store' directory if it has"
                       + " one.\n");
@@ -69,7 +72,8 @@ final class LossText {
         text.append(": no answer\n");
       } else {
         text.append(entry == 0 ? ": no state" : ": has applied the log up to entry " + entry)
-            .append(incomplete ? "; it restarted, so it may have lost newer entries\n" : "\n");
+            .append(incomplete ?
+                "; it restarted, so it may have lost its most recent entries\n" : "\n");
       }
     }
     silentMemories(report, text);

@@ -32,10 +32,10 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "memory",
     description = {
-      "Runs a memory server, whose regions authenticated processes read and write.",
+      "Runs a memory server. Authenticated processes can read and write its regions.",
       "Each region has its own permissions. The server runs until it is interrupted or"
           + " terminated.",
-      "Then its contents are lost, unless --store keeps them in a file."
+      "When the server stops, its contents are lost, unless --store keeps them in a file."
     },
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
@@ -65,7 +65,9 @@ public final class MemoryCommand implements Callable<Integer> {
   @Option(
       names = "--listen",
       paramLabel = "ADDRESS",
-      description = "Where to listen: tcp:HOST:PORT or unix:PATH; for rdma HOST:PORT.",
+      description =
+          "Where to listen: tcp:HOST:PORT or unix:PATH. With the rdma transport, give just"
+              + " HOST:PORT.",
       converter = ListenAddress.Converter.class)
   private @Nullable ListenAddress listen;
 
@@ -152,16 +154,16 @@ public final class MemoryCommand implements Callable<Integer> {
       names = "--value-bytes",
       paramLabel = "N",
       description =
-          "With --define: the largest size of a value, in bytes (default 4096). The processes"
-              + " must use the same limit.")
+          "With --define: the largest size of a value, in bytes (default 4096). Every process must"
+              + " use the same limit as this host.")
   private @Nullable Integer valueBytes;
 
   @Option(
       names = "--broadcasts",
       paramLabel = "N",
       description =
-          "With --define: the largest number of messages that each process may broadcast"
-              + " (default 4096). The processes must use the same limit.")
+          "With --define: the largest number of messages that each process may broadcast (default"
+              + " 4096). Every process must use the same limit as this host.")
   private @Nullable Integer broadcasts;
 
   @Option(
@@ -182,7 +184,7 @@ public final class MemoryCommand implements Callable<Integer> {
   @Option(
       names = "--regions-max",
       paramLabel = "N",
-      description = "How many regions there may be; 1024 by default.")
+      description = "The maximum number of regions in this memory; 1024 by default.")
   private @Nullable Integer regionsMax;
 
   @Option(

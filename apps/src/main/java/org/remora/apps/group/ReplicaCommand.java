@@ -42,8 +42,8 @@ import picocli.CommandLine.Spec;
     usageHelpWidth = 100,
     footer = {
       "",
-      "Stops at a signal, or with --until-input-ends at the end of standard input. A leader hands"
-          + " over its leadership first.",
+      "Runs until it receives a termination signal. With --until-input-ends, it also stops when"
+          + " standard input ends. A leader hands over its leadership before it stops.",
       "Exit code: 0 after a requested stop, 1 if it failed, 2 for bad usage or bad input, such as a"
           + " --restore into a log that has data."
     })
@@ -105,7 +105,8 @@ public final class ReplicaCommand implements Callable<Integer> {
   @Option(
       names = "--until-input-ends",
       description =
-          "Stops when its standard input ends, so that it does not outlive its parent process.")
+          "Stops the replica when standard input ends, so that the replica does not outlive its"
+              + " parent process.")
   private boolean untilInputEnds;
 
   @Option(

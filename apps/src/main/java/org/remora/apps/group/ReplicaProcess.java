@@ -164,7 +164,7 @@ public final class ReplicaProcess {
       return (signer == null ? settings : settings.signer(signer)).start();
     } catch (IOException e) {
       throw new IOException(
-          "cannot start a replica behind an RDMA card at "
+          "cannot start a replica on the RDMA card at "
               + endpoint().host()
               + ": "
               + e.getMessage()

@@ -97,7 +97,7 @@ final class PlanChartCommand extends PlanTask {
         .setChartBackgroundColor(Color.WHITE)
         .setSeriesColors(new Color[] {Color.GRAY, new Color(0xD55E00), new Color(0x0072B2)});
     chart.addSeries("upper bound for all graphs", x, universal);
-    chart.addSeries("crashes known to stop consensus", x, refuted);
+    chart.addSeries("fewest crashes known to stop consensus", x, refuted);
     chart.addSeries("certified", x, certified);
     Terminal.clear(spec.commandLine().getErr());
     if (output.isJson()) {

@@ -106,9 +106,9 @@ public final class PlanCommand extends PlanTask {
       paramLabel = "Q",
       defaultValue = "1",
       description =
-          "How many RDMA queue pairs one link needs (default 1). Count one per I/O thread for"
-              + " each access permission that is granted separately: 2 permissions and 4 threads"
-              + " need 8.")
+          "How many RDMA queue pairs one link needs (default 1). Multiply the number of I/O threads"
+              + " by the number of separately granted access permissions: 4 threads and 2"
+              + " permissions need 8.")
   private int queuePairsPerLink;
 
   @Option(

@@ -22,8 +22,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "grow",
     description =
-        "Adds nodes to a JSON plan. Changes only a few links. A proof of tolerance that relies on the plan's"
-            + " random seed stays valid.",
+        "Adds nodes to a JSON plan. Changes only a few links. If the proof of the plan's crash"
+            + " tolerance relies on the links being random, that proof stays valid.",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     sortOptions = false,

@@ -121,9 +121,9 @@ final class PlanNetwork implements PlanText.Extra {
     if (made.plan().degree() < allowed) {
       PlanText.line(
           out,
-          "           the plan uses only %d of the %d allowed links per host: a host waits if it"
-              + " is linked to a lost host, so with all allowed links the loss of one device"
-              + " would stop consensus",
+          "           the plan uses only %d of the %d allowed links per host. A lost host takes its"
+              + " memory with it, which blocks the hosts linked to it. With all allowed links, the"
+              + " loss of one device would block so many hosts that consensus stops",
           made.plan().degree(),
           allowed);
     }

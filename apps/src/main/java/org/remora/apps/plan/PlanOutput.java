@@ -24,8 +24,8 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * The options common to the command {@code remora plan} and its planning subcommands: computing
- * time, random seed and output files.
+ * The options that {@code remora plan} and its planning subcommands share: limits on how long the
+ * planner computes, the random seed, and the output files.
  */
 final class PlanOutput {
   /** The command that has these options. */
@@ -36,14 +36,14 @@ final class PlanOutput {
       names = "--output",
       paramLabel = "FILE",
       description =
-          "Where to write the plan, as .json, .csv, .dot or .graphml. Only .json keeps the"
-              + " certificates.")
+          "Where to write the plan, as .json, .csv, .dot or .graphml. Only .json includes the"
+              + " proofs of crash tolerance.")
   private @Nullable Path file;
 
   @Option(
       names = "--picture",
       paramLabel = "FILE.svg",
-      description = "Where to draw the graph, for at most 500 nodes.")
+      description = "Writes an SVG picture of the graph to this file (at most 500 nodes).")
   private @Nullable Path picture;
 
   @Option(names = "--json", description = "Print one JSON object.")
@@ -73,8 +73,9 @@ final class PlanOutput {
       paramLabel = "S",
       defaultValue = "0",
       description =
-          "Stops the exact search after S seconds, and reports the bounds found so "
-              + "far. By default the search stops after 20 million subproblems.")
+          "Stops the search for the exact crash tolerance after S seconds, and reports the bounds"
+              + " found so far. By default the search stops after it has examined 20 million"
+              + " subproblems.")
   private int exactSeconds;
 
   @Option(
@@ -82,8 +83,8 @@ final class PlanOutput {
       paramLabel = "K",
       defaultValue = "0",
       description =
-          "How many steps to search for a small set of nodes whose crash stops consensus. More"
-              + " steps may find a smaller set. The default depends on the size of the graph.")
+          "The number of steps in the search for a small set of nodes whose crash stops consensus."
+              + " More steps may find a smaller set. The default depends on the size of the graph.")
   private long attackSteps;
 
   private final List<String> notes = new ArrayList<>();
@@ -131,7 +132,7 @@ final class PlanOutput {
             progress(
                 "computing the exact crash tolerance: "
                     + visited / 1_000_000
-                    + " million subproblems so far; it is at most "
+                    + " million subproblems so far; the tolerance is at most "
                     + below);
           }
           return goOn.goOn(visited, below);

@@ -15,14 +15,15 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code remora plan shrink}: removes nodes from a plan (a graph of the nodes that share memory),
- * and changes only a few of the other links.
+ * The {@code remora plan shrink} command: removes nodes from a plan. A plan is a graph in which a
+ * link joins two nodes that share memory. The command changes only a few links between the
+ * remaining nodes.
  */
 @Command(
     name = "shrink",
     description =
-        "Takes nodes out of a JSON plan. Changes only a few links. A proof of tolerance that relies on the plan's"
-            + " random seed stays valid.",
+        "Takes nodes out of a JSON plan. Changes only a few links. If the proof of the plan's crash"
+            + " tolerance relies on the links being random, that proof stays valid.",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     sortOptions = false,

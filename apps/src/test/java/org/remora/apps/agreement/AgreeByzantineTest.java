@@ -27,7 +27,7 @@ class AgreeByzantineTest {
                   3        green     red      after 14 delays
 
                   decision   red, first decision after 2 delays, last after 14 delays
-                  agreement  holds: no two decisions differ
+                  agreement  holds: all decisions are equal
                   validity   holds: only proposed values were decided
                   paths      3 fast
                   cost       21 memory writes, 144 reads, 0 permission changes, 0 messages, 4 signatures, 8 verifications, 2,055 bytes

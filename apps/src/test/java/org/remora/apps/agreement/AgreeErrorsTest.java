@@ -46,7 +46,7 @@ class AgreeErrorsTest {
           agree --algorithm paxos --memories ٣   | --memories must be a number from 0 to 1,000, not ٣
           agree --algorithm disk-paxos --memories 0 | --memories: disk-paxos needs at least one memory
           agree --algorithm protected-memory-paxos --memories 0 | --memories: protected-memory-paxos needs at least one memory
-          agree --algorithm paxos --propose a,b,c,d | --propose: 4 values are too many for 3 processes
+          agree --algorithm paxos --propose a,b,c,d | --propose has 4 values, but at most 3 are allowed: one per process
           agree --algorithm paxos --propose a,,b | --propose: the value of process 2 is empty
           agree --algorithm paxos --propose a,   | --propose: the value of process 2 is empty
           agree --algorithm paxos --crash-process 1    | --crash-process must be a process or memory number and a crash time, such as 2@1.5, not 1
@@ -69,8 +69,8 @@ class AgreeErrorsTest {
           agree --algorithm protected-memory-paxos --processes 2 --crash-process 1@1 --crash-process 2@0 | protected-memory-paxos needs n >= f+1 processes: with 2 of 2 crashed nobody is left to decide
           agree --algorithm aligned-paxos --processes 1 --crash-process 1@1 | aligned-paxos needs n >= f+1 processes: with 1 of 1 crashed nobody is left to decide
           agree --algorithm aligned-paxos --byzantine 1:silent | --byzantine: aligned-paxos tolerates crashes only, so no process can be Byzantine
-          agree --algorithm paxos --seed x       | --seed must be a whole number of 64 bits, not x
-          agree --algorithm paxos --seed 9223372036854775808 | --seed must be a whole number of 64 bits, not 9223372036854775808
+          agree --algorithm paxos --seed x       | --seed must be a 64-bit integer, not x
+          agree --algorithm paxos --seed 9223372036854775808 | --seed must be a 64-bit integer, not 9223372036854775808
           agree --algorithm paxos --latency slow | unknown latency slow; known: constant, uniform, wide, heavy-tailed
           agree --algorithm paxos --latency uniform --backend local | --latency works only with --backend sim
           agree --algorithm paxos --timeout 5    | --timeout cannot be used with --backend sim, which runs in virtual time
@@ -96,9 +96,9 @@ class AgreeErrorsTest {
       delimiter = '|',
       textBlock =
           """
-          plan --nodes many          | plan: --nodes must be a whole number of 32 bits, not many
-          campaign --seed x          | campaign: --seed must be a whole number of 64 bits, not x
-          client get k --patience 1s | client get: --patience must be a whole number of 32 bits, not 1s
+          plan --nodes many          | plan: --nodes must be a 32-bit integer, not many
+          campaign --seed x          | campaign: --seed must be a 64-bit integer, not x
+          client get k --patience 1s | client get: --patience must be a 32-bit integer, not 1s
           check --retries 5          | check: --retries must be a number from 0 to 4, not 5
           check --priorities 1,x     | check: --priorities must be a number from 0 to 999,999,999, not x
           replica --faults none      | replica: --faults must be crash or byzantine, not none
@@ -116,7 +116,7 @@ class AgreeErrorsTest {
                 "",
                 "remora: unknown command foo; known: agree, bench, campaign, check, client,"
                     + " coordination, devices, memory, plan, replica, table\n"));
-    assertThat(Ran.of()).isEqualTo(new Ran(2, "", "remora: a command is missing; see --help\n"));
+    assertThat(Ran.of()).isEqualTo(new Ran(2, "", "remora: no command was given; see --help\n"));
   }
 
   @Test

@@ -49,7 +49,7 @@ class AgreeOverGraphTest {
     assertThat(ran.out())
         .startsWith("hybrid-ben-or, 5 processes, 5 memories, simulated\n")
         .contains(
-            "agreement  holds: no two decisions differ",
+            "agreement  holds: all decisions are equal",
             "validity   holds: only proposed values were decided");
   }
 
@@ -135,7 +135,7 @@ class AgreeOverGraphTest {
   @Test
   void badInputIsOneLine() throws IOException {
     assertThat(agree("--graph", path, "--processes", "4").err())
-        .isEqualTo("remora agree: --processes 4: the graph has 5 nodes\n");
+        .isEqualTo("remora agree: --processes 4 does not match the graph, which has 5 nodes\n");
     assertThat(agree("--graph", path, "--memories", "3").err())
         .isEqualTo(
             "remora agree: --memories 3: hybrid-ben-or has one memory per process, so the number must be 5\n");
@@ -146,9 +146,9 @@ class AgreeOverGraphTest {
         .startsWith("remora agree: --graph: bad.csv: ")
         .contains("2");
     assertThat(agree("--objects", "sand").err())
-        .isEqualTo("remora agree: --objects sand: must be cas or registers\n");
+        .isEqualTo("remora agree: --objects must be 'cas' or 'registers', not sand\n");
     assertThat(agree("--coin", "euro").err())
-        .isEqualTo("remora agree: --coin euro: must be shared or local\n");
+        .isEqualTo("remora agree: --coin must be 'shared' or 'local', not euro\n");
     assertThat(agree("--processes", "1", "--crash-process", "1@0").err())
         .isEqualTo(
             "remora agree: hybrid-ben-or needs n >= f+1 processes: with 1 of 1 crashed nobody is"

@@ -35,7 +35,7 @@ class AgreeTest {
                   2        blue      red      after 3 delays
 
                   decision   red, first decision after 2 delays, last after 3 delays
-                  agreement  holds: no two decisions differ
+                  agreement  holds: all decisions are equal
                   validity   holds: only proposed values were decided
                   cost       3 memory writes, 0 reads, 0 permission changes, 2 messages, 86 bytes
                   repeat     remora agree --algorithm protected-memory-paxos --processes 2 --memories 3 --propose red,blue --seed 42
@@ -59,10 +59,10 @@ class AgreeTest {
                   2        blue      red      after 19.5 delays
 
                   decision   red, after 19.5 delays
-                  agreement  holds: no two decisions differ
+                  agreement  holds: all decisions are equal
                   validity   holds: only proposed values were decided
                   cost       7 memory writes, 2 reads, 3 permission changes, 2 messages, 172 bytes
-                  crashed    process 1 at delay 1.5, memory 3 at delay 0; planned, but the run ended first: memory 1 at delay 50
+                  crashed    process 1 at delay 1.5, memory 3 at delay 0; the run ended before these scheduled crashes: memory 1 at delay 50
                   repeat     remora agree --algorithm protected-memory-paxos --processes 2 --memories 3 --propose red,blue --crash-process 1@1.5 --crash-memory 3@0 --crash-memory 1@50 --seed 42
                 """,
                 ""));

@@ -179,7 +179,7 @@ class CheckCommandTest {
     "log --faulty-processes 1, --faulty-processes needs --processes",
     "log --processes 2 --crash-process 1@0 --crash-process 2@0, no replica is left",
     "log --replay p9, --replay: invalid field of the plan: p9",
-    "log --exhaustive --processes 3, the log must have exactly 2 processes",
+    "log --exhaustive --processes 3, log with --exhaustive needs --processes 2",
     "log --exhaustive --mutation adopt-first, --exhaustive supports only these values of"
         + " --mutation",
     "log --exhaustive --seed 5, --seed cannot be combined with --exhaustive",

@@ -63,7 +63,8 @@ class BenchCommandTest {
         "bench failover --heartbeat-micros 1 | --heartbeat-micros must be in 100..1000000",
         "bench log --outstanding 0 | --outstanding must be in 1..4096",
         "bench log --plot /nowhere/x.svg | --plot: /nowhere/x.svg cannot be written",
-        "bench log --against raft | unknown peer raft; known: all, microraft,",
+        "bench log --against raft | --against: unknown system raft;"
+            + " choose 'all' or one of microraft,",
       })
   void badInputIsToldInOneLine(String command, String message) {
     Ran ran = Ran.remora(command);

@@ -102,7 +102,7 @@ class ByzantineStoreTest {
       String replica = "replica --number 1 --group " + next.file();
       assertThat(Ran.remora(replica).err()).contains("final.state", "hand-over");
       assertThat(Ran.remora(old + " hand-over " + group.file()).err())
-          .contains("is not this group's successor");
+          .contains("is not configured as the successor of the running group");
       client(0, "put colour red");
 
       client(0, "hand-over " + next.file());

@@ -175,7 +175,7 @@ class GroupFileTest {
     assertThat(ran.code()).isEqualTo(2);
     assertThat(ran.err())
         .contains(
-            "cannot start a " + command + " behind an RDMA card at 192.0.2.1: ",
+            "cannot start a " + command + " on the RDMA card at 192.0.2.1: ",
             "; see remora devices")
         .hasLineCount(1);
   }

@@ -237,7 +237,7 @@ class GroupTest {
         .isEqualTo(
             new Ran(
                 0,
-                "No data loss blocks the log, so there is nothing to accept.\n"
+                "The log is not blocked by lost data, so there is no loss to accept.\n"
                     + "Nothing was changed.\n",
                 ""));
     end(running.remove(1));

@@ -170,11 +170,14 @@ final class MemoryCommandTest {
           {"memory --config " + fsync, "fsync:5: fsync: must be none, interval or each, not often"},
           {
             "memory --number x --listen tcp:127.0.0.1:0",
-            "--number must be a whole number of 32 bits, not x"
+            "--number must be a 32-bit integer, not x"
           },
           {"memory --config " + config + " --bytes-max 0 --listen tcp:127.0.0.1:0", "--key-file"},
           {"memory --number 1 --listen 127.0.0.1:0", "--listen: an address is tcp:HOST:PORT"},
-          {"memory --number 1 --transport rdma --listen unix:x", "HOST:PORT of an RDMA card"},
+          {
+            "memory --number 1 --transport rdma --listen unix:x",
+            "HOST:PORT (HOST is the address of an RDMA card)"
+          },
           {"memory --definers 1,x", "--definers: must be a number, not 1,x"},
           {"memory --fsync often", "--fsync: must be none, interval or each, not often"},
           {"memory --define paxos", "--define: must be one of "},

@@ -147,7 +147,7 @@ class OperatorFaultsTest {
       cluster.clientOf(2, PATIENCE).set("shape", "round");
       assertThat(cluster.runClient(0, "accept-loss"))
           .isEqualTo(
-              "No data loss blocks the log, so there is nothing to accept.\n"
+              "The log is not blocked by lost data, so there is no loss to accept.\n"
                   + "Nothing was changed.\n");
 
       StoreCluster.kill(cluster.replica(2));
@@ -163,10 +163,10 @@ class OperatorFaultsTest {
           Half of the memories or more have lost their contents: 1.
             replica 1: has applied the log up to entry %1$d
           * replica 2: has applied the log up to entry %1$d; \
-          it restarted, so it may have lost newer entries
+          it restarted, so it may have lost its most recent entries
           The log can be restored from replica 1, \
           which has all acknowledged changes up to entry %1$d.
-          Changes after that entry may be lost if only replicas marked * applied them.
+          A later change may be lost if all replicas that applied it are marked *.
           """
               .formatted(entry);
       assertThat(cluster.runClient(1, "accept-loss"))
