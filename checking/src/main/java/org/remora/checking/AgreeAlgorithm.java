@@ -204,7 +204,7 @@ public sealed interface AgreeAlgorithm {
     AgreeAlgorithm algorithm = led(name, plan.processes());
     if (plan.memories() == 0 && algorithm.usesMemories() && !algorithm.countsProcesses()) {
       throw new BadScenarioException(
-          "invalid field of the plan: m=0 (no memories); this algorithm needs at least one");
+          "invalid plan: this algorithm needs at least one memory, but the plan has none (m=0)");
     }
     return algorithm;
   }
@@ -409,8 +409,8 @@ public sealed interface AgreeAlgorithm {
       return 2 * spokenFor > processes
           ? ""
           : String.format(
-              "%s needs live processes that form a majority together with their graph neighbours:"
-                  + " %d of %d processes can act, and with their neighbours they are %d",
+              "%s needs the working processes plus their graph neighbours to be a majority, but"
+                  + " only %d of %d processes can work (%d with their neighbours)",
               NAME, speakers.length, processes, spokenFor);
     }
 
@@ -450,7 +450,7 @@ public sealed interface AgreeAlgorithm {
       int n = plan.processes();
       if (plan.memories() == 0) {
         throw new BadScenarioException(
-            "invalid field of the plan: m=0 (no memories); this algorithm needs at least one");
+            "invalid plan: this algorithm needs at least one memory, but the plan has none (m=0)");
       }
       int valueBytes = VALUE_BYTES_MIN;
       for (Input input : plan.inputs()) {
@@ -462,8 +462,8 @@ public sealed interface AgreeAlgorithm {
         throw new BadScenarioException(
             "invalid field of the plan: "
                 + plan.settings()
-                + "; 'tolerated' must be at most the number of processes, and the time-out"
-                + " 'patience' must be positive");
+                + "; 'tolerated' must be at most the number of processes, and 'patience'"
+                + " (a timeout) must be positive");
       }
       return new Byzantine(
           Names.constant(ByzantineAlgorithm.class, name),

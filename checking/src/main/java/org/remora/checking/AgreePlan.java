@@ -99,19 +99,19 @@ public record AgreePlan(
     boolean majority = algorithm.countsProcesses() && !algorithm.mixesAgents();
     String consequence;
     if (processes < crashes + 1) {
-      consequence = "nobody is left to decide";
+      consequence = "no process is left to decide";
     } else if (majority && processes < 2 * crashes + 1) {
-      consequence = "no majority is left to answer";
+      consequence = "the remaining processes are not a majority";
     } else {
       return "";
     }
     return String.format(
-        "%s needs n >= %s processes: with %d of %d %s %s",
+        "%s needs n >= %s processes to tolerate f faults: if %d of %d processes %s, %s",
         algorithm.commandName(),
         majority ? "2f+1" : "f+1",
         crashes,
         processes,
-        byzantine.isEmpty() ? "crashed" : "faulty",
+        byzantine.isEmpty() ? "crash" : "are faulty",
         consequence);
   }
 

@@ -25,7 +25,7 @@ import org.remora.testing.Decisions;
  * @param crashedProcesses the processes that crashed before the run ended
  * @param crashedMemories the memories that crashed before the run ended
  * @param costs the total costs of all processes
- * @param patience the time-out for a decision, as text: {@code 10 s}
+ * @param patience the time-out for a decision, as text, for example {@code 10 s}
  */
 public record AgreeReport(
     AgreePlan plan,

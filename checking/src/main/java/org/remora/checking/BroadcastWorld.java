@@ -29,9 +29,9 @@ import org.remora.sim.explore.Property;
  * Byzantine broadcast. In that broadcast, a process confirms the sender's message with a signature,
  * called L1. A set of n − f such signatures is a certificate, called L2.
  *
- * <p>The first f of the n processes are Byzantine, including the sender, process 1. The sender has
- * signed two different messages. At any time, a Byzantine process may write any of these values to
- * its registers at any memory:
+ * <p>The first f of the n processes are Byzantine. Process 1 is the sender, so the sender is
+ * Byzantine too. It has signed two different messages. At any time, a Byzantine process may write
+ * any of these values to its registers at any memory:
  *
  * <ul>
  *   <li>either of the two messages;

@@ -119,16 +119,17 @@ public final class CheapQuorumWorld {
     properties.add(Property.always("agreement", outcomes -> decided(outcomes).size() <= 1));
     properties.add(
         Property.always(
-            "the rule that processes abort only with the decided value", this::carriesDecision));
+            "the rule that once a value is decided, every abort reports that value",
+            this::carriesDecision));
     properties.add(
         Property.always(
-            "the rule that at most one value has a proof of unanimity",
+            "the rule that at most one value is proved to be signed by all processes",
             outcomes -> aborted(outcomes, ":2").size() <= 1));
     if (serving) {
       int correct = processes - (byzantine == 0 ? 0 : 1);
       properties.add(
           Property.leadsTo(
-              "the rule that all correct processes abort if one does (even after deciding)",
+              "the rule that if one correct process aborts, all do, even those that have decided",
               outcomes -> abortedCount(outcomes) > 0,
               outcomes -> abortedCount(outcomes) == correct));
     }
@@ -138,7 +139,9 @@ public final class CheapQuorumWorld {
     boolean several = processes - instance.faults() > 1;
     if (several) {
       properties.add(
-          Property.sometimes("one process decides and another aborts", CheapQuorumWorld::isMixed));
+          Property.sometimes(
+              "one process decides on the fast path while another aborts",
+              CheapQuorumWorld::isMixed));
     }
     if (byzantine == 1) {
       properties.add(Property.sometimes("A is decided", o -> decided(o).contains("A")));
@@ -146,7 +149,8 @@ public final class CheapQuorumWorld {
       if (several) {
         properties.add(
             Property.sometimes(
-                "one process aborts with A and another with B", o -> aborted(o, ":1").size() == 2));
+                "two processes abort the fast path with different values",
+                o -> aborted(o, ":1").size() == 2));
       }
     }
     Explorer explorer =

@@ -5,8 +5,8 @@ import org.remora.crash.Bounds;
 
 /**
  * The fault tolerance and the costs that are claimed for an algorithm. The command {@code remora
- * table} compares its measurements with these claims, but fills its cells with measured values
- * only.
+ * table} checks its measurements against these claims. The table that it prints shows only measured
+ * values.
  *
  * @param algorithm the name of the algorithm
  * @param byzantine whether the faults of processes are Byzantine

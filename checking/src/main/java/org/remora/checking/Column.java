@@ -6,8 +6,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A column of the table that {@code remora table} prints: one communication model, such as message
- * passing, with the measured fault tolerance and costs of its algorithms.
+ * A column of the table printed by the command {@code remora table}. A column stands for one
+ * communication model, such as message passing. It holds the measured fault tolerance and costs of
+ * the algorithms for that model.
  *
  * @param name the name of the column
  * @param forCrashes the measurement of the model's crash-tolerant algorithm

@@ -33,8 +33,8 @@ public final class Connections {
     @Override
     public ProcessContext process(int number) {
       throw new IndexOutOfBoundsException(
-          "internal error: a process was requested from the stub Machine that only counts"
-              + " connections");
+          "internal error: this Machine is a stub for counting connections, and has no"
+              + " processes");
     }
 
     @Override

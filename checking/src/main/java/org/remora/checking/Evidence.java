@@ -4,8 +4,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A measured result, and the command that reproduces it. Such results support the cells of the
- * comparison of algorithms that the command {@code remora table} prints.
+ * A measured result, and the command that reproduces it. The command {@code remora table} prints a
+ * table that compares the algorithms. The values in that table are backed by such results.
  *
  * @param shows a readable description of the result
  * @param command the arguments of the command
@@ -13,7 +13,7 @@ import java.util.List;
  */
 public record Evidence(String shows, List<String> command, boolean holds) {
   /** The end of a description if some runs end without a decision. */
-  static final String ABORTS = "and in each other run a process aborts";
+  static final String ABORTS = "and in all remaining runs a process aborted";
 
   /** Copies the collections. */
   public Evidence {

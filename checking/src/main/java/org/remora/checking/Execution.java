@@ -237,11 +237,12 @@ public final class Execution {
     }
     if (!preference()) {
       violations.add(
-          "the decision is not among the f + 1 proposals of highest priority; decided "
+          "the decision must be one of the f + 1 highest-priority proposals, but the processes"
+              + " decided "
               + decisions());
     }
     if (!justice()) {
-      violations.add("a correct process was wrongly reported as Byzantine: " + reports);
+      violations.add("a process wrongly reported a correct process as Byzantine: " + reports);
     }
     return String.join(" ", violations);
   }

@@ -25,9 +25,9 @@ import org.remora.testing.Flights;
  * @param processCrashes the crash times of processes, in thousandths of a message delay
  * @param memoryCrashes the crash times of memories, in the same unit
  * @param graph the graph whose edges say which processes share memory
- * @param objects how neighbours in that graph agree with each other: by compare-and-swap or with
- *     registers. It applies to Hybrid Ben-Or, the randomised consensus algorithm that runs over
- *     such a graph
+ * @param objects the kind of consensus objects in Hybrid Ben-Or, the randomised consensus algorithm
+ *     that runs over such a graph. Neighbours in the graph use these shared objects to agree on a
+ *     value. The objects are built either on compare-and-swap or on read/write registers
  * @param sharedCoin whether all processes of Hybrid Ben-Or share one random coin
  * @param beyondBound whether the algorithm is configured for one more Byzantine process than it can
  *     tolerate

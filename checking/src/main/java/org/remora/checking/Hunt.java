@@ -16,12 +16,14 @@ import org.remora.testing.Trial;
 import org.remora.testing.Worlds;
 
 /**
- * Searches for violations by running one algorithm in random executions, one per seed. The caller
- * fixes some settings, and all other settings are chosen at random.
+ * Searches for an execution in which a consensus algorithm violates one of its properties, such as
+ * agreement. It runs one random execution per seed. The caller gives some settings, and all others
+ * are chosen at random.
  *
  * @param algorithm the name of the algorithm
- * @param given the fixed settings
- * @param mode how the executions are run
+ * @param given the settings that the caller gives
+ * @param mode the options for all executions: a safety rule to break on purpose, whether memories
+ *     enforce permissions, and the limit on events
  */
 public record Hunt(String algorithm, Given given, Execution.Mode mode) implements RandomRuns {
   private static final long EVENTS_MAX = 200_000;

@@ -19,14 +19,15 @@ import org.remora.sim.explore.Property;
 
 /**
  * Small systems (worlds) in which the explorer, a model checker, tries all executions of Hybrid
- * Ben-Or. Memory q belongs to process q. A graph says which processes share memory. Neighbours in
- * that graph agree with each other by compare-and-swap on a machine word in a memory. Each world
- * has a limit of either one or two rounds. A process gives up if it has not decided within that
- * limit.
+ * Ben-Or, a randomised consensus algorithm. Each process has a memory with the same number as the
+ * process. A graph says which processes share memory. Neighbours in that graph agree with each
+ * other by compare-and-swap on a machine word in a memory. Each world has a limit of either one or
+ * two rounds. A process gives up if it has not decided within that limit.
  *
- * <p>An adversary controls the coins. With at most two rounds, only one flip of each coin matters:
- * the flip after the first round. A world uses one of two kinds of coin. A fixed coin always shows
- * the same side. A turning coin changes its side when a timer expires. The explorer tries both
+ * <p>The algorithm flips coins between rounds, and an adversary controls them. With at most two
+ * rounds, only one flip of each coin matters: the flip after the first round. A world uses one of
+ * two kinds of coin. A fixed coin always shows the same side. A turning coin makes the explorer try
+ * both sides. Such a coin changes its side when a timer expires, and the explorer tries both
  * orders: the timer expires before the flip, or after it. So one world with turning coins covers
  * all outcomes of the flips.
  */

@@ -16,11 +16,11 @@ import org.remora.testing.Worlds;
 
 /**
  * Tests the safety and progress of the replicated log in random simulated executions, one per seed.
- * The caller fixes some settings, and all other settings are chosen at random.
+ * The caller gives some settings, and all others are chosen at random.
  *
- * @param given the fixed settings
- * @param rule a bug to inject, to test that the checks find it: the log then breaks this safety
- *     rule; null for none
+ * @param given the settings that the caller gives
+ * @param rule the safety rule that the log breaks on purpose, to test that the checks notice; null
+ *     for none
  * @param enforcement whether memories enforce permissions
  * @param eventsMax the number of events after which a run is given up; 0 for the default
  */

@@ -18,17 +18,19 @@ import org.remora.sim.Fault;
 import org.remora.testing.Plan;
 
 /**
- * The settings of a simulated run that are specific to the replicated log. The text of a {@link
- * Plan} names them as in these examples:
+ * The settings of a simulated run that are specific to the replicated log. In the text form of a
+ * {@link Plan}, they are written as in these examples:
  *
  * <pre>
  * ring=4           the ring buffer of a memory holds 4 entries
  * window=2         the leader has at most 2 undecided entries
- * partial=2        with 2 undecided entries, the leader waits until commands fill an entry
+ * partial=2        while 2 entries are undecided, the leader proposes only entries that are
+ *                  full of commands
  * entry=256        an entry has at most 256 bytes
  * sessions=64      the log keeps 64 client sessions
  * tail=100000      bytes of decided entries that a replica keeps for lagging replicas
- * hold=300000      nanoseconds for which a silent replica may delay reuse of the ring buffer
+ * hold=300000      nanoseconds that the leader waits for an unresponsive replica before it
+ *                  overwrites entries that this replica still needs
  * resend=50000     nanoseconds until an undecided command is sent again
  * silence=50000    nanoseconds until an unanswered request goes to another memory or replica
  * places=2         at first only processes 1 and 2 have a slot in the log's memory region
@@ -231,7 +233,8 @@ record LogPlan(
     int n = plan.processes();
     int m = plan.memories();
     if (m == 0) {
-      throw new BadScenarioException("invalid field of the plan: m=0; a log needs memories");
+      throw new BadScenarioException(
+          "invalid plan: a log needs at least one memory, but the plan has none (m=0)");
     }
     if (!plan.byzantine().isEmpty()) {
       throw new BadScenarioException("this log does not tolerate Byzantine processes");
@@ -267,8 +270,8 @@ record LogPlan(
     if (clients > CLIENTS_MAX || settings.ring() > RING_MAX || settings.entryBytes() < ENTRY_MIN) {
       throw new BadScenarioException(
           String.format(
-              "invalid settings of the log: 'clients' must be at most %d, 'ring' at most %d,"
-                  + " and 'entry' at least %d",
+              "invalid settings of the log: 'clients' must be at most %d per process, 'ring' at"
+                  + " most %d entries, and 'entry' (the size of an entry) at least %d bytes",
               CLIENTS_MAX, RING_MAX, ENTRY_MIN));
     }
     ProcessSet replicas = set(plan, REPLICAS, places == 0 ? n : places);

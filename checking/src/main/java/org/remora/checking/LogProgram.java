@@ -47,9 +47,9 @@ import org.remora.testing.Run;
  * process runs a replica and some clients, which send commands and reads to that replica.
  *
  * <p>The kit expects a consensus algorithm, in which each process has an input value and decides.
- * Here a process "decides" when all of its clients have their answers. Its input value only turns
- * its clients on: without one, the process sends only the requests that the plan of the run lists
- * explicitly.
+ * Here a process "decides" when all of its clients have their answers. The content of the input
+ * value is ignored. A process with an input value runs its clients. A process without an input
+ * value sends only the requests that are listed in the plan of the run.
  *
  * <p>{@link #safety} requires that all replicas apply prefixes of one sequence. That sequence
  * contains every acknowledged command, no command twice, and no command that was not sent. Commands
@@ -293,7 +293,7 @@ public final class LogProgram implements Program {
     void decideIfDone() {
       if (!decided && own.stream().allMatch(Client::isDone)) {
         decided = true;
-        participant.decide().accept(Value.of("that all its clients have answers"));
+        participant.decide().accept(Value.of("every client has received its answers"));
       }
     }
   }
@@ -573,11 +573,11 @@ public final class LogProgram implements Program {
     for (Value command : refused) {
       if (journal().contains(command)) {
         violations.add(
-            "a command was applied although its client was told that it failed: " + command.word());
+            "a command was reported to its client as failed, but was applied: " + command.word());
       }
     }
     if (isSickAmongHealthy(run)) {
-      violations.add("a replica continues although its state differs from the others'");
+      violations.add("a replica failed to stop after its state diverged from the other replicas");
     }
     Linearizability.check(new Exchange(), history)
         .ifPresent(

@@ -50,8 +50,8 @@ import org.remora.sim.explore.Property;
  * @param window the largest number of undecided entries that a leader may have. An entry holds a
  *     batch of commands. In these worlds the leader does not wait for a batch to fill up before it
  *     writes the entry
- * @param messages whether messages between replicas ever arrive. Without them the world is smaller,
- *     and agreement depends on the memories alone anyway
+ * @param messages whether messages between replicas arrive. If false, none arrives, which leaves
+ *     fewer executions to try. In both cases, agreement depends only on the memories
  * @param leads for each process, when it considers itself the leader
  * @param members the initial members; null for all
  * @param client the client that each process runs; it sends requests to the replica of that process

@@ -20,14 +20,15 @@ import org.remora.sim.explore.Report;
  * @param byzantine how many Byzantine processes an algorithm survives although it is designed for
  *     crashes only; null for a Byzantine-tolerant algorithm, where {@code processes} gives that
  *     number
- * @param both the result of testing both bounds at once: in each run, the largest tolerated numbers
- *     of processes and of memories fail; null if such a run violated safety or did not terminate,
- *     or if the algorithm has only one fault bound
- * @param forced a counterexample that shows that the fault bound is needed: processes disagree in a
- *     run with more faults than the bound allows. The algorithm's safeguard against that many
- *     faults is disabled for this run; null if no such run was found, or if the algorithm has no
- *     such safeguard
- * @param common the runs without faults
+ * @param both the evidence that the algorithm survives failures of processes and of memories
+ *     together. In each of its runs, as many processes fail as {@code processes} allows, and as
+ *     many memories as {@code memories} allows. Null if such a run violated safety or did not
+ *     terminate, or if the algorithm has no separate bounds for processes and memories
+ * @param forced a counterexample that shows why the algorithm needs a majority. To tolerate more
+ *     faults, the algorithm would have to accept half as a majority. The counterexample is a run of
+ *     an algorithm changed in that way, in which processes disagree. Null if no such run was found,
+ *     or if the algorithm has no such variant
+ * @param common the reports of runs without faults, with their costs, for systems of several sizes
  * @param explored the result of trying all executions with two processes and at most one memory;
  *     null if that is not done for this algorithm
  */
@@ -271,7 +272,7 @@ public record Measurement(
     private @Nullable Evidence forced(String size, String mutation, String beyond) {
       return lab.breaks(
           check() + size + " --mutation " + mutation,
-          beyond + " and with the algorithm's safeguard against that many faults disabled");
+          beyond + ", with the algorithm changed to accept half as a majority");
     }
 
     List<Laboratory.Agreed> common() {

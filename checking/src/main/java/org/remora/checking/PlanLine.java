@@ -149,7 +149,7 @@ public final class PlanLine {
     boolean ordered = words.containsKey("order");
     if (ordered && !adversarial.equals("0")) {
       throw new BadScenarioException(
-          "order cannot be combined with adversarial: both fields set the order of events");
+          "the fields 'order' and 'adversarial' cannot be combined: both set the order of events");
     }
     line.add(
         "order="

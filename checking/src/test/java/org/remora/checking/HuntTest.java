@@ -171,7 +171,8 @@ class HuntTest {
     assertThatThrownBy(() -> PlanLine.parse(Hunt.of("paxos"), line))
         .isInstanceOf(BadScenarioException.class)
         .hasMessageMatching(
-            "invalid (field of the )?plan: .*|the plan's field \\w+ is (missing|given twice)|order cannot be .*");
+            "invalid (field of the )?plan: .*|the plan's field \\w+ is (missing|given twice)"
+                + "|the fields 'order' and 'adversarial' cannot be .*");
   }
 
   private static Hunt mutant(String algorithm, String mutation) {

@@ -119,7 +119,7 @@ class LogHuntTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "n=2 m=0                       | a log needs memories",
+        "n=2 m=0                       | a log needs at least one memory",
         "n=2 m=1 ring=x                | invalid field of the plan: ring=x",
         "n=2 m=1 ring=1 window=2       | 1 <= window <= ring",
         "n=2 m=1 changes=p1:fly@5      | invalid field of the plan: changes=p1:fly@5",

@@ -6,9 +6,9 @@ import org.remora.crash.Omega;
 import org.remora.memory.ProcessContext;
 
 /**
- * Describes an algorithm for Byzantine faults: its properties and its factory. Each algorithm
- * declares this record in its own class, so adding an algorithm takes only that class and a line in
- * {@link ByzantineAlgorithm}.
+ * Describes an algorithm for Byzantine faults: its properties and its factory. The class of each
+ * algorithm holds one such record as a constant. So a new algorithm needs only its own class and
+ * one line in {@link ByzantineAlgorithm}.
  *
  * @param bounds the faults that the algorithm tolerates
  * @param fast whether the algorithm can decide in two message delays. If so, it runs the fast-path

@@ -24,11 +24,12 @@ import org.remora.memory.Value;
  *   <li>{@code SOME}: the process has restarted, and takes part in no instance.
  *   <li>{@code UNKNOWN}, the default when processes run in separate JVMs: the process first reads
  *       its own registers, which takes one round trip, and takes part if they are empty. A
- *       restarted process can therefore join new instances, but not an instance in which it has
- *       already decided. The read can miss a write from before the restart, if that was the
- *       process's first write in the instance and reached only a minority of the memories. The
- *       restarted process may then contradict that write, like a Byzantine process, and its
- *       decision may differ from the decision of the correct processes.
+ *       restarted process can therefore join new instances, but stays out of an instance in which
+ *       it finds its own earlier writes. If it had decided before the restart, it always finds
+ *       them. Otherwise the read can miss an earlier write, if that was the process's first write
+ *       in the instance and reached only a minority of the memories. The restarted process may then
+ *       contradict that write, like a Byzantine process, and its decision may differ from the
+ *       decision of the correct processes.
  * </ul>
  *
  * <p>A memory that restarts without its contents counts as crashed for good. A process that is
@@ -181,9 +182,9 @@ public enum ByzantineAlgorithm {
     rules.checkBound(instance);
     if (process.processes() != instance.processes()) {
       throw new IllegalArgumentException(
-          "an instance of "
+          "the consensus instance is configured for "
               + instance.processes()
-              + " processes cannot run on a machine of "
+              + " processes, but the group has "
               + process.processes());
     }
     Part part = type.maker().create(process, omega, instance, rules);

@@ -18,7 +18,8 @@ import org.remora.memory.Value;
  * </ul>
  *
  * <p>A participant also serves the other processes before it has proposed and after it has decided,
- * until it is closed. Thread-safe; futures are as in {@link Consensus}.
+ * until it is closed. It is thread-safe. Its futures follow the rules stated in {@link Consensus}:
+ * for example, cancelling a future does not affect the instance.
  */
 public interface ByzantineConsensus extends Consensus, AutoCloseable {
   /**

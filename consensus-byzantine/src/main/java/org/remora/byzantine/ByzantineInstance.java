@@ -12,8 +12,9 @@ import org.remora.memory.ValueWriter;
  * @param number the number of the instance, from 1. It must differ from the numbers of all other
  *     instances on the same {@link org.remora.memory.Machine Machine}, that is, on the same
  *     processes and shared memories. The instance uses 2n+1 consecutive region ids, starting at
- *     (2n+1)·number. An instance for crash faults uses the ids 2·number and 2·number + 1. If both
- *     kinds share the memories, choose numbers whose region ids do not overlap
+ *     (2n+1)·number. Instances of crash-tolerant consensus, which have a class of their own, use
+ *     the ids 2·number and 2·number + 1. If Byzantine and crash-tolerant instances share the
+ *     memories, choose numbers whose region ids do not overlap
  * @param processes n, the number of processes
  * @param faults f, the largest number of Byzantine processes to tolerate
  * @param valueBytes the largest size of a proposed value, in bytes

@@ -22,7 +22,7 @@ import org.remora.memory.WriteOnceRegisters;
  *
  * <p>Processes communicate through registers, each of which is replicated on all shared memories.
  * Each process q writes its own registers Value[q], Proof[q] and Panic[q]. The leader L proposes in
- * an additional register, called Value[L] below. Any process may revoke the leader's permission to
+ * an additional register, called Proposal below. Any process may revoke the leader's permission to
  * write that register.
  *
  * <p>Below, p is the process that runs the step, and ⊥ is the content of an empty register. A write
@@ -30,16 +30,16 @@ import org.remora.memory.WriteOnceRegisters;
  * all n processes.
  *
  * <pre>
- * leader L:  write Value[L] = sign_L(v)
+ * leader L:  write Proposal = sign_L(v)
  *            on nak: panic; on ack: decide v, then act as a follower too
- * follower:  poll Value[L] until it is not ⊥; if it is not validly signed by L: panic
- *            write Value[p] = sign_p(Value[L])
+ * follower:  poll Proposal until it is not ⊥; if it is not validly signed by L: panic
+ *            write Value[p] = sign_p(Proposal)
  *            poll Value[q] of all q until all n registers hold p's value, validly signed
  *            write Proof[p] = the n signed copies
  *            poll Proof[q] of all q until all n proofs are valid, then decide
  *            at every poll: if the timeout has expired, or any q has written Panic[q]: panic
  * panic:     write Panic[p]
- *            on every memory: revoke the leader's right to write, then read Value[L]
+ *            on every memory: revoke the leader's right to write, then read Proposal
  *            wait for a majority of memories
  *            if Value[p] was written: abort with it, and with Proof[p] if that was written
  *            else if one value validly signed by L was read: abort with it

@@ -12,9 +12,10 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 
 /**
- * The base class for one process's side of a Byzantine agreement algorithm. It handles the
- * application's calls. It also holds the process's {@link Report}, and a {@code CompletableFuture}
- * for the decision.
+ * The base class of the Byzantine agreement algorithms. One object runs an algorithm at one
+ * process. This class implements the methods that the application calls, such as {@code propose}
+ * and {@code close}, and holds the future that returns the decision. It also builds the {@link
+ * Report}, which says how the process decided and which other processes it found to be Byzantine.
  */
 abstract class Part implements ByzantineConsensus {
   final ProcessContext process;

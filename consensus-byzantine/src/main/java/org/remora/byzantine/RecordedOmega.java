@@ -5,10 +5,11 @@ import java.util.List;
 import org.remora.crash.Omega;
 
 /**
- * The leader detector (Ω) for an algorithm that other processes replay ({@link ReplayedProcess}).
- * Each change of leader is recorded as an event, so every replay sees the same changes. A Byzantine
- * process may invent such events, and a correct process may get a wrong leader from its Ω. Safety
- * never depends on Ω.
+ * The leader detector (Ω) for a {@link ReplayedProcess}. Other processes check such a process by
+ * replaying it: they run its algorithm again on the events that it has recorded. Each change of
+ * leader is recorded as an event, so every replay sees the same changes. A Byzantine process may
+ * invent such events, and a correct process may get a wrong leader from its Ω. Safety never depends
+ * on Ω.
  */
 final class RecordedOmega implements Omega {
   private final List<Runnable> listeners = new ArrayList<>();

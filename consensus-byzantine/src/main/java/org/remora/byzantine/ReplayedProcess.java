@@ -18,8 +18,8 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 
 /**
- * A process that runs a message-passing algorithm as a deterministic state machine. Events are its
- * only input, and messages and timers its only output. So any process can replay the events that a
+ * A process that runs a message-passing algorithm as a deterministic state machine. Its only inputs
+ * are events. Its only outputs are messages and timers. So any process can replay the events that a
  * process p reports, and check that the algorithm produces exactly the messages that p sent.
  *
  * <p>The clock always shows 0, and the source of randomness always gives the same result. That is

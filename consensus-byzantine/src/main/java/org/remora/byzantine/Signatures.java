@@ -8,10 +8,10 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * Makes and verifies one process's signatures over {@link Statement}s in one consensus instance.
- * The process polls the shared memories, and so reads the same signatures again and again.
- * Verification results are therefore cached. The cache is bounded: invalid signatures can evict
- * entries, but that only costs time.
+ * Signs {@link Statement}s for one process in one consensus instance, and verifies the signatures
+ * that this process reads. The process polls the shared memories, and so reads the same signatures
+ * again and again. Verification results are therefore cached. The cache is bounded: invalid
+ * signatures can evict entries, but that only costs time.
  */
 public final class Signatures {
   private static final int REMEMBERED_MAX = 2048;

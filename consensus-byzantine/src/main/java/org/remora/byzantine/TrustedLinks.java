@@ -12,8 +12,8 @@ import org.remora.memory.Value;
 
 /**
  * Message links between processes, over which a Byzantine process can do no more than crash, be
- * slow, or choose its input and its timing. The papers call their operations T-send and T-receive
- * [CJKR12; ABGMZ19, section 4.1].
+ * slow, or choose its input and its timing. In the papers, the two operations of these links are
+ * called T-send and T-receive [CJKR12; ABGMZ19, section 4.1].
  *
  * <p>A process sends the messages of its protocol by broadcast. One broadcast may bundle messages
  * for several processes. It also reports the sender's events since the sender's last broadcast,
@@ -39,8 +39,9 @@ import org.remora.memory.Value;
  * <p><b>Memory use is bounded.</b> Once a sender is found Byzantine, its messages are dropped, as
  * if it had crashed. At most one message per sender waits to be accepted, and the sender's next
  * message is not read meanwhile. For the replay, every receiver also stores the messages addressed
- * to each process, until that process reports them as received. The instance's limit on messages
- * bounds their number. Used on the event loop only.
+ * to each process, until that process reports them as received. Their number is bounded, because a
+ * process may broadcast only a limited number of messages in one consensus instance. Used on the
+ * event loop only.
  */
 final class TrustedLinks {
   private final ProcessContext process;

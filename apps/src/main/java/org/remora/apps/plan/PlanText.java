@@ -44,7 +44,7 @@ final class PlanText {
     int n = plan.graph().nodes();
     line(
         out,
-        "%d nodes, %s, at most %d of them per node",
+        "%d nodes and %s; the most links at one node: %d",
         n,
         count(plan.graph().edges(), "link"),
         plan.graph().maxDegree());
@@ -54,9 +54,9 @@ final class PlanText {
     } else {
       line(
           out,
-          "survives   any %s (a fraction of %.3f of the nodes), as proved by the method '%s'%s",
+          "survives   any %s (%.1f%% of the nodes), as proved by the method '%s'%s",
           crashes(t.certified()),
-          t.certified() / (double) n,
+          100.0 * t.certified() / n,
           t.certifiedBy().text(),
           chance(plan.assessment().certificates(), t.certifiedBy()));
     }
@@ -67,10 +67,10 @@ final class PlanText {
     if (t.impossible() < n) {
       line(
           out,
-          "no algorithm survives every set of %s: the survivors could be either of two groups of"
-              + " size %d that share no memory",
+          "no algorithm can always survive %s: there are two groups of %s with no shared memory"
+              + " between them, so neither group can tell whether the other has crashed",
           crashes(t.impossible()),
-          n - t.impossible());
+          count(n - t.impossible(), "node"));
     }
     line(out, "no graph of this degree survives more than %d crashes", t.universal());
     List<String> all = new ArrayList<>();
@@ -88,18 +88,20 @@ final class PlanText {
         s.lambda());
     ZoneReport zones = plan.zoneReport();
     if (zones != null) {
+      line(out, "zones      the plan has %s within a zone", count(zones.innerEdges(), "link"));
       line(
           out,
-          "zones      consensus survives the loss of all processes in any %s%s; the plan has %s"
-              + " within a zone; a node has at most %s in any one other zone (%d if spread"
-              + " evenly)",
+          "           a node has at most %s in any one other zone; spreading the neighbours evenly"
+              + " over the zones would give %d",
+          count(zones.neighboursInOneZoneMax(), "neighbour"),
+          zones.neighboursInOneZoneIdeal());
+      line(
+          out,
+          "           consensus survives the loss of all processes in any %s%s",
           count(zones.lossesSurvived(), "zone"),
           zones.lossesFatal() > 0
               ? ", but some set of " + count(zones.lossesFatal(), "lost zone") + " stops it"
-              : "",
-          count(zones.innerEdges(), "link"),
-          count(zones.neighboursInOneZoneMax(), "neighbour"),
-          zones.neighboursInOneZoneIdeal());
+              : "");
     }
     if (plan.zones() != null) {
       OutageReport outages = OutageReport.ofZones(plan.graph(), plan.zones());
@@ -122,17 +124,17 @@ final class PlanText {
     boolean[] stuck = stuck(plan);
     List<String> survivors = names(plan, stuck, true);
     if (survivors.isEmpty()) {
-      line(out, "the only known set of crashes that stops consensus is that of all nodes");
+      line(out, "consensus is only known to stop if all nodes crash");
       return;
     }
     line(
         out,
-        "consensus is stopped by one particular set of %s: %s are only %d of %d nodes, not a"
-            + " majority",
+        "in the worst case, %s can stop consensus: %s are then only %d of %d nodes, which is not"
+            + " a majority",
         crashes(plan.tolerance().refuted()),
         survivors.size() == 1
-            ? "1 survivor and its neighbours"
-            : survivors.size() + " survivors and their neighbours",
+            ? "the only surviving node and its neighbours"
+            : "the " + survivors.size() + " surviving nodes and their neighbours",
         reached(plan, stuck),
         n);
     line(out, "           stuck:   %s", some(survivors));
@@ -146,14 +148,14 @@ final class PlanText {
     }
     line(
         out,
-        "to survive any %s, add %s%s (proved by the method '%s'); %s",
+        "to survive any %s, add %s%s; the method '%s' proves that this is enough; %s",
         crashes(reinforcement.tolerance()),
         links.size() == 1 ? "the link " : links.size() + " links: ",
         String.join(", ", links),
         reinforcement.certifiedBy().text(),
         reinforcement.fewest()
-            ? "no smaller set of new links achieves that"
-            : "a smaller set of new links may achieve that too");
+            ? "fewer new links would not be enough"
+            : "fewer new links might also be enough");
   }
 
   private static boolean[] stuck(Plan plan) {

@@ -49,8 +49,8 @@ final class PlanVerifyCommand extends PlanTask {
       paramLabel = "S",
       defaultValue = "600",
       description =
-          "Time limit for checking the exact crash tolerance that the plan claims. After S"
-              + " seconds, that claim counts as not confirmed (default 600).")
+          "Time limit in seconds (default 600) for checking the exact crash tolerance that the"
+              + " plan claims. If the time runs out, the claim counts as not confirmed.")
   private int exactSeconds;
 
   @Override

@@ -105,7 +105,7 @@ class AgreeByzantineTest {
           --byzantine 4:silent   | --byzantine must be a number from 1 to 3, not 4
           --byzantine 1:nice     | --byzantine: unknown behaviour nice; known: silent, flood
           --byzantine 1:silent --byzantine 1:flood | --byzantine: process 1 is given twice
-          --byzantine 1:silent --crash-process 2@1 | fast-and-robust needs n >= 2f+1 processes: with 2 of 3 faulty no majority
+          --byzantine 1:silent --crash-process 2@1 | fast-and-robust needs n >= 2f+1 processes to tolerate f faults: if 2 of 3 processes are faulty, the remaining processes are not a majority
           --priorities 1         | --priorities applies only to preferential-paxos, not to fast-and-robust
           --processes 26         | --processes must be a number from 1 to 25, not 26
           """)

@@ -63,11 +63,11 @@ class AgreeErrorsTest {
           agree --algorithm disk-paxos --crash-memory 9@1 | --crash-memory 9@1: there are memories 1 to 3 only
           agree --algorithm paxos --crash-process 1@1 --crash-process 1@2 | --crash-process: process 1 crashes twice
           agree --algorithm disk-paxos --crash-memory 2@1 --crash-memory 2@1 | --crash-memory: memory 2 crashes twice
-          agree --algorithm paxos --crash-process 1@1 --crash-process 2@9 | paxos needs n >= 2f+1 processes: with 2 of 3 crashed no majority is left to answer
-          agree --algorithm paxos --processes 1 --crash-process 1@1 | paxos needs n >= 2f+1 processes: with 1 of 1 crashed nobody is left to decide
-          agree --algorithm disk-paxos --processes 1 --crash-process 1@1 | disk-paxos needs n >= f+1 processes: with 1 of 1 crashed nobody is left to decide
-          agree --algorithm protected-memory-paxos --processes 2 --crash-process 1@1 --crash-process 2@0 | protected-memory-paxos needs n >= f+1 processes: with 2 of 2 crashed nobody is left to decide
-          agree --algorithm aligned-paxos --processes 1 --crash-process 1@1 | aligned-paxos needs n >= f+1 processes: with 1 of 1 crashed nobody is left to decide
+          agree --algorithm paxos --crash-process 1@1 --crash-process 2@9 | paxos needs n >= 2f+1 processes to tolerate f faults: if 2 of 3 processes crash, the remaining processes are not a majority
+          agree --algorithm paxos --processes 1 --crash-process 1@1 | paxos needs n >= 2f+1 processes to tolerate f faults: if 1 of 1 processes crash, no process is left to decide
+          agree --algorithm disk-paxos --processes 1 --crash-process 1@1 | disk-paxos needs n >= f+1 processes to tolerate f faults: if 1 of 1 processes crash, no process is left to decide
+          agree --algorithm protected-memory-paxos --processes 2 --crash-process 1@1 --crash-process 2@0 | protected-memory-paxos needs n >= f+1 processes to tolerate f faults: if 2 of 2 processes crash, no process is left to decide
+          agree --algorithm aligned-paxos --processes 1 --crash-process 1@1 | aligned-paxos needs n >= f+1 processes to tolerate f faults: if 1 of 1 processes crash, no process is left to decide
           agree --algorithm aligned-paxos --byzantine 1:silent | --byzantine: aligned-paxos tolerates crashes only, so no process can be Byzantine
           agree --algorithm paxos --seed x       | --seed must be a 64-bit integer, not x
           agree --algorithm paxos --seed 9223372036854775808 | --seed must be a 64-bit integer, not 9223372036854775808

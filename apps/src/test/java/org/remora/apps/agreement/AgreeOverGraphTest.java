@@ -70,9 +70,9 @@ class AgreeOverGraphTest {
     assertThat(ran.code()).isEqualTo(1);
     assertThat(ran.out())
         .contains(
-            "decision   none: hybrid-ben-or needs live processes that form a majority together with"
-                + " their graph neighbours: 1 of 5 processes can act, and with their neighbours"
-                + " they are 2\n");
+            "decision   none: hybrid-ben-or needs the working processes plus their graph"
+                + " neighbours to be a majority, but only 1 of 5 processes can work (2 with their"
+                + " neighbours)\n");
   }
 
   @Test
@@ -81,7 +81,7 @@ class AgreeOverGraphTest {
     Ran ran = agree("--graph", path, "--crash-memory", "2@0", "--crash-memory", "4@0");
     assertThat(ran.code()).isEqualTo(1);
     assertThat(ran.out())
-        .contains("0 of 5 processes can act, and with their neighbours they are 0\n");
+        .contains("only 0 of 5 processes can work (0 with their neighbours)\n");
   }
 
   @Test
@@ -151,8 +151,8 @@ class AgreeOverGraphTest {
         .isEqualTo("remora agree: --coin must be 'shared' or 'local', not euro\n");
     assertThat(agree("--processes", "1", "--crash-process", "1@0").err())
         .isEqualTo(
-            "remora agree: hybrid-ben-or needs n >= f+1 processes: with 1 of 1 crashed nobody is"
-                + " left to decide\n");
+            "remora agree: hybrid-ben-or needs n >= f+1 processes to tolerate f faults: if 1 of 1"
+                + " processes crash, no process is left to decide\n");
     Ran other = Ran.of("agree", "--algorithm", "paxos", "--graph", path);
     assertThat(other.code()).isEqualTo(2);
     assertThat(other.err())

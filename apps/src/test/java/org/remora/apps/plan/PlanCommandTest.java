@@ -77,7 +77,7 @@ class PlanCommandTest {
                 "--picture",
                 file("a.svg")))
         .isZero();
-    assertThat(out).contains("0 links within a zone", "at most 6 of them per node");
+    assertThat(out).contains("0 links within a zone", "the most links at one node: 6");
     assertThat(Files.readString(folder.resolve("a.svg"))).startsWith("<svg");
     assertThat(remora("plan", "--graph", file("a.dot"))).isZero();
     assertThat(out).contains("0 links within a zone");
@@ -110,8 +110,12 @@ class PlanCommandTest {
     Files.writeString(folder.resolve("a.csv"), "node_a,node_b\na,b\nb,c\nc,d\nd,e\n");
     assertThat(remora("plan", "--graph", file("a.csv"), "--picture", file("a.svg"))).isZero();
     assertThat(out)
-        .contains("set of 4 crashes: 1 survivor and its neighbours are only 2 of 5 nodes")
-        .contains("to survive any 4 crashes, add the link a - e (proved by the method 'exact')")
+        .contains(
+            "4 crashes can stop consensus: the only surviving node and its neighbours are then"
+                + " only 2 of 5 nodes")
+        .contains(
+            "to survive any 4 crashes, add the link a - e; the method 'exact' proves that this is"
+                + " enough")
         .contains("note: 2 nodes have fewer than 2 links\n");
     assertThat(Files.readString(folder.resolve("a.svg"))).contains("add these links");
     assertThat(remora("plan", "--graph", file("a.csv"), "--json")).isZero();

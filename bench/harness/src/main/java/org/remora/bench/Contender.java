@@ -37,7 +37,7 @@ public record Contender(
     return List.of(
         ofOwn(
             "floor: hand-off",
-            "between two threads, without replication",
+            "one thread passes the command to another, without replication",
             HandOffFloor.class,
             Map.of()),
         ofOwn("floor: TCP echo", "blocking sockets on loopback", EchoFloor.class, Map.of()));

@@ -14,16 +14,20 @@ import java.util.Map;
  */
 public enum Peer {
   /** MicroRaft. */
-  MICRORAFT("MicroRaft", "MicroRaft", "objects passed within one JVM; measured at the leader"),
+  MICRORAFT(
+      "MicroRaft", "MicroRaft", "messages are passed in one JVM; latency measured at the leader"),
   /** JGroups-raft. */
-  JGROUPS_RAFT("JGroups-raft", "JGroupsRaft", "TCP, in-memory log; measured at the leader"),
+  JGROUPS_RAFT(
+      "JGroups-raft", "JGroupsRaft", "TCP, in-memory log; latency measured at the leader"),
   /** Aeron Cluster. */
   AERON_CLUSTER(
-      "Aeron Cluster", "AeronCluster", "replicas and client over UDP; idle threads yield the CPU"),
+      "Aeron Cluster",
+      "AeronCluster",
+      "replicas and client communicate over UDP; idle threads yield the CPU"),
   /** SOFAJRaft. */
-  SOFAJRAFT("SOFAJRaft", "SofaJRaft", "TCP, RocksDB without fsync; measured at the leader"),
+  SOFAJRAFT("SOFAJRaft", "SofaJRaft", "TCP, RocksDB without fsync; latency measured at the leader"),
   /** Apache Ratis. */
-  RATIS("Apache Ratis", "Ratis", "TCP (Netty), in-memory log; measured at the leader");
+  RATIS("Apache Ratis", "Ratis", "TCP (Netty), in-memory log; latency measured at the leader");
 
   /** JDK packages that some of the peers access by reflection. */
   private static final List<String> OPENS =

@@ -56,7 +56,7 @@ public final class ByzantineSubject implements Subject {
   private static final int MEMORIES = 3;
 
   /** The key of the trusted counters. */
-  private static final Value KEY = Value.of("key of the counters");
+  private static final Value KEY = Value.of("secret key of the trusted counters");
 
   private static final long WAIT_NANOS = 1_000_000;
 
@@ -92,7 +92,7 @@ public final class ByzantineSubject implements Subject {
   private static Contender contender(String title, Way way, String option, Enum<?> value) {
     return Contender.ofOwn(
         way == Way.LOCAL ? title : title + ", " + Names.of(way),
-        "all in one JVM; measured at a client that waits for two equal answers",
+        "all in one JVM; latency measured at a client that waits for two matching replies",
         ByzantineSubject.class,
         Map.of(option, value.name(), WAY, way.name()));
   }

@@ -23,7 +23,7 @@ public final class LogSubjects {
       case LOCAL ->
           Contender.ofOwn(
               "Remora, local",
-              "memories in the same JVM; measured at the leader",
+              "memories in the same JVM; latency measured at the leader",
               LocalLogSubject.class,
               Map.of());
       case UNIX -> socket("Remora, Unix", "unix");
@@ -34,7 +34,7 @@ public final class LogSubjects {
   private static Contender socket(String name, String way) {
     return Contender.ofOwn(
         name,
-        "each memory in its own JVM; measured at the leader",
+        "each memory in its own JVM; latency measured at the leader",
         SocketLogSubject.class,
         Map.of(SocketLogSubject.TRANSPORT, way));
   }

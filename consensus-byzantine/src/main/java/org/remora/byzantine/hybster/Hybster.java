@@ -15,9 +15,9 @@ import org.remora.memory.ValueWriter;
 /**
  * A log replicated by the Hybster protocol. It uses message passing only. Each replica has a {@link
  * TrustedCounter}, which certifies the replica's messages and never uses a counter value twice. As
- * long as no attacker controls a counter, the log tolerates f Byzantine replicas of n ≥ 2f + 1.
- * This log is made to be compared with a {@link ByzantineLog}: state machines, clients and settings
- * are the same.
+ * long as no attacker controls a counter, the log tolerates f Byzantine replicas out of n ≥ 2f + 1.
+ * This log is a baseline for comparison with {@link ByzantineLog}: both use the same state
+ * machines, clients and settings.
  *
  * <p>A replica that restarts without its state fetches the state from the others. Its counter must
  * keep its value across the restart. The replica counts as one of the f faulty replicas until a

@@ -15,14 +15,18 @@ import org.remora.memory.ValueWriter;
 
 /**
  * The message of a process that leaves a view (a period with one leader). It lists every batch that
- * the process may have helped to commit. An unbroken chain of certificates from the process's
- * {@link TrustedCounter} proves that no batch is left out.
+ * the process may have helped to commit.
+ *
+ * <p>The process's {@link TrustedCounter} issues a certificate for each proposal, vote and view
+ * change of the process. Each certificate names the counter's previous value, so the certificates
+ * form a chain in which any gap is visible. An unbroken chain proves that no batch is left out.
  *
  * @param content the encoded {@link Content}: those batches, and the stable checkpoint of the
  *     process. It stays the same until the process joins a later view
- * @param chain every certificate that the counter has made since the process left the last view in
- *     which it took part. If the views after that one never began, the chain spans several view
- *     changes. The last certificate is for this view change
+ * @param chain all certificates that the counter has issued since the process left its last working
+ *     view. A view change can fail, and the process then tries the next view. In that case the
+ *     chain also holds the certificates of the failed attempts. The last certificate is for this
+ *     view change
  */
 record ViewChange(Value content, List<Link> chain) {
   /** The purpose of a certificate. */

@@ -95,7 +95,7 @@ public final class KeyFiles {
 
   private static byte[] decode(Path file, String label) throws IOException {
     if (Files.size(file) > FILE_BYTES_MAX) {
-      throw new IOException(file + ": too long for a key");
+      throw new IOException(file + ": the file is too large to be a key file");
     }
     List<String> lines =
         Files.readString(file, StandardCharsets.ISO_8859_1).lines().map(String::strip).toList();

@@ -110,7 +110,8 @@ class ByzantineExplorationTest {
     assertThat(report.violation()).isEmpty();
     assertThat(report.neverSeen())
         .doesNotContain(
-            "a process aborts the fast path", "one process aborts with A and another with B");
+            "a process aborts the fast path",
+            "two processes abort the fast path with different values");
     // Cut off at a depth, it is not the same to the state: see Explorer.
     assertThat(report.states()).isCloseTo(states, withPercentage(0.01));
   }
@@ -134,7 +135,7 @@ class ByzantineExplorationTest {
   void aBelievedPriorityIsFound() {
     isFound(
         new LinksWorld(1, Mutation.BELIEVE_PRIORITY).preference(),
-        "the rule that a proposal's priority counts only with evidence");
+        "the rule that no process adopts a proposal that claims a priority without proof");
   }
 
   @Test
@@ -154,7 +155,7 @@ class ByzantineExplorationTest {
   void aBrokenRevocationIsFound(Mutation mutation) {
     isFound(
         cheapQuorum(2, 1, 0, mutation),
-        "the rule that processes abort only with the decided value");
+        "the rule that once a value is decided, every abort reports that value");
   }
 
   /** Nobody can revoke: then nobody aborts, and what the leader decided stands. */
@@ -165,14 +166,15 @@ class ByzantineExplorationTest {
     assertThat(report.exhausted()).isTrue();
     assertThat(report.neverSeen())
         .containsExactly(
-            "a process aborts the fast path", "one process decides and another aborts");
+            "a process aborts the fast path",
+            "one process decides on the fast path while another aborts");
   }
 
   @Test
   void countingRefusalsIsFound() {
     isFound(
         new CheapQuorumWorld(2, 1, 0, Mutation.COUNT_REFUSALS).refusing().explorer(),
-        "the rule that processes abort only with the decided value");
+        "the rule that once a value is decided, every abort reports that value");
   }
 
   /** Signatures from an earlier run are worth nothing. */
@@ -192,7 +194,7 @@ class ByzantineExplorationTest {
   void aDecidedProcessThatStopsServingIsFound() {
     isFound(
         new CheapQuorumWorld(2, 1, 0, Mutation.STOP_SERVING).serving().explorer(),
-        "the rule that all correct processes abort if one does (even after deciding)");
+        "the rule that if one correct process aborts, all do, even those that have decided");
   }
 
   /** Three processes, of which the leader is Byzantine. */
@@ -200,7 +202,7 @@ class ByzantineExplorationTest {
   void unanimityOfAllButOneIsFound() {
     isFound(
         cheapQuorum(3, 1, 1, Mutation.UNANIMITY_OF_ALL_BUT_ONE),
-        "the rule that processes abort only with the decided value");
+        "the rule that once a value is decided, every abort reports that value");
   }
 
   /** The lower bound: no consensus over static permissions is 2-deciding [ABGMZ19, section 6]. */
@@ -208,7 +210,7 @@ class ByzantineExplorationTest {
   void aMemoryThatIgnoresPermissionsIsFound() {
     isFound(
         cheapQuorum(2, 1, 0, null).enforcement(RegionTable.Enforcement.IGNORED),
-        "the rule that processes abort only with the decided value");
+        "the rule that once a value is decided, every abort reports that value");
   }
 
   private static BroadcastWorld broadcast(int processes, int faults, @Nullable Mutation mutation) {
