@@ -35,11 +35,11 @@ import org.remora.memory.Value;
  *     when a majority of all agents has accepted, decide current
  * </pre>
  *
- * <p>Two majorities share an agent. If that agent is a process, its acceptor keeps the promise. If
- * it is a memory, a rival must take the write permission there before it reads. So either p's write
- * of phase 2 came first and the rival reads it, or that write gets a nak. {@link
- * ProtectedMemoryPaxos} has the full proof. Proposal numbers are unique across both kinds of
- * agents.
+ * <p>Two majorities share an agent. If that agent is a process, the usual Paxos argument applies:
+ * after a prepare, the process rejects all lower proposal numbers. If the agent is a memory, a
+ * rival proposer must take the write permission there before it reads. So either p's write of phase
+ * 2 came first and the rival reads it, or that write gets a nak. {@link ProtectedMemoryPaxos} has
+ * the full proof. Proposal numbers are unique across both kinds of agents.
  */
 final class AlignedPaxos extends SingleDecree {
   /** Processes and memories vote alike. */

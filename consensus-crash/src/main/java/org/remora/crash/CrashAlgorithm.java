@@ -32,11 +32,12 @@ import org.remora.memory.Region;
  * whether it has taken part before. It votes only when a majority, itself included, has answered,
  * and it waits up to 3 seconds for the rest.
  *
- * <p>Without the file, a process misses its own restart only if every agent that knew it before the
- * restart is silent for those 3 seconds or has restarted too. Two values may then be decided. In
- * Paxos this needs a majority of the processes to be restarted or silent; in Aligned Paxos one
- * silent process can be enough. The process cannot simply refuse to vote: to it, such a restart
- * looks like a first start with a minority down, where it must vote.
+ * <p>Without the file, a process may fail to detect that it has restarted. That happens only if
+ * every agent that knew it before the restart is silent for those 3 seconds or has restarted too.
+ * Two values may then be decided. In Paxos this needs a majority of the processes to be restarted
+ * or silent; in Aligned Paxos one silent process can be enough. The process cannot simply refuse to
+ * vote. It cannot tell such a restart from a first start while a minority is down, and in that case
+ * its vote is needed.
  *
  * <p>A memory that restarts without its contents counts as crashed for good. A process that is
  * started afterwards cannot detect the loss, and must not join the instance. If the memory's host

@@ -37,11 +37,12 @@ import org.slf4j.LoggerFactory;
  * process clears the flag, all detectors, including its own, count it as alive only once its score
  * has risen again.
  *
- * <p>If an interval called the calm time is set ({@link Settings#calm}), the detector adapts to the
- * load. It then keeps a timeout for each monitored process ({@link #patience}). The timeout sets
- * how fast that process's score falls: from the maximum, the score reaches the lower threshold once
- * the counter has stood still for the timeout. Below, a pause is a time in which a counter stands
- * still.
+ * <p>The detector can adapt to the load. It then keeps a timeout for each monitored process ({@link
+ * #patience}). The timeout sets how fast that process's score falls: from the maximum, the score
+ * reaches the lower threshold once the counter has stood still for the timeout. A time in which a
+ * counter stands still is called a <em>pause</em>. Long pauses raise the timeout. After an interval
+ * without long pauses, the timeout falls again. That interval is called the <em>calm time</em>, and
+ * setting it ({@link Settings#calm}) turns the adaptation on. The rules are:
  *
  * <ul>
  *   <li>The shortest timeout, in periods, is the highest score minus the lower threshold. The
@@ -51,9 +52,10 @@ import org.slf4j.LoggerFactory;
  *   <li>When a live process has paused, its timeout grows to twice the length of the pause, but at
  *       most to twice its previous value. If this process's own timer fires late, that counts as a
  *       pause of all others too, because they often run on the same computer.
- *   <li>Each time the calm time has passed, the timeout halves. But it does not fall below twice
- *       the longest pause in that time. Each false suspicion of a process doubles its calm time, at
- *       most {@value #MISTAKES_MAX} times.
+ *   <li>Each time a calm time passes in which the timeout has not grown, the timeout halves. But it
+ *       does not fall below twice the longest pause in that time.
+ *   <li>Each monitored process has its own calm time, which starts at the configured value. It
+ *       doubles with each false suspicion of that process, at most {@value #MISTAKES_MAX} times.
  * </ul>
  *
  * <p>So there are few false suspicions on a busy machine, and on an idle machine a silent process
@@ -62,8 +64,8 @@ import org.slf4j.LoggerFactory;
  * Otherwise two processes that both believe they lead would replace each other without end.
  *
  * <p>Some backends also report when a process's message connection breaks ({@link Links#onBreak}).
- * After such a break a process is suspected once its counter was still for {@value #STILL_AT_BREAK}
- * periods, whatever its timeout.
+ * After such a break a process is suspected once its counter has not changed for {@value
+ * #STILL_AT_BREAK} periods, whatever its timeout.
  *
  * <p>Algorithms that tolerate the loss of all memories, or use no memories, send the counters by
  * message too. In each period, a process sends one write and one read to each memory, and one
@@ -248,7 +250,7 @@ public final class HeartbeatOmega implements Omega {
     long millis = (calmerPeriodNanos + 999_999) / 1_000_000;
     LOG.warn(
         "process {}: the leader changed {} times in a minute, though no process had crashed:"
-            + " use heartbeat-micros of {} or more on this machine",
+            + " set heartbeat-micros to at least {} on this machine",
         process.self(),
         often,
         1_000 * millis);

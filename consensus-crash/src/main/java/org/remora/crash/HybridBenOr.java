@@ -50,7 +50,7 @@ import org.remora.memory.Value;
  *
  * <p>Values. The paper's algorithm is binary; this implementation agrees on arbitrary bytes. A
  * consensus object holds only a 64-bit word. So an estimate holds an <i>id</i> in place of a value:
- * the id of the process that proposed the value. Estimates are compared by the values that their
+ * the id of the process whose input is that value. Estimates are compared by the values that their
  * ids stand for. Before a process proposes an id to an object in q's memory, it writes the id's
  * value to the register VALUES[q][id]. So every process that learns the id there also finds the
  * value. Several processes may write that register, but all write the same value. When a sender
@@ -74,8 +74,8 @@ import org.remora.memory.Value;
  * <p>If the backend cannot tell whether process p has run before ({@link
  * ProcessContext#earlierRuns}), p reads VALUES[q][p] for all q in N[p] when it joins. A register
  * that is not empty proves a restart. Otherwise p writes a placeholder to all these registers, and
- * only then takes part. No process mistakes the placeholder for the value of id p, because that
- * value overwrites the placeholder before the id is proposed in that memory.
+ * only then takes part. The placeholder is never mistaken for p's input: a process overwrites it
+ * with that input before it proposes id p to an object in the same memory.
  */
 final class HybridBenOr implements Consensus {
   /** One live process can suffice, and no memory may crash. The graph sets the exact bound. */

@@ -13,13 +13,13 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * Holds the parameters that all processes of one Hybrid Ben-Or instance share, and installs the
- * instance on a backend ({@link Machine}). There is one memory per process: memory q belongs to
- * process q.
+ * Holds the parameters that all processes of one Hybrid Ben-Or instance share. This class is
+ * immutable. It can define the instance's regions on a backend ({@link Machine}), and start the
+ * algorithm at each process. There is one memory per process: memory q belongs to process q.
  *
  * <p>Every memory holds two regions, open only to its process and that process's neighbours. One
  * region has a register per process, for the bytes of that process's proposal. The other region
- * holds the {@link ConsensusObjects}. Immutable.
+ * holds the {@link ConsensusObjects}.
  */
 public final class HybridInstance {
   /** The default number of rounds for which the memories hold consensus objects. */
@@ -49,8 +49,8 @@ public final class HybridInstance {
       long registers = 2L * rounds * objects.registers(members);
       if (rounds < 1 || registers > Integer.MAX_VALUE) {
         throw new IllegalArgumentException(
-            "the number of rounds must be positive, and small enough that their "
-                + "registers fit in one region; got "
+            "the number of rounds must be positive, and small enough that the registers for all"
+                + " rounds fit in one region; got "
                 + rounds
                 + " rounds, for a memory that "
                 + members
@@ -252,9 +252,9 @@ public final class HybridInstance {
               refused,
               () ->
                   failed.accept(
-                      "the randomised consensus among the processes that share a memory reached its"
-                          + " fixed limit of attempts without a decision."
-                          + " ConsensusObjects.COMPARE_AND_SWAP has no such limit"));
+                      "the processes that share a memory did not agree within the attempt limit of"
+                          + " randomised consensus; use ConsensusObjects.COMPARE_AND_SWAP, which"
+                          + " has no such limit"));
     };
   }
 }

@@ -8,10 +8,10 @@ import java.util.Map;
 import org.remora.memory.Value;
 
 /**
- * The proposed values that one process of {@link HybridBenOr} knows, by the id of their proposer. A
- * vote names a value by that id. Several processes may propose the same value, so the ids are
- * grouped into equivalence classes, one for each distinct value. Two votes are equal if their ids
- * are in the same class. The classes are numbered from 1, in the order in which their values
+ * Maps proposer ids to the proposed values that one process of {@link HybridBenOr} has learned. A
+ * vote names a value by its proposer's id. Several processes may propose the same value, so the ids
+ * are grouped into equivalence classes, one for each distinct value. Two votes are equal if their
+ * ids are in the same class. The classes are numbered from 1, in the order in which their values
  * arrive. Id 0 has class 0 and stands for the vote "?", which means that no value had a majority.
  */
 final class KnownValues {

@@ -15,22 +15,22 @@ import org.remora.memory.Value;
 /**
  * Keeps this process's Paxos state at every memory, so that the values it has accepted survive its
  * restarts. That state is a {@link Slot}: the promised proposal number and the accepted value. A
- * slot is stored in two registers, which are written alternately. A run lasts from one start of the
- * process to its end.
+ * slot is stored in two registers, which are written alternately.
  *
- * <p>An earlier run may have decided a value without telling any other process. Then only this
- * process's own slots hold the value, at a majority of the memories. So if the process might have
- * restarted, it reads its own registers at a memory before it writes there ({@link #recall}). A
- * memory that has served one operation of a new run rejects all operations of earlier runs. So the
- * contents read are final. Three rules follow:
+ * <p>The time from one start of the process to its end is called a <em>run</em>. An earlier run may
+ * have decided a value without telling any other process. Then only this process's own slots hold
+ * the value, at a majority of the memories. So if the process might have restarted, it reads its
+ * own registers at a memory before it writes there ({@link #recall}). A memory that has served one
+ * operation of a new run rejects all operations of earlier runs. So the contents read are final.
+ * Three rules follow:
  *
  * <ul>
  *   <li>The next write does not go to the register with the newest content: if the write were
  *       interrupted halfway, that content would be lost.
- *   <li>Each promise that the current run writes to a memory also carries the value that earlier
- *       runs accepted at that memory. But the current run may drop a value that it accepted itself
- *       in an abandoned attempt. Such a value was not decided, because only the current run could
- *       have counted the acknowledgements.
+ *   <li>When the current run writes a promise to a memory, it must preserve the value that earlier
+ *       runs accepted there. So it writes that value again, together with the promise. It need not
+ *       preserve a value from one of its own abandoned attempts. Only the current run could have
+ *       counted that attempt's acknowledgements and decided the value, and it did not.
  *   <li>The proposal numbers of earlier runs are not used again, see {@link SafetyRules#isUsed}.
  * </ul>
  */

@@ -41,7 +41,8 @@ sealed interface LearningMessage {
     return switch (kind) {
       case 1 -> new Decided(value);
       case 2 -> new Ask(value);
-      default -> throw new MalformedValueException("unknown kind of learning message: " + kind);
+      default ->
+          throw new MalformedValueException("unknown kind of message about a decision: " + kind);
     };
   }
 }

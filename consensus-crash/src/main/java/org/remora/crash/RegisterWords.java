@@ -12,12 +12,14 @@ import org.remora.memory.Value;
 /**
  * A wait-free consensus object from registers alone, for memories without compare-and-swap. It is
  * randomised, because no deterministic solution exists. It runs in rounds, called turns here to
- * tell them from the rounds of Hybrid Ben-Or. Each turn uses a conciliator [Chor, Israeli, Li 1994;
- * Aspnes, <i>A modular approach to shared-memory consensus</i>, 2012] and an adopt-commit object
- * [Gafni 1998], each with fresh registers, among the m processes that share the memory (the
- * members). The conciliator tries to give all members the same value, through a register C that is
- * empty (⊥) at first. The adopt-commit object checks whether that succeeded, through two arrays A
- * and B with a register per member.
+ * tell them from the rounds of Hybrid Ben-Or. The m processes that share the memory are called its
+ * members.
+ *
+ * <p>Each turn has two steps, both with fresh registers. First, a conciliator tries to give all
+ * members the same value, through a register C that is empty (⊥) at first [Chor, Israeli, Li 1994;
+ * Aspnes, <i>A modular approach to shared-memory consensus</i>, 2012]. Then an adopt-commit object
+ * checks whether that succeeded, through two arrays A and B with a register per member [Gafni
+ * 1998].
  *
  * <pre>
  * member i proposes v:

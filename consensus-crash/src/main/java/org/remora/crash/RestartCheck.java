@@ -16,11 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out whether an earlier run of this process took part in an instance of Paxos or Aligned
- * Paxos. It is used where the backend cannot tell whether there were earlier runs. A run lasts from
- * one start of a process to its end. The agents are the voters: the processes and, in Aligned
- * Paxos, the memories. A quorum is a majority of the agents. In Aligned Paxos each process has a
- * slot at every memory, which it writes when it proposes.
+ * Finds out whether this process took part in an instance of Paxos or Aligned Paxos before a
+ * restart. Each life of a process, from its start to its end, is called a <em>run</em>. The check
+ * is used where the backend cannot tell whether there were earlier runs. The agents are the voters:
+ * the processes and, in Aligned Paxos, the memories. A quorum is a majority of the agents. In
+ * Aligned Paxos each process has a slot at every memory, which it writes when it proposes.
  *
  * <pre>
  * when process p joins the instance:
@@ -38,22 +38,24 @@ import org.slf4j.LoggerFactory;
  * two cases:
  *
  * <ul>
- *   <li>The proposer was another process. A run handles no message from a process until that
- *       process has answered the run's Hello. So the proposer knows the earlier run.
+ *   <li>The proposer was another process. During a run, p handles another process's messages only
+ *       after that process has answered the run's Hello. So the proposer had answered the Hello of
+ *       the earlier run, and knows that run.
  *   <li>The proposer was the earlier run itself. Then quorum − 1 other agents voted for it, and
  *       each of them knows the run.
  * </ul>
  *
- * <p>For Paxos the guarantee is stronger: the check misses a run that voted only if a majority of
- * the processes has restarted or is silent. Proof: before the earlier run voted, quorum − 1 other
- * agents had answered it. In Paxos all of them are processes, so they know the run. The check
- * misses the run only if each of them has restarted or is silent. Together with p, which has
- * restarted too, they are a quorum.
+ * <p>For Paxos the guarantee is stronger. Suppose that an earlier run voted. Then the check can
+ * miss that run only if a majority of the processes has restarted or is silent. Proof: before the
+ * earlier run voted, quorum − 1 other agents had answered it. In Paxos all of them are processes,
+ * so they know the run. The check misses the run only if each of them has restarted or is silent.
+ * Together with p, which has restarted too, they are a quorum.
  *
- * <p>Limit. The check misses an earlier run if all agents that know the run have restarted too, or
- * are silent for {@link #WAIT_NANOS} while quorum − 1 others answer. Process p cannot tell that
- * case from its first start with a minority down, where its vote is needed. In Aligned Paxos a
- * single silent process can be enough, because a memory knows only the runs that wrote to it.
+ * <p>Limit. Suppose that every agent that knew an earlier run has restarted too, or stays silent
+ * for {@link #WAIT_NANOS}. If quorum − 1 other agents answer, the check misses that run, and p
+ * votes. To p, this looks like a first start while a minority is down. In that case p must vote, or
+ * there might be no quorum. In Aligned Paxos a single silent process can be enough to hide an
+ * earlier run, because a memory knows only the runs that wrote to it.
  */
 final class RestartCheck {
   /** Longer than a process may need before it sends its first message. */
@@ -215,10 +217,10 @@ final class RestartCheck {
       warnedOfUnreachable = true;
     }
     LOG.warn(
-        "process {} assumes that it has not voted in instance {} before, but {} did not confirm"
-            + " this (no answer). If the process has restarted, two values may be decided."
-            + " To rule that out, start it with earlierRuns(StartFile.record(path)),"
-            + " so that it detects a restart and no longer votes",
+        "process {} assumes that it has not voted in instance {} before, but could not verify this"
+            + " because {} did not answer. If the assumption is wrong, two values may be decided."
+            + " To rule that out, start the process with earlierRuns(StartFile.record(path)):"
+            + " it then detects a restart, and does not vote in the instance again",
         process.self(),
         instance.number(),
         silent());

@@ -8,11 +8,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records whether a process may vote in a consensus instance. It must not vote if it already voted
- * in that instance before a restart ({@link SafetyRules#mayVote}). If the backend cannot tell
- * whether the process has restarted, the algorithm searches the memories, or asks the other
- * processes, for signs that this process took part before. The process delays its votes until that
- * search ends.
+ * Records whether a process may vote in a consensus instance. The process must not vote if it
+ * already voted in that instance before a restart ({@link SafetyRules#mayVote}). If the backend
+ * cannot tell whether the process has restarted, the algorithm searches the memories, or asks the
+ * other processes, for signs that this process took part before. The process delays its votes until
+ * that search ends, and votes only if no such sign was found.
  */
 final class RightToVote {
   private static final Logger LOG = LoggerFactory.getLogger(RightToVote.class);
@@ -35,8 +35,9 @@ final class RightToVote {
   private void warnIfLost() {
     if (isLost()) {
       LOG.warn(
-          "process {} has restarted and may have voted in instance {} before, so it does not vote"
-              + " there. The instance decides only if a majority can still vote",
+          "process {} has restarted and may already have voted in consensus instance {}, so it"
+              + " does not vote there again. The instance decides only if a majority can still"
+              + " vote",
           process,
           instance);
     }

@@ -25,12 +25,13 @@ import org.remora.memory.Value;
  *   if the attempt succeeds, decide and notify the other processes
  * </pre>
  *
- * <p>A process that is not the leader asks the leader for the decision, at once and then at growing
- * intervals. The question carries the process's own proposal, and a leader without a proposal
- * adopts that value. So a decision is reached even if the leader's application proposes nothing.
- * The decision is also learned if the deciding process crashed before it told the others: the next
- * leader finds the accepted value. A leader that is asked makes attempts even if it has nothing to
- * propose. Such an attempt either finds an accepted value or ends without a decision.
+ * <p>A process that is not the leader sends the leader a request for the decision, at once and then
+ * at growing intervals. The request carries the process's own proposal, and a leader without a
+ * proposal adopts that value. So a decision is reached even if the leader's application proposes
+ * nothing. The decision is also learned if the deciding process crashed before it told the others:
+ * the next leader finds the accepted value. A leader that receives such a request makes attempts
+ * even if it has nothing to propose. Such an attempt either finds an accepted value or ends without
+ * a decision.
  *
  * <p>A process that may have restarted takes three precautions:
  *

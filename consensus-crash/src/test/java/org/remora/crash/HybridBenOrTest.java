@@ -180,10 +180,10 @@ class HybridBenOrTest {
             "the graph has 3 nodes and needs one process and one memory for each,"
                 + " but there are 3 processes and 2 memories");
     assertThatThrownBy(() -> instance.withRounds(0))
-        .hasMessageContaining("their registers fit in one region");
+        .hasMessageContaining("the registers for all rounds fit in one region");
     assertThatThrownBy(
             () -> instance.with(ConsensusObjects.REGISTERS).withRounds(Integer.MAX_VALUE))
-        .hasMessageContaining("their registers fit in one region");
+        .hasMessageContaining("the registers for all rounds fit in one region");
   }
 
   @Test

@@ -12,8 +12,9 @@ import org.remora.memory.Value;
 /**
  * The first steps of a process in a new epoch of the Byzantine log. An epoch is a period with one
  * leader. The process reads what earlier epochs left in the memories: entries in a leader's ring
- * buffer, and certificates. A certificate is a set of signatures over a prefix of the log; each
- * process publishes one in its {@link Mark}. The process reports the result to the new leader.
+ * buffer, and certificates. A certificate is a set of signatures over a prefix of the log. Each
+ * process publishes one in its {@link Mark}, a small record at every memory. The process reports
+ * what it has read to the new leader.
  *
  * <p>The process reads a majority of the memories. A memory answers these reads only after it has
  * begun to refuse all operations of earlier epochs. Every earlier decision was written to a

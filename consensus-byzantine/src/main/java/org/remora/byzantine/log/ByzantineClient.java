@@ -187,8 +187,8 @@ public final class ByzantineClient {
     }
     if (!successor.predecessor().equals(proofs.identity())) {
       throw new IllegalArgumentException(
-          "the given log cannot continue this client's log: its settings do not name this"
-              + " client's log as predecessor");
+          "cannot hand over to the new log: the new log's settings must name the current log"
+              + " as predecessor (see ByzantineLog.withPredecessor)");
     }
     if (successor.entryBytes() < log.entryBytes()) {
       throw new IllegalArgumentException(
@@ -222,7 +222,7 @@ public final class ByzantineClient {
             state -> {
               if (rules.beginsWhereNamed() && !state.names(next)) {
                 throw new IllegalStateException(
-                    "the log was already handed over to a successor other than the given log");
+                    "the current log was already handed over to a different successor log");
               }
               return state;
             });
@@ -487,8 +487,8 @@ public final class ByzantineClient {
                     "the replicas refused the request: " + reply.content().asText()));
         case LATER, SUCCEEDED ->
             throw new AssertionError(
-                "internal error: a reply of kind LATER (ask again) or SUCCEEDED (the log has a"
-                    + " successor) was treated as the result of a request");
+                "internal error: a reply that asks for a retry, or redirects to a successor log,"
+                    + " was treated as the result of a request");
       }
     }
   }

@@ -30,8 +30,10 @@ import org.remora.memory.ValueWriter;
  * @param number the id of the region
  * @param processes n, the number of replicas, at most {@value #PROCESSES_MAX}
  * @param faults f, how many replicas may be Byzantine
- * @param ring how many entries of each leader a memory holds. A leader can be at most this many
- *     entries ahead of the f other replicas that must sign its entries
+ * @param ring the capacity of a ring buffer, in entries. Every memory holds one ring buffer for
+ *     each replica, which writes its entries there while it leads. In addition, f other replicas
+ *     must sign the leader's entries. The leader can be at most {@code ring} entries ahead of these
+ *     signatures
  * @param entryBytes the largest size of an entry, in bytes; a command has at most {@link
  *     #commandBytes}
  * @param patienceNanos the timeout for a decision, after which a replica asks for another leader.
@@ -44,10 +46,10 @@ import org.remora.memory.ValueWriter;
  *     snapshot, the checkpoint is stable, and entries before it may be discarded
  * @param entriesMax the maximum number of entries after the last stable checkpoint. A replica keeps
  *     about twice that many entries, so that a replica slightly behind needs no snapshot
- * @param checkpointBytes limits a replica's memory use. A checkpoint is also made when the entries
- *     since the last checkpoint reach a size limit. That limit is {@code checkpointBytes} or the
- *     size of the last snapshot, whichever is larger. The entries that a replica keeps take about
- *     four times that limit. Its waiting requests take about twice {@code checkpointBytes}
+ * @param checkpointBytes limits a replica's memory use. Let L be the larger of {@code
+ *     checkpointBytes} and the size of the last snapshot. A checkpoint is also made when the
+ *     entries since the last checkpoint add up to L bytes. A replica needs about 4·L bytes for
+ *     entries, and about twice {@code checkpointBytes} for pending requests
  * @param chunkBytes the size of the chunks in which a snapshot is sent
  * @param clients the number of {@link ByzantineClient}s, at most {@value #CLIENTS_MAX}. Client k
  *     signs as process n + k
@@ -97,7 +99,13 @@ public record ByzantineLog(
     Objects.requireNonNull(run);
     if (processes < 1 || processes > PROCESSES_MAX || faults < 0) {
       throw new IllegalArgumentException(
-          "a log needs 1 to " + PROCESSES_MAX + " replicas, and faults must not be negative");
+          "a log needs 1 to "
+              + PROCESSES_MAX
+              + " replicas ('processes'), and the number of tolerated faults ('faults') must not be"
+              + " negative; got processes="
+              + processes
+              + ", faults="
+              + faults);
     }
     if (processes < 2 * faults + 1) {
       throw new IllegalArgumentException(
@@ -112,14 +120,14 @@ public record ByzantineLog(
           "invalid settings of the log: ring must be at least 2, entryBytes at least "
               + 2 * REQUEST_BYTES
               + ", and patienceNanos (the timeout) at least 1, and 'run' must not be"
-              + " Value.BOTTOM; the given values are "
+              + " Value.BOTTOM; got ring="
               + ring
-              + ", "
+              + ", entryBytes="
               + entryBytes
-              + ", "
+              + ", patienceNanos="
               + patienceNanos
-              + " and "
-              + (run.isBottom() ? "Value.BOTTOM" : "a valid name"));
+              + ", run="
+              + (run.isBottom() ? "Value.BOTTOM" : "(valid)"));
     }
     if (checkpointEvery < 1 || entriesMax / 2 < checkpointEvery || chunkBytes < 1) {
       throw new IllegalArgumentException(
@@ -542,8 +550,8 @@ public record ByzantineLog(
         && rules.beginsWhereNamed()
         && !beginning.names(identity(process.signer().group()))) {
       throw new IllegalArgumentException(
-          "this log cannot start from the given state: the predecessor log has ended with a"
-              + " state that names another log as its successor");
+          "cannot start this log from the given state: that state was handed over to a different"
+              + " successor log");
     }
     return new ByzantineReplica(process, new Core(this, process, machine, rules, beginning));
   }

@@ -12,11 +12,11 @@ import org.remora.byzantine.log.Message.Kind;
 import org.remora.memory.Value;
 
 /**
- * The checkpoints that replicas sign periodically, and at the end of the log. A checkpoint
- * identifies the state after one entry. It is stable once n − f replicas have signed it. At least
- * one of those replicas is correct and has that state, so entries before the checkpoint may be
- * discarded. The correct replicas alone are enough to make a checkpoint stable, whatever the others
- * do.
+ * The checkpoints that replicas sign periodically, and once more when the log is closed
+ * permanently. A checkpoint identifies the state after one entry. It is stable once n − f replicas
+ * have signed it. At least one of those replicas is correct and has that state, so entries before
+ * the checkpoint may be discarded. The correct replicas alone are enough to make a checkpoint
+ * stable, whatever the others do.
  *
  * <p>A checkpoint is due after every {@link ByzantineLog#checkpointEvery} entries. It is also due
  * when the entries since the last checkpoint reach a size limit, called the <em>interval</em> in

@@ -61,7 +61,7 @@ final class Clients {
       return "the client number must be from 1 to " + log.clients() + ", not " + client;
     }
     if (request.command().length() > log.commandBytes()) {
-      return "a request has at most " + log.clientBytes() + " bytes";
+      return "the request is too large: the limit is " + log.clientBytes() + " bytes";
     }
     Operation operation = Operation.decode(request.command());
     if (operation == null || request.number() < 0 || !isPossible(operation, request.number())) {
@@ -69,7 +69,7 @@ final class Clients {
     }
     boolean manages = operation.kind() == Kind.END || operation.kind() == Kind.FETCH;
     if (manages && client != log.administrator()) {
-      return "only the administrator may end the log for good or fetch its final state";
+      return "only the administrator may close the log permanently or fetch its final state";
     }
     return proofs.isProven(request) ? null : "client " + client + " has not signed this request";
   }

@@ -7,7 +7,12 @@ import java.util.function.BiConsumer;
 /**
  * Buffers messages that belong to an epoch which this process has not entered yet. An epoch is a
  * period with one leader. For each sender, only the messages of its highest epoch are kept, up to a
- * limit. A correct sender never exceeds that limit before the others have entered the epoch.
+ * limit. Further messages are dropped.
+ *
+ * <p>The limit does not stall the epoch. A fixed set of f + 1 processes must sign the leader's
+ * entries. Until all of these signers have entered the epoch, a correct sender stays within the
+ * limit. So the limit never makes a signer drop a correct sender's message. Any other process may
+ * lose messages, and catches up later.
  */
 final class EarlyMessages {
   private final int most;

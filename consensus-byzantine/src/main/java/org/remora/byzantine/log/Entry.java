@@ -11,8 +11,8 @@ import org.remora.memory.ValueWriter;
 /**
  * An entry of the Byzantine log.
  *
- * @param leader the leader that made the entry. A request normally carries its sender's signature.
- *     A request without one counts as this leader's own
+ * @param leader the leader that created the entry. The leader counts as the sender of every
+ *     unsigned request in the entry. All other requests carry their sender's signature
  * @param requests the requests, in the order in which they are applied
  */
 record Entry(int leader, List<Request> requests) {

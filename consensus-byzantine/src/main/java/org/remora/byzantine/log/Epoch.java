@@ -4,10 +4,10 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessSet;
 
 /**
- * Holds one process's state for one epoch (a period with one leader), and passes the epoch's
- * messages to the process's role. The process is either the {@link Leader}, or an {@link Active}
- * process that signs the leader's entries, or it only follows the log. The role ends with the
- * epoch.
+ * Holds one process's state for one epoch (a period with one leader). In each epoch the process has
+ * one of three roles: it is the {@link Leader}, a signer of the leader's entries ({@link Active}),
+ * or a passive follower. This class passes the epoch's messages to the object for that role. The
+ * role ends with the epoch.
  */
 final class Epoch {
   private final Core core;

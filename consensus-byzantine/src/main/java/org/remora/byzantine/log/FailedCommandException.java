@@ -6,8 +6,8 @@ package org.remora.byzantine.log;
  *
  * <p>If the command was submitted at a replica that then applied it, the caller gets the original
  * exception instead. This exception stands in where the original is not available: at a client, and
- * at a replica that received the command's result in a snapshot. It has no cause, and its message
- * names only the class of the original exception.
+ * at a replica that received the command's result in a snapshot. Its {@link #getCause} returns
+ * null, and its message names only the class of the original exception.
  */
 public final class FailedCommandException extends RuntimeException {
   private static final long serialVersionUID = 1;

@@ -67,7 +67,7 @@ public final class FinalState {
                 Rules.KEPT);
     if (state == null) {
       throw new IllegalArgumentException(
-          "the given data is not the state with which the given log ended: it is malformed, lacks"
+          "the data is not the final state of the given log: it is malformed, lacks"
               + " valid signatures, or is from another log or an earlier checkpoint");
     }
     return state;

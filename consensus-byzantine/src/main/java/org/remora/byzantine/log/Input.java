@@ -11,17 +11,22 @@ import org.remora.memory.ValueWriter;
 
 /**
  * The report that a process sends to the leader when it enters an epoch (a period with one leader).
- * It says what earlier epochs have left in the memories. The process reads a memory only after that
- * memory has begun to refuse all operations of those epochs.
+ * It says what earlier epochs have left in the memories. To build the report, the process reads the
+ * memories. Each memory answers only after it has begun to refuse all operations of earlier epochs.
+ *
+ * <p>The report describes the log in two parts. The first part is a prefix with a
+ * <em>certificate</em>, which consists of f + 1 signatures over the prefix, all from one epoch. The
+ * second part is the <em>tail</em>: the entries that follow this prefix without a gap. An entry
+ * belongs to the tail only if it was signed in the certificate's epoch, by the leader of that
+ * epoch.
  *
  * @param process the process that reports
- * @param certificate the highest certificate that the process found. A certificate has f + 1
- *     signatures over a prefix of the log. Certificates are ordered by epoch, then by index
- * @param last identifies the last entry of the tail, by index, hash and epoch. The tail consists of
- *     the entries that follow the certified prefix without a gap. Only entries that the leader of
- *     the certificate's epoch signed in that epoch count. If the tail is empty, {@code last}
- *     identifies the last entry of the certified prefix
- * @param proof that leader's signature over {@code last}; empty if the tail is empty
+ * @param certificate the highest certificate that the process found. Certificates are ordered by
+ *     epoch, then by index
+ * @param last identifies the last entry of the tail, by index, hash and epoch. If the tail is
+ *     empty, {@code last} identifies the last entry of the certified prefix
+ * @param proof the signature over {@code last} by the leader of the certificate's epoch; empty if
+ *     the tail is empty
  * @param stable the proof of the newest stable checkpoint that the process knows, as returned by
  *     {@link Checkpoints#proof}. The tail may reach only a limited number of entries beyond that
  *     checkpoint

@@ -4,14 +4,16 @@ import java.util.Arrays;
 import org.remora.memory.Outcome;
 
 /**
- * Votes against a leader that stays within the timeout ({@link Patience}), but is much slower than
- * it could be. Only progress depends on this class: a process may vote to leave at any time.
+ * Votes to replace a leader that stays within the timeout ({@link Patience}), but is much slower
+ * than it could be. Safety does not depend on this class, because a vote to replace the leader is
+ * always safe.
  *
  * <p>While requests wait, a follower samples the age of the oldest one, {@value #SAMPLES} times per
- * timeout. A sample is late if that age exceeds the <em>allowed delay</em>. A counter goes up by
- * one for each late sample, and down by one for any other sample, but not below zero. The follower
- * votes when the counter reaches {@value #LEAD_TO_VOTE}. So a single pause of the leader is not
- * enough, and the leader gains nothing by ordering some requests quickly.
+ * timeout. A sample is late if that age exceeds the <em>allowed delay</em>. A counter tracks how
+ * far the late samples outnumber the others: it goes up by one for each late sample, and down by
+ * one for any other sample, but not below zero. The follower votes when the counter reaches the
+ * threshold {@value #LEAD_TO_VOTE}. So a single pause of the leader is not enough, and the leader
+ * gains nothing by ordering some requests quickly.
  *
  * <p>Three rules protect correct leaders:
  *
@@ -19,15 +21,17 @@ import org.remora.memory.Outcome;
  *   <li>The allowed delay is at least {@value #ROUND_TRIPS} round trips to a majority of the
  *       memories. It therefore grows if the network or this process is slow. Memories do not lie,
  *       so a Byzantine process cannot fake this measure.
- *   <li>A Byzantine sender may give a request to the followers alone. So while the counter is at
- *       least {@value #LEAD_TO_SPREAD}, the follower forwards every request to the leader at once.
+ *   <li>A Byzantine sender may give a request to the followers but not to the leader, so that the
+ *       leader seems slow. So from a lower threshold of the counter, {@value #LEAD_TO_SPREAD}, the
+ *       follower forwards every request to the leader at once.
  *   <li>Under overload every leader seems slow. The processes that sign the log change with each
  *       epoch (a period with one leader), in a fixed cycle; see {@link ActiveSets}. Suppose that a
  *       whole cycle has passed since the follower voted, and the current leader is too slow as
- *       well. In one epoch of that cycle all signers were correct, and even that epoch did not
- *       last. So the follower doubles the allowed delay and does not vote. A steady overload
- *       therefore causes a bounded number of votes. The allowed delay is halved again once the
- *       samples have stayed far below it for a long time.
+ *       well. The cycle contained an epoch whose signers, including its leader, were all correct.
+ *       Even that leader was replaced, so the follower assumes that the cause is overload. It
+ *       doubles the allowed delay and does not vote. A steady overload therefore causes a bounded
+ *       number of votes. The allowed delay is halved again once the samples have stayed far below
+ *       it for a long time.
  * </ul>
  */
 final class LeaderSpeed {

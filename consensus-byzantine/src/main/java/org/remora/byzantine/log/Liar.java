@@ -12,9 +12,9 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
- * Behaviours of a Byzantine replica, for tests and benchmarks. Each behaviour runs the correct
- * program, and alters that program's actions or adds further actions. A behaviour runs on any
- * backend, and takes all random choices from the process's source of randomness.
+ * Behaviours of a Byzantine replica, for tests and benchmarks. Each behaviour runs the code of an
+ * honest replica, and alters that replica's actions or adds further actions. A behaviour runs on
+ * any backend, and takes all random choices from the process's source of randomness.
  *
  * <p>To use a behaviour with Remora's testing kit, call {@link #start} in the function that you
  * pass to {@code org.remora.testing.Behaviour.of}.

@@ -1,9 +1,10 @@
 package org.remora.byzantine.log;
 
 /**
- * Thrown for a command that came after the end of its log. The command has not taken effect, and
- * never will in this log. Append the command to the successor: the log that continues with the
- * final state of the ended log.
+ * Thrown for a command that came too late: its log had already been closed permanently and handed
+ * over to a successor. The successor is a new log that continues from the final state of the closed
+ * log. The command has not taken effect, and never will in the closed log. Append it to the
+ * successor instead.
  */
 public final class LogEndedException extends RuntimeException {
   private static final long serialVersionUID = 1;

@@ -13,8 +13,10 @@ import org.remora.memory.Value;
  * epochs:
  *
  * <ul>
- *   <li>Later epochs have decided nothing. A decision there needs a majority of the memories to
- *       have moved to that epoch, but the majority that answers is still in this epoch.
+ *   <li>Later epochs have decided nothing. Each memory stores its current epoch number, and answers
+ *       a look only while that number is the look's epoch. A later epoch can decide only after a
+ *       majority of the memories has switched to it. So if a majority answers the look, no later
+ *       epoch had decided before the look began.
  *   <li>A decision of this epoch is stored at a majority of the memories, in one of two forms. It
  *       is either an entry in the leader's ring buffer, or a certificate: f + 1 signatures over a
  *       prefix of the log. Each process stores its latest certificate in a record called its {@link

@@ -8,10 +8,11 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The record in which a process publishes the highest certificate that it has, in a register at
- * every memory. A certificate consists of the signatures of f + 1 processes over a prefix of the
- * log, all from one epoch (a period with one leader). Certificates are ordered by epoch, then by
- * the length of the prefix. {@link OwnMark} writes these registers, and {@link Marks} reads them.
+ * The record in which a process publishes how much of the log is certified. A certificate consists
+ * of the signatures of f + 1 processes over a prefix of the log, all from one epoch (a period with
+ * one leader). Certificates are ordered by epoch, then by the length of the prefix. A process puts
+ * its highest certificate into this record, and writes the record to a register at every memory.
+ * {@link OwnMark} writes these registers, and {@link Marks} reads them.
  *
  * @param certificate the highest certificate that the process has written
  * @param point the prefix of the log that the certificate is for

@@ -22,8 +22,10 @@ import org.remora.memory.Value;
  *
  * <p>A leader may append only a limited number of entries beyond a stable checkpoint. To move that
  * limit, it must first write the proof of a newer checkpoint into its mark at a majority of the
- * memories. The processes that read the marks at the start of the next epoch must find that proof.
- * So a process never replaces the checkpoint in its mark by an older one, even after a restart.
+ * memories. At the start of the next epoch, the processes read the marks, and ignore entries beyond
+ * the limit of the newest checkpoint that they know. If they missed the leader's proof, they could
+ * ignore decided entries. So a process never replaces the checkpoint in its mark by an older one,
+ * even after a restart.
  *
  * <p>At each memory at most one write is in flight, across all epochs. The mark has two registers,
  * which are written in turn: if a write leaves one register partly written, the other register

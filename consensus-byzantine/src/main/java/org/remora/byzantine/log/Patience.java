@@ -15,7 +15,7 @@ import org.remora.memory.Clock;
  *   <li>this process leads, and the other signers of the epoch ({@link Active}) have not signed its
  *       entries;
  *   <li>this process has entered the epoch, but the leader has not started it yet. Leaving such an
- *       epoch may take the votes of all correct processes, so even an idle process must vote.
+ *       epoch may require the votes of all correct processes, so even an idle process must vote.
  * </ul>
  *
  * <p>One timeout covers all causes, because the process cannot tell them apart: the leader may be

@@ -5,9 +5,9 @@ package org.remora.byzantine.log;
  * values, at most one takes effect.
  *
  * @param sender the replica or client
- * @param session the session of a client; 0 for a replica, which has no sessions. So a request from
- *     before a restart of the replica and one from after it count as the same if their numbers are
- *     equal
+ * @param session the session of a client; 0 for a replica, which has no sessions. A restarted
+ *     replica may reuse a request number. The old and the new request then count as one, and at
+ *     most one of them takes effect
  * @param number the request's number in that session, from 1
  */
 record Place(int sender, long session, long number) {

@@ -13,9 +13,9 @@ import org.remora.memory.Value;
  * decided. It begins to read only after the queries have arrived. The queries are answered once
  * this process has applied all entries up to that index.
  *
- * <p>A lying leader can write entries that will never be decided, so that the index is never
- * reached. Therefore, if an answer takes too long, or the leader's epoch ends, the queries are
- * appended to the log like commands.
+ * <p>A Byzantine leader can write entries that are never decided, and the queries would then wait
+ * for ever. So if an answer takes too long, or a new period of leadership (an epoch) begins, the
+ * queries are appended to the log like commands.
  */
 final class Reads {
   private final Core core;

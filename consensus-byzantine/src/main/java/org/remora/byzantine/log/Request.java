@@ -7,14 +7,15 @@ import org.remora.memory.ValueWriter;
 /**
  * A request to apply a command. Its sender is a replica or a client.
  *
- * @param client the sender: the number of a replica, or n + k for client k
+ * @param client the sender: the number of a replica, or n + k for client k, where n is the number
+ *     of replicas
  * @param run distinguishes the sender's runs or sessions. A client puts the number of its session
  *     here. A replica puts a random number here that it generated at its start, because it may
  *     reuse request numbers after a restart
  * @param number the request's number among the requests of the replica or session, starting at 1; 0
  *     for a client's query that is not ordered in the log
- * @param answered the request number up to which the sender has received all answers for this
- *     {@code run}. Those answers may be discarded
+ * @param answered the sender has received the answers to all its requests up to this number, in
+ *     this {@code run}. The replicas may discard those answers
  * @param command the payload. A client sends an {@link Operation}. A replica sends a command for
  *     the state machine, or ⊥ (no value) for a request that takes a place in the log but does
  *     nothing

@@ -27,8 +27,7 @@ import org.remora.memory.Value;
  * the pending requests that arrive from it. Once the quota is full, further requests from that
  * source are refused. A forwarded request is charged to the quota of the forwarding process. So the
  * original sender cannot make the leader refuse the request by filling its own quota. This process
- * keeps the requests that it has sent within half a quota, and sends more as earlier ones are
- * applied.
+ * limits its own outstanding requests to half a quota, and sends more as earlier ones are applied.
  */
 final class Requests {
   private static final int SPREADS_APART_MAX = 16;

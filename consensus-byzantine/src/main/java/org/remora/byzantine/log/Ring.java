@@ -12,9 +12,9 @@ import org.remora.memory.Value;
  * flight for each position of a ring buffer, even across changes of leader. Entries may therefore
  * queue up for a slow memory.
  *
- * <p>A queued entry is dropped once it is decided without this write. That is the case when f + 1
- * processes have signed a prefix of the log that includes the entry, and their signatures are
- * stored at a majority of the memories ({@link OwnMark}).
+ * <p>A queued write is dropped if its entry is decided in the meantime. An entry counts as decided
+ * here when f + 1 processes have signed a prefix of the log that includes the entry, and their
+ * signatures are stored at a majority of the memories ({@link OwnMark}).
  */
 final class Ring {
   private final Core core;

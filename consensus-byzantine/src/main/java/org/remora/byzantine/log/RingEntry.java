@@ -7,9 +7,9 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The content of a register in a leader's ring buffer of log entries.
+ * One log entry with its signature, as stored in a register of the leader's ring buffer.
  *
- * @param signature the leader's signature over the prefix of the log that ends with the entry
+ * @param signature the leader's signature over the log up to and including this entry
  */
 record RingEntry(long epoch, long index, Value entry, Value signature) {
   static final int HEADER_BYTES = 2 * Long.BYTES + 2 * Integer.BYTES;

@@ -13,9 +13,10 @@ import org.remora.memory.Value;
  * them. The signatures are verified only when the certificate is made. For each log index, only the
  * first signature from each process counts.
  *
- * <p>To bound memory use, signatures are kept only for indexes near {@link Epoch#settled}: from one
- * length of the leader's ring buffer below that index to three lengths above it. An entry is
- * settled if it is decided, has a certificate, or was carried over from earlier epochs.
+ * <p>To bound memory use, signatures are kept only for a range of indexes. An entry is
+ * <em>settled</em> if it is decided, has a certificate, or was carried over from earlier epochs.
+ * Let s be the index of the last settled entry ({@link Epoch#settled}), and R the capacity of the
+ * leader's ring buffer. The range is from s − R to s + 3·R.
  */
 final class Shares {
   private final Core core;

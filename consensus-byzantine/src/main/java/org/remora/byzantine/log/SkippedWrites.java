@@ -10,8 +10,8 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * Wraps the process of a simulated Byzantine replica ({@link Liar}), for tests. The wrapper skips
- * writes to memories, but reports them to the caller as done.
+ * Makes a simulated Byzantine replica ({@link Liar}) skip writes to memories, for tests. The
+ * skipped writes are reported to the caller as done.
  */
 final class SkippedWrites extends ForwardingProcess {
   private final IntPredicate skips;

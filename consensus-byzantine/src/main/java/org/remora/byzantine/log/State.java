@@ -315,7 +315,8 @@ final class State {
       case END -> end(index, request.client() - log.processes(), operation.content());
       case FETCH ->
           throw new MalformedValueException(
-              "the replicated log contains a client's FETCH request, which must bypass the log");
+              "invalid log entry: it contains a FETCH request, and such requests must never be"
+                  + " written to the log");
     };
   }
 

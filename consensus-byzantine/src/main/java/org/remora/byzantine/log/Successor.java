@@ -5,11 +5,11 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * Identifies the new log that starts from the final state of an ended log.
+ * Identifies the new log that takes over when a log is closed permanently. This successor starts
+ * from the final state of the closed log.
  *
  * @param identity the successor's {@link ByzantineLog#identity}: a hash of its settings, which
- *     include its replicas, their keys, f, and the unique name given in the setting {@link
- *     ByzantineLog#run}
+ *     include its replicas, their keys, f, and its unique name ({@link ByzantineLog#run})
  * @param note tells clients where to find the successor
  */
 record Successor(Value identity, Value note) {

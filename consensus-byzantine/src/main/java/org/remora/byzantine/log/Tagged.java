@@ -7,7 +7,7 @@ import org.remora.memory.Value;
 /**
  * Sends memory writes that are tagged with the number of an epoch (a period with one leader). Each
  * memory stores its current epoch number, and refuses a write whose tag differs from that number.
- * Each write is repeated until it takes effect or this process leaves the epoch.
+ * This class retries each write until it succeeds or this process leaves the epoch.
  */
 final class Tagged {
   private final Core core;

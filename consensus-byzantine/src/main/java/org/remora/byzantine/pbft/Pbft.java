@@ -14,10 +14,10 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * A log replicated by PBFT. It uses message passing only, and tolerates f Byzantine replicas of n ≥
- * 3f + 1. It is made to be compared with a {@link ByzantineLog}: state machines, clients and
- * settings are the same. Use {@code ByzantineLog} where memories with permissions are available: it
- * tolerates as many faults with fewer replicas, and fewer message delays per decision.
+ * A log replicated by PBFT. It uses message passing only, and tolerates f Byzantine replicas out of
+ * n ≥ 3f + 1. It is a baseline for comparison with {@link ByzantineLog}: state machines, clients
+ * and settings are the same. Use {@code ByzantineLog} where memories with permissions are
+ * available. That log needs fewer replicas for the same f, and decides in fewer message delays.
  *
  * <p>A replica that restarts without its state fetches the state from the others. But the replica
  * may contradict what it sent before. So it counts as one of the f faulty replicas until a stable

@@ -1,8 +1,8 @@
 package org.remora.byzantine.pbft;
 
 /**
- * The rules that the safety of PBFT rests on, each with its reason. Tests break them one by one,
- * and must find a violation.
+ * The rules that the safety of PBFT rests on, each with its reason. Tests disable each rule in
+ * turn, and must then detect a safety violation.
  */
 class Rules {
   /** No rule is broken. */

@@ -10,10 +10,11 @@ import org.remora.memory.Run;
  * majority of all configured memories has accepted its settings.
  *
  * <p>That majority may be out of reach. Not every configured memory is a member of the log: spare
- * memories and removed memories may be switched off. The replica cannot leave them out of the count
- * yet, because only the log's entries say which memories are members. So after {@link #WAIT_NANOS}
- * a replica also starts if some memories have accepted its settings and none has refused them. It
- * leads only when a majority of the member memories has accepted its settings.
+ * memories and removed memories may be switched off. The replica must still count them when it
+ * computes the majority, because only the log's entries say which memories are members. So after
+ * {@link #WAIT_NANOS} a weaker condition is enough: the replica begins to apply entries if some
+ * memories have accepted its settings and none has refused them. It leads only when a majority of
+ * the member memories has accepted its settings.
  */
 final class Admission {
   /** The replica, as far as this part needs it. */

@@ -119,9 +119,9 @@ final class Appends {
     if (waitingForRoom.size() >= settings.queueCommands()) {
       core.overloaded(
           result,
-          "command rejected: the session has too many unanswered commands, and "
+          "command rejected: the session has too many unanswered commands, and its queue of "
               + settings.queueCommands()
-              + " more are already queued");
+              + " waiting commands is full");
       return;
     }
     Waiting waiting = new Waiting(payload, result);
@@ -223,7 +223,11 @@ final class Appends {
         byId.remove(id); // the session may not exist, and then nothing else would remove it
       }
       core.overloaded(
-          result, "command " + sequence + " is outside the session's window of sequence numbers");
+          result,
+          "command rejected: its sequence number "
+              + sequence
+              + " was already answered, or is too far ahead of the session's oldest unanswered"
+              + " command");
     } else {
       push(local, added);
       core.resendLater();

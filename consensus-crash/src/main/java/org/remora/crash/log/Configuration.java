@@ -11,7 +11,8 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The members of a log: its replicas and its memories.
+ * The replicas and the memories of a log. The memories whose acknowledgements count towards a
+ * majority are called its member memories.
  *
  * <p>A memory that restarts without its contents is a new {@linkplain Memory#incarnation
  * incarnation}, and is not a member until an entry of the log adds it. One log entry both removes
@@ -19,14 +20,14 @@ import org.remora.memory.ValueWriter;
  * memories need not overlap with a majority of the new member memories. The change is safe anyway:
  * the old members decide that entry, and no later entry is proposed before that decision. So a
  * leader that decides later entries with the new members knows the log up to that entry, and needs
- * nothing that the lost memory held. A leader that acquires the write permission at a majority of
- * the old members finds the entry, and starts again with the new members.
+ * nothing that the lost memory held. If a new leader acquires the write permission at a majority of
+ * the old members, it finds that entry. It then repeats its takeover with the new members.
  *
  * @param index the index of the entry that set this configuration; 0 for the initial configuration.
  *     The configuration applies to all entries after this index
  * @param replicas the processes that replicate the state machine and may lead
- * @param memories the member memories, and the memories that have yet to join. Only the members
- *     count towards a majority ({@link #deciding})
+ * @param memories all memories of the log, including those of which no incarnation is a member yet.
+ *     Only the members count towards a majority ({@link #deciding})
  * @param incarnations the incarnation of each memory that is a member, starting with memory 1; 0 if
  *     no incarnation of that memory is a member. Empty if memories never restart. Also empty before
  *     the log's first entry, which records the initial incarnations
@@ -42,7 +43,7 @@ public record Configuration(
     Objects.requireNonNull(memories);
     incarnations = List.copyOf(incarnations);
     if (index < 0) {
-      throw new IllegalArgumentException("a configuration's entry index must not be negative");
+      throw new IllegalArgumentException("the log index of a configuration must not be negative");
     }
   }
 

@@ -60,11 +60,13 @@ class RestartWarningTest {
   void aProcessWarnsIfItMayNotVoteOrVotesInDoubt() throws Exception {
     try (Jvm jvm = Jvm.start(Program.class)) {
       assertThat(jvm.await("WARN"))
-          .contains("process 1 has restarted and may have voted in instance 2 before");
+          .contains("process 1 has restarted and may already have voted in consensus instance 2,");
       assertThat(jvm.await("WARN"))
           .contains("process 1 does not vote in instance 3", "from process 2, process 3");
       assertThat(jvm.await("WARN"))
-          .contains("in instance 4 before, but process 3 did not confirm", "StartFile");
+          .contains(
+              "in instance 4 before, but could not verify this because process 3 did not answer",
+              "StartFile");
     }
   }
 }
