@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  * operation in flight at this memory has ended. If the memory never answers, those operations never
  * start.
  *
- * <p>An operation that ends as {@link Outcome#UNKNOWN} is submitted again. That outcome means that
- * the first submission has either taken effect already or never will. So it cannot take effect
- * late. Repeating it is harmless, because no other operation of this process is in flight at this
- * memory.
+ * <p>An operation that ends as {@link Outcome#UNKNOWN} is submitted again. UNKNOWN means that the
+ * first submission is no longer in flight: it may have taken effect, but it cannot do so later.
+ * Repeating the operation is harmless, because no other operation of this process is in flight at
+ * this memory.
  *
  * <p>Used on the event loop only.
  */

@@ -105,8 +105,8 @@ public interface Memory {
     throw new UnsupportedOperationException(
         "memory "
             + number()
-            + " does not support regions that check the epoch of each operation"
-            + " (LegalChange.Fenced): test supportsFences() before this call");
+            + " does not support fenced regions (LegalChange.Fenced):"
+            + " check supportsFences() before this call");
   }
 
   /**
@@ -122,8 +122,8 @@ public interface Memory {
     throw new UnsupportedOperationException(
         "memory "
             + number()
-            + " does not support regions that check the epoch of each operation"
-            + " (LegalChange.Fenced): test supportsFences() before this call");
+            + " does not support fenced regions (LegalChange.Fenced):"
+            + " check supportsFences() before this call");
   }
 
   /** Whether this memory offers {@link #wish} and {@link #at}. */

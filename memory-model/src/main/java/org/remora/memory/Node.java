@@ -5,8 +5,8 @@ import java.util.Optional;
 /**
  * One running process of a group, over any transport. A node is a {@link ProcessContext}, so an
  * algorithm can run on it. A node also implements {@link Machine}, the interface through which the
- * algorithm's memory regions are defined. That interface gives access to no process but this one.
- * Thread-safe.
+ * algorithm's memory regions are defined. A machine normally gives access to all processes that run
+ * in this JVM, but a node gives access only to itself. Thread-safe.
  */
 public interface Node extends ProcessContext, Machine, AutoCloseable {
   /**

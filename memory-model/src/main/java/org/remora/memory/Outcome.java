@@ -1,6 +1,9 @@
 package org.remora.memory;
 
-/** How an operation on a memory ended. An operation on a crashed memory never ends. */
+/**
+ * How an operation on a memory ended. An operation on a crashed memory never ends, so it has no
+ * outcome.
+ */
 public enum Outcome {
   /** The operation took effect. */
   ACK,

@@ -66,7 +66,7 @@ public final class RegionTable {
       throw new RegionConflictException(
           "region "
               + id
-              + " is defined already: its id is taken by the region named "
+              + " is defined already, under the name "
               + grown[id].region.name());
     }
     grown[id] = new State(region);

@@ -36,9 +36,9 @@ import java.util.Comparator;
  *       fewer hosts can be reached in time, the newer run may find out too late that it has the
  *       smaller epoch. Then the newer run ends, and can be started again. The two runs never both
  *       continue.)
- *   <li>Suppose that two runs start at once. Each may choose a larger epoch than the other while
- *       neither has begun to send. No host refuses the largest id that was ever chosen, and a run
- *       changes its id or ends only because of a larger id. So exactly one of the two runs
+ *   <li>Suppose that two runs start at once. They may outbid each other's epoch several times
+ *       before either begins to send. No host refuses the largest id that was ever chosen, and a
+ *       run changes its id or ends only because of a larger id. So exactly one of the two runs
  *       continues.
  *   <li>A host that the newer run has not reached yet still serves the older one. Algorithms rely
  *       on a majority of the hosts, and every majority that has answered the newer run contains a

@@ -60,7 +60,7 @@ public final class ValueWriter {
   public Value toValue() {
     if (buffer.hasRemaining()) {
       throw new IllegalStateException(
-          "the value is incomplete: " + buffer.remaining() + " bytes were not written");
+          "the value is incomplete: " + buffer.remaining() + " of its bytes are still unfilled");
     }
     return Value.wrap(bytes);
   }

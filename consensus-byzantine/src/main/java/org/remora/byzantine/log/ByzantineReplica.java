@@ -46,10 +46,9 @@ public final class ByzantineReplica {
     int most = core.log.commandBytes();
     if (command.isBottom() || command.length() > most) {
       throw new IllegalArgumentException(
-          "a command must not be Value.BOTTOM, and may have at most "
-              + most
-              + " bytes, not "
-              + command.length());
+          command.isBottom()
+              ? "a command must not be Value.BOTTOM (no value)"
+              : "a command may have at most " + most + " bytes, but has " + command.length());
     }
     return calls.ask(answer -> core.requests.append(command, answer));
   }

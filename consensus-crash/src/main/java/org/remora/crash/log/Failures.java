@@ -12,12 +12,12 @@ import org.remora.memory.ValueWriter;
 
 /**
  * Detects replicas that diverge because a command failed at some replicas only. A command fails if
- * the state machine's {@code apply} throws. Every replica keeps a digest of all failed commands,
- * called its total, which combines their count and a hash of their positions in the log. The
- * replica reports each change of its total to the others, and remembers the last {@value
+ * the state machine's {@code apply} throws. Every replica keeps a digest of all failed commands in
+ * the field {@code total}. The digest combines their count and a hash of their positions in the
+ * log. The replica reports each change of its digest to the others, and remembers the last {@value
  * #CHANGES_MAX} changes.
  *
- * <p>Suppose two replicas had equal totals before a command, and have different totals after it.
+ * <p>Suppose two replicas had equal digests before a command, and have different digests after it.
  * Then the command failed at only one of them. The replica at which it failed stops, because it
  * lacks the command's effect. So all remaining replicas agree, and at least one remains. Only the
  * first difference counts, because a wrong state makes other commands fail later.
@@ -27,9 +27,9 @@ import org.remora.memory.ValueWriter;
  * <ul>
  *   <li>The state machine gives different results at different replicas.
  *   <li>A command changes the state before it fails.
- *   <li>The total has changed more than {@value #CHANGES_MAX} times since the command at which the
+ *   <li>The digest has changed more than {@value #CHANGES_MAX} times since the command at which the
  *       replicas differ.
- *   <li>All other replicas that remembered their total at that command have crashed.
+ *   <li>Every other replica that still had its digest for that command has crashed.
  * </ul>
  *
  * <p>A replica does not take back the answers that it gave before it learned of the difference.

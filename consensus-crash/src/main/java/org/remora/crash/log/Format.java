@@ -20,14 +20,14 @@ import org.remora.memory.Value;
  *   message    the high 3 bits of its kind
  * </pre>
  *
- * <p>A replica reports a version or a kind that it does not know. If that version or kind is in a
- * message, the replica ignores the message. If it is in an entry or a promise, the replica stops,
- * because it cannot obey what it cannot read. Release 0.1 does not know the version bits, and
- * misreads those of a newer entry or promise as a very high index. It then writes nothing, so it
- * does not damage the log.
+ * <p>If a replica reads a version or a kind that it does not know, it logs the problem. If that
+ * version or kind is in a message, the replica ignores the message. If it is in an entry or a
+ * promise, the replica stops, because it cannot obey what it cannot read. Release 0.1 does not know
+ * the version bits, and misreads those of a newer entry or promise as a very high index. It then
+ * writes nothing, so it does not damage the log.
  *
- * <p>So a release may write a newer version, or another kind of command, only when all members know
- * it. Either one release learns to read the new format and the next release writes it, or an
+ * <p>So a release may write a newer version, or another kind of command, only when all members can
+ * read it. Either one release learns to read the new format and the next release writes it, or an
  * operator enables the format after the upgrade of all members. A new kind of message may be sent
  * to the replicas that have announced support for it; {@link LogMessage.SnapshotChunk} is an
  * example.

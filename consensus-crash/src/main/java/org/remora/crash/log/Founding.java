@@ -17,30 +17,36 @@ import org.slf4j.LoggerFactory;
  * <p>After such a loss, too few of the old member memories are left to decide anything, and decided
  * entries may be in no memory. But a command is acknowledged to a client only by a replica that has
  * applied it. So all replicas together know every acknowledged command, if none of them has lost
- * its state. The replica that the leader detector names, called the founder, collects that
- * knowledge:
+ * its state.
+ *
+ * <p>A replica that the leader detector names as the leader tries to recover the log. That replica
+ * is called the <em>founder</em>, and one run of the steps below is an <em>attempt</em>. The
+ * detector may name several replicas at once, so several attempts may compete.
  *
  * <pre>
- * 1. the founder asks every other replica to join its attempt, with proposal number b (Gather)
+ * 1. the founder picks a proposal number b, and asks every other replica to join (Gather)
  * 2. a replica joins if it sees the loss too and has not joined under a higher proposal number:
- *      it ends its own attempt, learns no more entries from the memories,
- *      and reports its last entry (Gathered)
+ *      if it is a founder itself, it abandons its own attempt;
+ *      it learns no more entries from the memories, and reports its last entry (Gathered)
  * 3. replicas that are behind fetch the missing entries, until all have the same last entry M
  * 4. when all replicas have reported M for b, and none has lost its state:
  *      the founder acquires the write permission at a majority of the present incarnations,
  *      and proposes an entry M + 1 that makes the present incarnations the member memories
  * </pre>
  *
- * <p>Why this is safe. Every acknowledged command has an index of at most M: the old member
- * memories decide nothing more, and a replica that has joined learns only entries that another
- * replica knows. Entries after M that the memories still hold were never applied, so they may be
- * left out.
+ * <p>No acknowledged command is lost. The old member memories decide nothing more. A replica that
+ * has joined gets further entries only from other replicas. So every acknowledged command has an
+ * index of at most M. The memories may still hold entries after M, but no replica has applied them,
+ * so they may be dropped.
  *
- * <p>Two founders cannot continue the log differently at M + 1. Each needs the other to join its
- * attempt, and a replica that joins ends its own attempt. It does not matter whether entries
- * written by that attempt are found later, because nobody has acted on them. If the founder crashes
- * after entry M + 1 was decided, the next leader need not ask anybody: a majority of the present
- * incarnations holds that entry, which names the member memories (see {@link Term}).
+ * <p>Two founders cannot continue the log differently at M + 1. A founder reaches step 4 only after
+ * every other replica has joined, including any rival founder. By joining, the rival has abandoned
+ * its own attempt. The rival may already have written entries to the memories. Nobody has acted on
+ * those entries, so it does not matter whether a later leader finds them.
+ *
+ * <p>If the founder crashes after entry M + 1 was decided, the next leader need not repeat these
+ * steps. It finds that entry at a majority of the present incarnations, and the entry names the
+ * member memories (see {@link Term}).
  */
 final class Founding {
   /** The replica, as far as this part needs it. */
@@ -209,9 +215,9 @@ final class Founding {
     } else if (!told && now - leavesSince >= WHOLE_NANOS) {
       told = true;
       LOG.warn(
-          "replica {} cannot find this group's log: no memory or replica reports it. A log must"
-              + " have existed, because replicas were added to the group. Start a replica that"
-              + " still has its store on disk. To begin an empty log instead, run:"
+          "replica {} cannot find this group's log: no memory or replica reports it. The group"
+              + " is not new (replicas were added to it), so it had a log. Start a replica that"
+              + " still has its data on disk. To begin an empty log instead, run:"
               + " remora client accept-loss",
           core.process().self());
     }
@@ -249,8 +255,8 @@ final class Founding {
     if (!joined) {
       joined = true;
       LOG.warn(
-          "replica {}: a majority of the memories (out of {}) has lost its contents. The log "
-              + "will continue from the state that the replicas hold, once the replicas {} "
+          "replica {}: a majority of the memories {} have lost their contents. The log "
+              + "will continue from the state that the replicas hold, once replicas {} "
               + "are all running and have caught up with each other",
           core.process().self(),
           core.configuration().deciding(),
@@ -318,8 +324,8 @@ final class Founding {
           silent);
     } else if (!restarted.isEmpty()) {
       LOG.warn(
-          "replica {}: replicas {} have lost their state, and may have answered commands that no"
-              + " other replica knows. To go on from entry {} without those commands, run:"
+          "replica {}: replicas {} have lost their state, and may have acknowledged commands that"
+              + " no other replica has. To continue from entry {} and lose those commands, run:"
               + " 'remora client accept-loss'",
           core.process().self(),
           restarted,

@@ -1023,7 +1023,7 @@ final class LogCore
 
   @Override
   public void leave(String why, @Nullable Throwable cause) {
-    leave(why, "Restart this replica, so that it fetches their state", cause);
+    leave(why, "Restart this replica, so that it fetches the state from the others", cause);
   }
 
   private void leave(String why, String cure, @Nullable Throwable cause) {

@@ -8,8 +8,8 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The messages between replicas. Safety depends on only one part of their content: the claims that
- * entries are decided ({@link Claims}).
+ * The messages between replicas. Some of them report that entries are decided ({@link Claims}).
+ * Safety depends on these reports, and on nothing else in the messages.
  */
 sealed interface LogMessage {
   /**

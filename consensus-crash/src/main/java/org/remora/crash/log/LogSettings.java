@@ -12,9 +12,9 @@ import java.util.Objects;
  *     replica that lags by more entries may need a snapshot
  * @param window W: the maximum number of entries that the leader has proposed but not yet decided;
  *     must not exceed R
- * @param partialEntries controls batching: an entry holds a batch of commands. While this many
- *     entries are undecided, the leader proposes only full entries. Commands then wait until they
- *     fill an entry, or until fewer entries are undecided
+ * @param partialEntries the number of undecided entries at which the leader stops proposing partly
+ *     filled entries. An entry holds a batch of commands. Once this number is reached, commands
+ *     wait until they fill an entry, or until fewer entries are undecided
  * @param entryBytes the largest size of an entry, with its commands and their headers; a command
  *     has at most {@link #commandBytes}
  * @param queueCommands how many commands may wait at the leader for room in the window; if the

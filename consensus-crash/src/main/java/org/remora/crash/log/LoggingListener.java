@@ -33,7 +33,7 @@ public final class LoggingListener implements ReplicaListener {
     if (leader == self) {
       LOG.info("replica {} leads, term {}", self, proposal);
     } else if (leader == 0) {
-      LOG.info("replica {} no longer leads, term {}", self, proposal);
+      LOG.info("replica {} is no longer the leader of term {}", self, proposal);
     } else {
       LOG.info("replica {} follows replica {}, term {}", self, leader, proposal);
     }
@@ -102,7 +102,7 @@ public final class LoggingListener implements ReplicaListener {
   @Override
   public void diskFails(String why) {
     if (why.isEmpty()) {
-      LOG.info("replica {} writes to its store again", self);
+      LOG.info("replica {} can write to its store on disk again", self);
     } else {
       LOG.warn(
           "replica {} cannot write to its store on disk, and yields leadership: {}", self, why);

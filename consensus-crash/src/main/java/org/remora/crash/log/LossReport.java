@@ -13,7 +13,7 @@ import java.util.Objects;
  * @param entries for each process, the index of the last log entry in its state; element 0 is for
  *     process 1. The index is −1 if the process did not answer or is not a member
  * @param incomplete the replicas that have restarted and may have lost their most recent entries.
- *     They may have acknowledged commands to clients that no other replica knows
+ *     They may have acknowledged commands that no other replica has
  * @param emptiedMemories the memories that have lost their contents
  * @param silentMemories the other memories that did not answer
  */

@@ -12,7 +12,7 @@ import org.remora.memory.Value;
 /**
  * A replica's connections to the memories. A memory that restarts without its contents counts as a
  * different memory, called a new incarnation. For each memory, this class connects to the
- * incarnation that the log lists as a member.
+ * incarnation that the log's current configuration names.
  *
  * <p>If memories can restart without their contents, the log's first entry names the incarnations
  * that the log begins with. Later entries name each incarnation that replaces another. Until a

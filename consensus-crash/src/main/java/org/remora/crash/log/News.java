@@ -11,9 +11,9 @@ import org.remora.memory.Value;
  * notification is lost, the replica reads a memory instead.
  *
  * <p>To know which entry holds a replica's command, this class numbers the commands as they enter
- * the leader's queue. They get into entries in the same order. If the leader puts a command of its
- * own ahead of the queued commands, a replica may be notified one entry too early. That costs only
- * time.
+ * the leader's queue. Commands are packed into log entries in that order. If the leader puts a
+ * command of its own ahead of the queued commands, a replica may be notified one entry too early.
+ * That costs only time.
  */
 final class News {
   /**

@@ -9,10 +9,10 @@ import org.remora.memory.ValueWriter;
  * A leader's Paxos promise. Each memory reserves a slot for the promise of each process. The leader
  * writes its promise to a memory before it writes log entries there.
  *
- * @param proposal the proposal number of its term
+ * @param proposal the proposal number of the leader's term
  * @param from the first index that the leader writes to this memory in this term; all entries
- *     before it are decided. Between this index and the leader's highest entry in this memory, at
- *     most {@link LogSettings#window} consecutive entries can be missing
+ *     before it are decided. From this index up to the leader's highest entry, no gap in this
+ *     memory is longer than {@link LogSettings#window} entries
  */
 record Promise(long proposal, long from) {
   static final int BYTES = 2 * Long.BYTES;

@@ -24,10 +24,10 @@ import org.remora.memory.Value;
  * Warms up the code with which a replica takes over as the leader, so that the JVM has loaded and
  * compiled it before the first real takeover.
  *
- * <p>A dummy replica takes over a private log repeatedly, and appends a command each time. It is
- * the only member of that log, and the memories are objects in this process. So no real memory or
- * replica is involved. The rehearsal runs in short steps on the event loop, between the steps of
- * the real replica.
+ * <p>A dummy replica takes over a private log repeatedly, and appends a command each time. The
+ * dummy replica is the only member of that log, and the memories are objects in this process. So no
+ * real memory or replica is involved. The rehearsal runs in short steps on the event loop, between
+ * the steps of the real replica.
  */
 final class Rehearsal implements Omega {
   static final int TAKEOVERS = 100;
@@ -243,7 +243,7 @@ final class Rehearsal implements Omega {
         Region region, int register, long expected, long desired, WordCompletion completion) {
       throw new UnsupportedOperationException(
           "internal error: compare-and-swap was called on a dummy memory"
-              + " that only serves the JIT warm-up of leader failover");
+              + " that exists only to warm up the failover code");
     }
 
     @Override

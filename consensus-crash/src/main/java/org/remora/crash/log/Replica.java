@@ -213,7 +213,9 @@ public final class Replica {
     check(command);
     if (session < 1 || sequence < 1 || answeredBelow < 1 || answeredBelow > sequence) {
       throw new IllegalArgumentException(
-          "expected 1 <= answeredBelow <= sequence, but answeredBelow is "
+          "expected session >= 1 and 1 <= answeredBelow <= sequence, but session is "
+              + session
+              + ", answeredBelow (the client's lowest unanswered sequence number) is "
               + answeredBelow
               + " and sequence is "
               + sequence);
@@ -337,10 +339,9 @@ public final class Replica {
     int most = commandBytes();
     if (command.isBottom() || command.length() > most) {
       throw new IllegalArgumentException(
-          "a command must not be Value.BOTTOM, and may have at most "
-              + most
-              + " bytes, not "
-              + command.length());
+          command.isBottom()
+              ? "a command must not be Value.BOTTOM (no value)"
+              : "a command may have at most " + most + " bytes, but has " + command.length());
     }
   }
 

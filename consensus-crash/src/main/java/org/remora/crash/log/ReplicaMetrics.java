@@ -93,14 +93,22 @@ public final class ReplicaMetrics implements MeterBinder, ReplicaListener {
         "Memories that have stopped answering this leader",
         s -> s.silentMemories().size());
     counter(registry, "terms", "Leader changes that this replica has observed", Counts::terms);
-    counter(registry, "behind", "Times this replica had to fetch missing entries", Counts::behind);
+    counter(
+        registry,
+        "behind",
+        "Number of times this replica had to fetch missing entries",
+        Counts::behind);
     counter(registry, "snapshots", "Snapshots installed from other replicas", Counts::snapshots);
     counter(
         registry,
         "left.behind",
-        "Times this leader stopped waiting for a lagging replica",
+        "Number of times this leader gave up waiting for a lagging replica",
         Counts::leftBehind);
-    counter(registry, "memory.silences", "Times a memory stopped answering", Counts::silences);
+    counter(
+        registry,
+        "memory.silences",
+        "Number of times a memory stopped answering",
+        Counts::silences);
     counter(
         registry, "refused", "Operations refused because too many were pending", Counts::refused);
   }

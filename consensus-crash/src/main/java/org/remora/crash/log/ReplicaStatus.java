@@ -15,11 +15,10 @@ import java.util.Objects;
  * @param decided the last entry that it knows to be decided
  * @param transferring whether it is fetching missing entries from another replica
  * @param cutOff whether the replica lacks a usable majority of the memories. That is so in three
- *     cases: a majority has lost its contents; the replica leads or tries to lead, and repeated
- *     checks found no majority that answers; or the replica cannot start because memories do not
- *     answer
- * @param silentMemories the memories that did not answer during those repeated checks, or that keep
- *     the replica from starting
+ *     cases. (1) A majority of the memories have lost their contents. (2) As leader or candidate,
+ *     the replica has repeatedly failed to reach a majority. (3) The replica cannot start because
+ *     memories do not answer
+ * @param silentMemories the memories that did not answer in case 2 or 3 of {@code cutOff}
  * @param sessions how many client sessions there are
  * @param configuration the members
  * @param appliedBy the last entry that each process has reported as applied, starting with process
@@ -27,8 +26,8 @@ import java.util.Objects;
  * @param acknowledgedAt for each memory, starting with memory 1, the index up to which it has all
  *     entries that this leader wrote. The value is −1 if this replica does not lead, if it lacks
  *     the write permission at that memory, or if the memory does not answer now
- * @param ended the reason why this replica has stopped: it was closed, or has stopped by itself;
- *     empty while it runs
+ * @param ended a text that says why this replica has stopped, whether it was closed or stopped by
+ *     itself; empty while it runs
  * @param mayRestartNext whether a rolling restart may go on with the next memory or replica. It is
  *     true if this replica leads, and every member has confirmed, for this status request, that it
  *     has all decided entries. Restart one member, wait until this is true again at the leader,

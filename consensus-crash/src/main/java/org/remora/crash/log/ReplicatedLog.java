@@ -18,15 +18,15 @@ import org.remora.memory.Region;
  *
  * <p>Safety depends neither on the leader detector nor on timing. The log makes progress while a
  * majority of the memories is alive and at least one live replica has not fallen too far behind to
- * catch up. A process may restart after a crash under its old number; the memories then refuse its
- * operations from before the restart. The process's state is lost unless it has an archive, which
- * keeps the state on disk.
+ * catch up. A process may restart after a crash under its old process number; the memories then
+ * refuse its operations from before the restart. The process's state is lost unless it has an
+ * archive, which keeps the state on disk.
  *
  * <p>A memory that restarts without its contents counts as a new <em>incarnation</em> of that
  * memory. The log can use such a memory again if the backend can tell incarnations apart ({@link
  * org.remora.memory.Memory#incarnation}). On such a backend, a new log begins only when all of its
- * memories have answered, and lists their incarnations in one entry. The maximum entry size must
- * leave room for that list, at 8 bytes per memory.
+ * memories have answered. The log then lists their incarnations in one entry. The maximum entry
+ * size must leave room for that list, at 8 bytes per memory.
  */
 public final class ReplicatedLog {
   private ReplicatedLog() {}

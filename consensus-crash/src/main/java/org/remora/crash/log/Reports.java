@@ -1,9 +1,10 @@
 package org.remora.crash.log;
 
 /**
- * Records how far the other replicas have applied the log, according to their reports. The leader
- * overwrites an entry in the memories' ring buffer only after those replicas have applied it,
- * unless it has stopped waiting for them. This waiting affects only speed, not safety.
+ * Records how far the other replicas have applied the log, according to their reports. Before the
+ * leader overwrites an entry in the memories' ring buffer, it waits until those replicas have
+ * applied that entry. The leader may give up on a replica that makes no progress, because the wait
+ * affects only speed, not safety.
  */
 final class Reports {
   /** The replica, as far as this part needs it. */

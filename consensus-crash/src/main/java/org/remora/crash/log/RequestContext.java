@@ -4,9 +4,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of a replica that is needed by the classes that handle commands ({@link Appends}) and
- * reads ({@link Reads}). The replica decides whether a new command or read is accepted, and names
- * the leader to send it to.
+ * The interface through which {@link Appends} and {@link Reads} access their replica. These two
+ * classes handle commands and read requests. The replica decides whether a new command or read is
+ * accepted, and names the leader to send it to.
  */
 interface RequestContext extends LogContext {
   /** Fails a request, and returns true, if this replica is closed or closing. */

@@ -22,9 +22,9 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * Changes the size of the ring buffer, the size of the entries or the number of processes of a
- * running log. A special log entry records the change. All later entries are stored in a new
- * region, which is a separate area in each of the same memories.
+ * Resizes a running log: changes its ring buffer size, its entry size or its number of processes. A
+ * special log entry records the change. All later entries are stored in a new region: a separate
+ * area on the same memories.
  *
  * <p>For the protocol, moving to a new region is equivalent to a change of membership that replaces
  * all memories at once. It is safe for the same reason as other changes of membership ({@link
@@ -161,17 +161,19 @@ final class Resizing {
       next = shape.with(change.apply(core.settings()));
       if (next.entryBytes() > Math.max(shape.entryBytes(), core.entryBytesMax())) {
         throw new IllegalArgumentException(
-            "cannot resize the log: this transport limits an entry to "
+            "cannot resize the log: entries of "
+                + next.entryBytes()
+                + " bytes were requested, but this transport limits an entry to "
                 + core.entryBytesMax()
-                + " bytes, not "
-                + next.entryBytes());
+                + " bytes");
       }
       if (next.processes() > core.process().processes()) {
         throw new IllegalArgumentException(
-            "cannot resize the log: this replica is configured for a group of only "
+            "cannot resize the log: the new settings need "
+                + next.processes()
+                + " processes, but this replica knows of only "
                 + core.process().processes()
-                + " processes, but the new settings ask for "
-                + next.processes());
+                + "; start it with a group that includes the new processes first");
       }
     } catch (IllegalArgumentException e) {
       changed.completeExceptionally(e);

@@ -244,7 +244,7 @@ final class Sessions {
             || sequence - session.answeredBelow >= commandsMax
             || result.isBottom()) {
           throw new MalformedValueException(
-              "a snapshot has an invalid result of command " + sequence);
+              "corrupt snapshot: the stored result of command " + sequence + " is invalid");
         }
         session.done(sequence, result, signed < 0);
       }

@@ -20,14 +20,15 @@ import org.remora.memory.RegionConflictException;
  * are the defaults. These limits decide whether a command is applied, so replicas with different
  * limits would diverge.
  *
- * <p>All these settings must share one region, because only two region ids are reserved for a new
- * log, and the log's entries need one of them. The adjacent ids belong to other logs and consensus
+ * <p>All these settings must share one region, because a log starts with only two region ids, and
+ * the log's entries need one of them. The adjacent ids belong to other logs and consensus
  * instances.
  *
  * <p>Earlier builds stored the session limits in a third region. If a memory has that region, the
  * replica also checks its limits against it. The id of the third region may belong to another log.
  * So the replica creates that region only if the application asks for it with {@link
- * ReplicaStarter#addSessionLimits}.
+ * ReplicaStarter#addSessionLimits}. That option is for a log with non-default limits that was
+ * created by a build that did not record them.
  */
 final class SettingsRegion {
   /** A size of a register that every host refuses. */

@@ -5,15 +5,15 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The layout of the region, the area of each memory, that holds the log. A special log entry can
- * change the layout, which moves the log to a new region ({@link Resizing}).
+ * The layout of the log's region. The region is the area of each memory that holds the log. A
+ * special log entry can change the layout, which moves the log to a new region ({@link Resizing}).
  *
  * @param generation the number of the region: 0 for the log's first region. Each change moves the
  *     log to a region with a higher number; numbers may be skipped
  * @param ring the minimum number of recent entries that the ring buffer holds
  * @param window the maximum number of entries that are proposed but not yet decided
  * @param entryBytes the maximum size of an entry
- * @param processes the number of processes for which the region has room to store a Paxos promise
+ * @param processes the number of slots for Paxos promises, one per process
  * @param firstEnd the index of the last entry in the log's first region; 0 while the log still uses
  *     that region
  */
@@ -105,8 +105,8 @@ record Shape(int generation, int ring, int window, int entryBytes, int processes
     }
     if (shape.generation < 1 || shape.processes < 1 || shape.firstEnd < 0) {
       throw new MalformedValueException(
-          "invalid layout of the log: 'generation' and 'processes' must be at least 1,"
-              + " and 'firstEnd' at least 0, but got "
+          "corrupt data: the encoded layout of the log is invalid. Its fields 'generation' and"
+              + " 'processes' must be at least 1, and 'firstEnd' at least 0, but it is "
               + shape);
     }
     return shape;

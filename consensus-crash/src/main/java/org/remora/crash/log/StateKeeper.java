@@ -166,8 +166,8 @@ final class StateKeeper {
     @Override
     public Value next() {
       throw new IllegalStateException(
-          "cannot save the state received from another replica:"
-              + " no snapshot could be taken of the state machine");
+          "the state from another replica was installed, but cannot be saved to disk:"
+              + " saving needs a snapshot of the state machine, and none could be taken");
     }
   }
 

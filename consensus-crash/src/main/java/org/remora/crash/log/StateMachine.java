@@ -17,14 +17,16 @@ import org.remora.memory.Value;
  * <ul>
  *   <li>An exception from {@link #apply} is the command's result. Every replica must throw the same
  *       exception, and must do so before the command changes any state. If a command fails at one
- *       replica and succeeds at another, the replica where it failed stops. Errors that a command
- *       causes, such as {@link StackOverflowError} and {@link AssertionError}, count as exceptions.
- *   <li>This replica stops if {@code apply} throws a {@link LinkageError} or any other {@link
- *       VirtualMachineError}, such as {@link OutOfMemoryError}. It also stops if {@link #restore}
- *       throws anything. In both cases its state is unknown.
+ *       replica and succeeds at another, the replica where it failed stops. Errors such as {@link
+ *       StackOverflowError} and {@link AssertionError} count as exceptions, except for the errors
+ *       in the next item.
+ *   <li>This replica stops if {@code apply} throws a {@link LinkageError}, or a {@link
+ *       VirtualMachineError} other than a stack overflow, such as {@link OutOfMemoryError}. It also
+ *       stops if {@link #restore} throws anything. After such a failure, the state machine's state
+ *       is unknown.
  *   <li>An exception from {@link #query} fails that one read. An exception from {@link #snapshot}
  *       or {@link #capture} means that this replica cannot send a snapshot to a lagging replica.
- *       The lagging replica is told the exception as the reason.
+ *       The lagging replica receives the exception as the reason for the failure.
  * </ul>
  */
 public interface StateMachine {

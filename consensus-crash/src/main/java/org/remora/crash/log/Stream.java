@@ -16,69 +16,78 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * Writes the leader's log entries to one memory, in the order of their indices, after a takeover of
- * that memory. At most W entries (the window) are in flight. A takeover acquires the write
- * permission and reads what earlier leaders have written.
+ * Writes the leader's log entries to one memory, in the order of their indices. Before it writes,
+ * the leader must <em>take over</em> the memory: it acquires the write permission, and reads what
+ * earlier leaders have written. Used on the event loop only.
  *
- * <p>The memory holds a ring buffer with S positions; entry i is stored at position i mod S ({@link
- * Layout}). The memory also holds one slot per process, for that process's {@link Promise}. A
- * promise consists of a proposal number and a start index, {@link Promise#from}. The start index is
- * the first index that the leader writes to this memory; all earlier entries are decided.
+ * <p>The memory holds a ring buffer with S <em>positions</em> for entries. Entry i is stored at
+ * position i mod S, so entry i + S overwrites it ({@link Layout}). Apart from the ring, the memory
+ * holds the latest {@link Promise} of each process. A promise consists of a proposal number and a
+ * <em>start index</em>, {@link Promise#from}. The start index is the first index that the leader
+ * writes to this memory; all earlier entries are decided.
  *
- * <p>Below, "here" means at this memory, and a nak is a memory's refusal. A new leader is
- * <em>behind</em> if entries that it has not learned yet may already be overwritten in the ring.
+ * <p>At most W entries (the window) are in flight: a leader submits entry i only when the memory
+ * has acknowledged all entries from the start index to i − W. Let D = S − W. So a leader begins to
+ * overwrite entry i only when the memory has acknowledged entry i + D, or the start index is beyond
+ * that entry.
+ *
+ * <p>Let c be the last entry that a new leader has learned. If the memory has got more than D
+ * entries ahead of c, entries that the new leader still needs may be overwritten. The new leader is
+ * then <em>behind</em>, and must give up. With the proposal number b, it takes over as follows:
  *
  * <pre>
- * W = the window, S = the number of positions of the ring, D = S − W
- * b = the leader's proposal number, c = the last entry that the leader has learned
- * to take over the memory, the leader:
- *   waits until all operations of its own earlier term have ended here
- *   changes the permission, so that it is the sole writer
- *   reads, in any order:
- *     the slots of all processes;  if a promise has number b or above, it gives up
- *     the positions of the indices c + D to c + S;
- *       if one holds an index above c + D, the leader is behind and gives up
- *     the ring from c + 1 on, until W indices in a row are empty;
- *       empty indices below the highest start index in the slots do not count;
- *       if an entry has number b or above, the leader gives up
- *   when all is read, writes (b, c + 1) to its own slot;  on a nak, it gives up
+ * 1. wait until all operations of this process's earlier term have ended at this memory
+ * 2. change the permission, so that this process is the sole writer
+ * 3. read, in any order:
+ *    a. the promises of all processes
+ *         give up if one has the number b or above
+ *         give up as behind if one has a start index above c + 1 + D
+ *    b. the positions of the indices c + D to c + S
+ *         give up as behind if one holds an index above c + D
+ *    c. the ring from index c + 1 on, until W entries in a row are missing
+ *         count missing entries only from the highest start index of step 3a on
+ *         give up if an entry has the number b or above
+ * 4. write the own promise (b, c + 1);  give up if the memory refuses the write
  * </pre>
  *
- * <p>The slot is written last, for two reasons. First, its acknowledgement shows that nobody else
- * had the permission meanwhile. So the content did not change while it was read, and no half-done
- * write can have hidden an entry that an earlier leader had acknowledged here. Second, the write
- * settles the order of rivals. If a rival with a lower number acquires the permission later, it
- * finds this promise. If a rival with a higher number completed its takeover earlier, either this
- * process reads the rival's promise, or the write of the slot gets a nak.
+ * <p>The promise is written last, for two reasons. First, its acknowledgement shows that nobody
+ * else had the permission meanwhile. So the content did not change while it was read, and no
+ * half-done write can have hidden an entry that this memory had acknowledged to an earlier leader.
+ * Second, the write settles the order of rivals. If a rival with a lower number acquires the
+ * permission later, it finds this promise. If a rival with a higher number completed its takeover
+ * earlier, either step 3a reads the rival's promise, or the memory refuses step 4.
  *
- * <p>Claim: the takeover finds every entry that is not overwritten. Assume that an earlier leader
- * wrote entries here, with the start index f in its slot. That leader submitted entry i only when
- * all of [f, i − W] were acknowledged here. So between f and its highest entry here, no W entries
- * in a row are missing. The scan of the ring therefore does not stop before that highest entry.
+ * <p><b>Claim 1:</b> the takeover finds every entry that is not overwritten. Suppose that an
+ * earlier leader wrote entries to this memory. It had at most W entries in flight. So between its
+ * start index and its highest entry, no W entries in a row are missing. Step 3c therefore does not
+ * stop before that highest entry.
  *
- * <p>Claim: if the new leader misses an entry i > c because it was overwritten, the new leader sees
- * that it is behind. Entry i is overwritten only if entry i + S was submitted. By then, all of [f,
- * i + D] were acknowledged here. If f is above c + 1 + D, that start index already shows the new
- * leader that it is behind. Otherwise entry c + 1 + D was acknowledged here. Now look at the W + 1
- * positions of the indices c + D to c + S. A position is <em>torn</em> if an interrupted write has
- * left it half-written. At most W positions in a row are torn, starting at the lowest
- * unacknowledged index. There are three cases:
+ * <p><b>Claim 2:</b> if an earlier leader has overwritten an entry after c, the new leader sees
+ * that it is behind. If the earlier leader's start index is above c + 1 + D, step 3a shows this.
+ * Otherwise the memory acknowledged entry c + 1 + D before the overwriting began. Call that index
+ * k. We show that step 3b, which reads the W + 1 positions of k − 1 to c + S, finds an index of at
+ * least k.
+ *
+ * <p>A position is <em>torn</em> if an interrupted write has left it half-written. At most W
+ * positions in a row are torn, starting at the lowest unacknowledged index. There are three cases:
  *
  * <ul>
- *   <li>The position of c + 1 + D is not torn. Then it holds an index above c + D.
- *   <li>That position is torn, but one of the next positions up to that of c + S is not. The
- *       earlier leader was already overwriting entry c + 1 + D, so it had written all entries up to
- *       c + S. The position that is not torn therefore holds an index above c + D.
- *   <li>All W positions of c + 1 + D to c + S are torn. Then the position before them, that of c +
- *       D, holds the entry that was acknowledged last. The torn writes were overwriting entry c + 1
- *       + D or a later one, so the entry acknowledged last has at least index c + D + S.
+ *   <li>The position of k is not torn. Then it holds entry k or a later entry.
+ *   <li>The position of k is torn, but one of the next positions up to that of c + S is not. The
+ *       interrupted write was that of entry k + S or a later entry. So the earlier leader had
+ *       already written all entries up to c + S. The position that is not torn therefore holds an
+ *       index above k.
+ *   <li>All W positions of k to c + S are torn. Then the position before them, that of k − 1, holds
+ *       the entry that was acknowledged last. The first interrupted write was that of entry k + S
+ *       or a later entry. So the entry acknowledged last has at least the index k + S − 1.
  * </ul>
  *
- * <p>In each case the new leader reads an index above c + D, and so sees that it is behind.
+ * <p>In each case step 3b reads an index of at least k, which is above c + D. So the new leader
+ * sees that it is behind.
  *
- * <p>An operation with outcome UNKNOWN is submitted again. That is safe because the first attempt
- * has either taken effect already or never will, and this process has nothing else in flight for
- * the register. Used on the event loop only.
+ * <p>An operation with outcome UNKNOWN is submitted again. That is safe because the first
+ * submission cannot take effect any more, and this process has nothing else in flight for the same
+ * register.
  */
 final class Stream {
   /** The replica, as far as this part needs it. */

@@ -10,9 +10,9 @@ import org.remora.memory.Outcome;
 
 /**
  * Finds out which memories and replicas are alive and up to date, when a caller asks the leader for
- * the log's status. The leader asks all of them anew, because a memory may have crashed since it
- * acknowledged the last entry. Only one round of questions runs at a time, which bounds the cost. A
- * caller that arrives during a round waits for the next one.
+ * the log's status. The leader queries every memory and replica each time, because a memory may
+ * have crashed since it acknowledged the last entry. Only one round of questions runs at a time,
+ * which bounds the cost. A caller that arrives during a round waits for the next one.
  *
  * <p>To learn a replica's last entry, the leader sends it an ordinary fetch request, but for an
  * index far beyond the end of the log. The answer contains no entries. It gives the replica's last

@@ -44,9 +44,9 @@ import org.remora.memory.Value;
  *
  * <p>A slow memory joins the term when its takeover ends, even if a majority has finished earlier.
  * The leader can decide without that memory's content, but must still read the content before it
- * writes there. The reason is that a memory has two registers for each entry. The leader must write
- * to the one that does not hold the newest copy, so that an interrupted write cannot destroy that
- * copy.
+ * writes there. The reason is that an earlier leader may have written a copy of the same entry
+ * there. An interrupted write must not destroy that copy. So a memory has two registers for each
+ * entry, and the leader must write to the one that does not hold the newest copy.
  *
  * <p>In the steady state an entry costs one write at every memory, nothing else. A leader that
  * loses the permission of a memory gets a refusal there, and ends the term. Its pending entries may
@@ -420,7 +420,7 @@ final class Term {
         core.leave(
             "LogSettings.entryBytes is too small: it is "
                 + core.settings().entryBytes()
-                + ", but the entry that lists the member memories needs "
+                + ", but the entry that lists the log's memories needs "
                 + named.bytes()
                 + " bytes",
             null);

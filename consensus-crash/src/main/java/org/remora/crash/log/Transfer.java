@@ -346,7 +346,7 @@ final class Transfer {
     if (!logged) {
       logged = true;
       LOG.warn(
-          "replica {} is behind, at entry {}, and gets no snapshot: {}",
+          "replica {} is behind, at entry {}, and cannot obtain a snapshot: {}",
           core.process().self(),
           core.decided(),
           why);
@@ -368,10 +368,9 @@ final class Transfer {
     if (attempts >= ATTEMPTS_TOLD && now - attemptsSince >= ATTEMPTS_TOLD_NANOS) {
       attempts = Integer.MIN_VALUE; // once is enough
       noSnapshot(
-          "no reachable replica has the next entries. Start all replicas, with their "
-              + "stores. If no replica has these entries, the entries are lost: restore a "
-              + "new group from a backup"
-              + " ('remora replica --restore')");
+          "no reachable replica has the next entries. Start all replicas with their existing"
+              + " data on disk. If no replica has these entries, the entries are lost:"
+              + " create a new group from a backup ('remora replica --restore')");
     }
   }
 }

@@ -172,7 +172,7 @@ final class TransferSource {
       outgoing.put(to, begun);
       return begun;
     } catch (Throwable thrown) { // the user's code: affects only the replica that asked
-      refuse(to, "the state machine's snapshot threw " + UserMachine.text(thrown), thrown);
+      refuse(to, "the state machine's snapshot code threw " + UserMachine.text(thrown), thrown);
       return null;
     }
   }
@@ -201,7 +201,7 @@ final class TransferSource {
     try {
       due = snapshot.due(core.highestSeen());
     } catch (Throwable thrown) { // the user's code: affects only the replica that asked
-      refuse(to, "the state machine's snapshot threw " + UserMachine.text(thrown), thrown);
+      refuse(to, "the state machine's snapshot code threw " + UserMachine.text(thrown), thrown);
       return;
     }
     if (snapshot.bytes() > core.settings().snapshotBytesMax()) {
@@ -247,7 +247,7 @@ final class TransferSource {
     try {
       next = new Handout(core.decided(), core.frame(), core.snapshot(), now);
     } catch (Throwable thrown) { // the user's code: affects only the replica that asked
-      refuse("the state machine's snapshot threw " + UserMachine.text(thrown), thrown);
+      refuse("the state machine's snapshot code threw " + UserMachine.text(thrown), thrown);
       return;
     }
     handedOut = next;
@@ -264,7 +264,7 @@ final class TransferSource {
     try {
       snapshot.encodeNext();
     } catch (Throwable thrown) { // the user's code: affects only the replica that asked
-      refuse("the state machine's snapshot threw " + UserMachine.text(thrown), thrown);
+      refuse("the state machine's snapshot code threw " + UserMachine.text(thrown), thrown);
       return;
     }
     if (snapshot.bytes() > SnapshotCodec.wholeBytesMax(core.settings())) {

@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
  * Calls the user's state machine and handles its failures. An exception is returned as the result
  * of the command or read that caused it. The replica stops if {@code apply} throws a {@link
  * LinkageError} or a {@link VirtualMachineError} other than a stack overflow. It also stops if
- * {@code restore} throws anything. In both cases its state is unknown. No failure of the state
- * machine ends the process or another replica.
+ * {@code restore} throws anything. After such a failure, the state machine's state is unknown. No
+ * failure of the state machine ends the process or another replica.
  */
 final class UserMachine {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
@@ -143,9 +143,9 @@ final class UserMachine {
       return true;
     } catch (Throwable thrown) { // whatever it is, the state is neither the old nor the new one
       core.leave(
-          "the state machine's restore threw "
+          "the state machine's restore() threw "
               + text(thrown)
-              + " on the snapshot of entry "
+              + " for the snapshot taken at log index "
               + index,
           thrown);
       return false;

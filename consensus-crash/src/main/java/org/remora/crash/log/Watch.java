@@ -109,8 +109,8 @@ final class Watch {
       told = true;
       LOG.warn(
           "replica {}: memories {} have lost their contents, and memories {} do not answer."
-              + " The log is stalled unless some replica can reach the memories that do not"
-              + " answer. If one of those memories is lost for good,"
+              + " The log can make progress only if some replica reaches the memories that do not"
+              + " answer this replica. If an unreachable memory is permanently lost,"
               + " start an empty memory in its place",
           core.process().self(),
           emptied.stream().boxed().toList(),

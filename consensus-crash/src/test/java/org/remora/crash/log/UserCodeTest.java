@@ -370,7 +370,7 @@ class UserCodeTest {
     runFor(500_000);
     assertThat(ended).hasSize(1);
     assertThat(ended.get(0))
-        .startsWith("3: the state machine's restore threw java.lang.IllegalStateException");
+        .startsWith("3: the state machine's restore() threw java.lang.IllegalStateException");
     assertThat(append(2, 1)).isEqualTo(101);
   }
 }

@@ -53,7 +53,7 @@ public final class Turns {
                     Thread.sleep(5_000);
                     return "done";
                   });
-      System.out.println(done.orElse("timed out waiting for the lock"));
+      System.out.println(done.orElse("timed out: the lock did not become free within 60 seconds"));
     }
   }
 }

@@ -16,7 +16,8 @@ import org.remora.memory.WriteOnceRegisters;
  * processes compete, the process that reads last sees the other's flag, so they cannot both win.
  * Both may lose.
  *
- * <p>The flags are kept on a majority of the memories. Any number of processes may crash.
+ * <p>Each flag is written to, and read from, a majority of the memories. Any number of processes
+ * may crash.
  */
 public final class Claim {
   private final ProcessContext process;

@@ -62,7 +62,7 @@ public final class IncarnationFile {
       throw new IOException(
           file
               + " is not an incarnation file (the record of a memory's first start):"
-              + " check the path; a new memory needs a missing or empty file");
+              + " check the path; for a new memory use an unused path or an empty file");
     }
     if (!line.group(1).equals(Integer.toString(VERSION))) {
       throw new IOException(

@@ -16,8 +16,9 @@ import org.remora.memory.ValueWriter;
 
 /**
  * Helper methods for the handshakes that authenticate connections. They create nonces, and the ids
- * that tell the restarts of a process apart ({@link Run}). They also compute HMACs, build the data
- * that authenticates a refusal, and read the identities in certificates.
+ * that distinguish the runs of a process ({@link Run}). They also compute HMACs, and read the
+ * identities in certificates. When one end refuses a connection because it knows a newer run of the
+ * process, they build the data that authenticates that refusal.
  */
 public final class Authentication {
   /** The length of a nonce. */

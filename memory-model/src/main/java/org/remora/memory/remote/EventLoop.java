@@ -21,16 +21,16 @@ import org.remora.memory.Clock;
  * through the volatile field {@link #owner}, so everything that one owner did happens before what
  * the next owner does.
  *
- * <p>No submitted item is lost. A submitting thread first puts the item into the loop's inbox, and
- * then checks whether the loop is idle or its polling thread is asleep. The loop uses the reverse
- * order: first a thread gives up the ownership or announces that it will sleep, and then the inbox
- * is checked. So either the loop finds the item, or the submitting thread sees that it must run or
- * wake the loop.
- *
  * <p>Polling for work is a separate role from owning the loop. One thread at a time, the
  * <em>watcher</em>, has this role. The watcher is the loop's own thread or a <em>helper</em>: an
  * application thread that calls {@link #help}. Without work the watcher spins briefly, then waits
  * until an item is submitted or a timer is due.
+ *
+ * <p>No submitted item is lost. A submitting thread first puts the item into the loop's inbox, and
+ * then checks whether the loop is idle or the watcher is asleep. The loop uses the reverse order:
+ * first a thread gives up the ownership or announces that it will sleep, and then the inbox is
+ * checked. So either the loop finds the item, or the submitting thread sees that it must run or
+ * wake the loop.
  *
  * <p>A stopped loop runs nothing after the current callback. A callback that throws stops the loop.
  */

@@ -17,9 +17,9 @@ import org.remora.memory.Value;
  * process sends, and passes those that arrive to their receivers. A subclass carries them between
  * processes. Used on the event loop, except for the constructor and {@link #channel}.
  *
- * <p>A message that arrives before its channel has a receiver waits. Each sender has one limit on
- * the bytes of its waiting messages. All channels share that limit, because a flooding sender may
- * name any number of channels. So a flood takes bounded memory, and only the flooding process loses
+ * <p>Arriving messages are buffered until their channel has a receiver. This class limits the
+ * buffered bytes per sender. The limit covers all channels together, because a sender could flood
+ * any number of channels. So a flood takes bounded memory, and only the flooding process loses
  * messages.
  */
 public abstract class LinkChannels {

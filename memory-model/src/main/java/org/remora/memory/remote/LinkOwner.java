@@ -4,8 +4,9 @@ import java.util.concurrent.Executor;
 import org.remora.memory.CostCounter;
 
 /**
- * A process as seen by its message channels ({@link LinkChannels}). It runs their callbacks one at
- * a time, in order, usually on its event loop.
+ * The interface through which message channels ({@link LinkChannels}) use the process that owns
+ * them. The process runs the callbacks of the channels one at a time, in order, usually on its
+ * event loop.
  */
 public interface LinkOwner extends Executor {
   /** Throws an {@link IllegalStateException} if the calling thread may not use the links. */

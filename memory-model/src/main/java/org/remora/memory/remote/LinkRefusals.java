@@ -4,9 +4,10 @@ import java.util.BitSet;
 
 /**
  * Detects that this instance of a process has been replaced by a restarted instance. It counts the
- * peers that refuse this instance because they know a newer instance. Peers may lie, but algorithms
- * that tolerate lies assume that fewer than half of the processes do. So once more than half of the
- * peers refuse, at least one of them tells the truth, and this instance must end. Not thread-safe.
+ * peers that refuse this instance because they know a newer instance. The peers are all other
+ * processes of the group. A peer may lie, but the Byzantine algorithms assume that fewer than half
+ * of all processes are liars. So once more than half of the peers refuse, at least one of them
+ * tells the truth, and this instance must end. Not thread-safe.
  */
 public final class LinkRefusals {
   private final int processes;

@@ -202,7 +202,7 @@ class OperatorFaultsTest {
       StoreCluster.await("replica 2 to lead", () -> cluster.leader().orElse(0) == 2);
 
       Files.delete(filler);
-      while (!cluster.logged("p1").contains("replica 1 writes to its store again")) {
+      while (!cluster.logged("p1").contains("replica 1 can write to its store on disk again")) {
         client.set("large", written++ + "x");
         assertThat(written).isLessThan(500_000);
       }
@@ -263,7 +263,7 @@ class OperatorFaultsTest {
       }
       cluster.wipe();
       cluster.startAll();
-      String way = "restore a new group from a backup";
+      String way = "create a new group from a backup";
       for (int i = 0; i < 1_200 && !cluster.logged("p1").contains(way); i++) {
         assertThat(cluster.replica(1).waitFor(100, TimeUnit.MILLISECONDS)).isFalse();
       }
