@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * <p>The text form, which {@link #parse} reads:
  *
  * <ul>
- *   <li>{@code p1~m2}: the operation of process 1 in flight to or from memory 2.
+ *   <li>{@code p1~m2}: a request from process 1 to memory 2, or its answer.
  *   <li>{@code p1>p3}: a message from process 1 to process 3.
  *   <li>{@code p1>*}: a broadcast of process 1 arrives at one more receiver. This form is used only
  *       with more than 64 processes, where one pending event delivers a broadcast to its receivers
@@ -22,7 +22,7 @@ import java.util.regex.Pattern;
  *       events that are due first.
  * </ul>
  *
- * @param way the route of the event: its endpoints, packed into one number
+ * @param way the event's endpoints, packed into one number
  * @param rank how many events with the same endpoints are due before the chosen event
  */
 public record Choice(int way, int rank) {

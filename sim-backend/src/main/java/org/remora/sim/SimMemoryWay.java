@@ -90,8 +90,7 @@ final class SimMemoryWay implements Memory {
     if (!region.words()) {
       throw new IllegalArgumentException(
           region.name()
-              + " does not support compare-and-swap: it is not a region of words"
-              + " (64-bit registers)");
+              + " does not support compare-and-swap: its registers are not 8-byte words");
     }
     if (process.submits()) {
       process.costs.compareAndSwap();

@@ -93,7 +93,11 @@ public final class SpaceTimeDiagram {
     svg.text("text", title, "class", "title", "x", 16.0, "y", 26.0);
     if (eventsLeftOut > 0) {
       String notice =
-          "the first " + events.size() + " of " + (events.size() + eventsLeftOut) + " events";
+          "showing the first "
+              + events.size()
+              + " of "
+              + (events.size() + eventsLeftOut)
+              + " events";
       svg.text("text", notice, "class", "notice", "x", 16.0, "y", 44.0);
     }
     drawTime();
@@ -362,7 +366,7 @@ public final class SpaceTimeDiagram {
         (answer ? "back" : "go") + " open " + colour(event.process()),
         "d",
         "M" + point(x(from), y(line)) + "L" + point(x2, y2));
-    tooltip(describe(event) + (lost ? ", lost" : ", in flight at the end"));
+    tooltip(describe(event) + (lost ? ", lost" : ", still in flight when the diagram ends"));
     svg.end();
     if (lost) {
       cross(x2, y2, 4, "cross");

@@ -181,7 +181,7 @@ class TraceTest {
     assertThat(drawn.get()).isEqualTo(drawn.get());
     TraceEvent timer = new TraceEvent(0, TraceEvent.Kind.TIMER, 1, 0, 0, "timer", "");
     String cut = SpaceTimeDiagram.render("t", 1, 0, Collections.nCopies(5_001, timer));
-    assertThat(cut).contains("the first 5000 of 5001 events");
+    assertThat(cut).contains("showing the first 5000 of 5001 events");
     assertThat(SpaceTimeDiagram.render("t", 1, 0, Collections.nCopies(5_000, timer)))
         .doesNotContain("the first");
     parse(SpaceTimeDiagram.render("nothing", 1, 1, List.of()));

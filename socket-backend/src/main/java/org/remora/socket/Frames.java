@@ -10,8 +10,8 @@ import org.remora.memory.Value;
  * by one thread at a time.
  *
  * <p>Memory use is bounded. The input buffer holds at most one incomplete frame, of at most {@link
- * #frameBytesMax} bytes, and grows only as the bytes arrive. No further frame is processed while
- * {@link #isPaused} returns true.
+ * #frameBytesMax} bytes, and grows only as the bytes arrive. A subclass can suspend the processing
+ * of input frames with {@link #isPaused}, for example while too much output is waiting to be sent.
  */
 abstract class Frames {
   private static final int BUFFER_BYTES = 16 * 1024;

@@ -200,7 +200,7 @@ final class Handshake {
   /** The wrong key or certificate of a member that proves nothing, as text for logs. */
   static String mismatch(Security security) {
     return security instanceof TlsSecurity
-        ? "the certificate of another member"
+        ? "a certificate that belongs to a different group member than expected"
         : "a key that differs from the local key (check key-file)";
   }
 

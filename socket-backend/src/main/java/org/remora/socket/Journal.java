@@ -264,7 +264,7 @@ final class Journal {
     } catch (IOException e) {
       if (!current().channel.isOpen()) {
         // The calling thread was interrupted, which closes the channel. Only a new file helps.
-        fail("a thread interrupt has closed " + file, e);
+        fail(file + " was closed because a thread was interrupted during I/O", e);
       }
       throw new HostMemory.FullException(
           String.valueOf(JournalLock.explained("no room in", file, e).getMessage()));
@@ -372,7 +372,7 @@ final class Journal {
     if (failure == null) {
       failure = why;
       LOG.error(
-          "memory {} answers nothing until its journal has been rewritten: {}{}",
+          "memory {} does not answer requests until its journal has been rewritten: {}{}",
           number,
           why,
           cause == null ? "" : " (" + cause + ")");

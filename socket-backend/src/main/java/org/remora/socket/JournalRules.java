@@ -4,8 +4,9 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 
 /**
- * The safety rules by which a memory host's {@link Journal} handles its files, each with its
- * reason. Tests disable one rule at a time, to show that a violation occurs without it.
+ * The safety rules that a memory host's {@link Journal} follows when it handles files. The comment
+ * on each rule says why the rule is needed. Tests disable one rule at a time, to show that a
+ * violation occurs without it.
  */
 class JournalRules {
   /** No rule is broken. */

@@ -12,9 +12,9 @@ import org.remora.memory.Value;
 import org.remora.memory.remote.EventLoop;
 
 /**
- * One process's access to a memory of this JVM. An operation takes effect in the submitting call,
- * on the thread that runs the process's event loop. The event loop runs the operation's callback
- * later.
+ * One process's connection to a memory that is hosted in the same JVM. An operation is executed
+ * synchronously, within the call that submits it, on the thread that runs the process's event loop.
+ * The event loop runs the operation's callback later.
  */
 final class LocalMemoryWay implements Memory {
   private final int self;
@@ -102,7 +102,7 @@ final class LocalMemoryWay implements Memory {
     if (!region.words()) {
       throw new IllegalArgumentException(
           region.name()
-              + " is not a region of words: compare-and-swap needs 8-byte word registers");
+              + " does not support compare-and-swap: its registers are not 8-byte words");
     }
     if (!loop.isStopped()) {
       costs.compareAndSwap();

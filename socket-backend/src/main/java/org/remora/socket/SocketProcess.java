@@ -45,11 +45,11 @@ import org.slf4j.LoggerFactory;
  * connects to all of these members, and reconnects whenever a connection breaks. Some members may
  * be unreachable; algorithms are made to tolerate that.
  *
- * <p>This class also implements {@link Machine}, the interface through which an algorithm is
- * installed on processes and memories. This process is the only process of that {@code Machine}.
- * When the process defines a region, the definition is sent to the memory's host. If the host
- * allows this process to define regions, the region exists there before any later operation on it
- * is executed. All processes of a group may define the same regions.
+ * <p>This class also implements {@link Machine}, the interface through which an algorithm defines
+ * its regions in the memories and gets the processes to run on. Here the {@code Machine} offers
+ * only one process: this one. When the process defines a region, the definition is sent to the
+ * memory's host. If the host allows this process to define regions, the region exists there before
+ * any later operation on it is executed. All processes of a group may define the same regions.
  *
  * <p>The process's event loop waits in the selector of its sockets and reads them itself, so no
  * other thread stands between network and algorithm. Methods may be called from any thread.
@@ -572,9 +572,7 @@ public final class SocketProcess implements Node {
     public Settings looks(int times) {
       if (times < 0) {
         throw new IllegalArgumentException(
-            "the argument of looks(), the number of socket polls before blocking, must "
-                + "not be negative: "
-                + times);
+            "looks(): the number of socket polls before blocking must not be negative: " + times);
       }
       looks = times;
       return this;

@@ -4,10 +4,10 @@ import java.util.function.LongSupplier;
 
 /**
  * Decides how often an event loop polls its sockets before it blocks. Polling saves a wake-up if
- * work arrives soon, and takes processor time from other threads if not. So the loop polls while it
- * waits for a memory's answer. If no answer is outstanding, the loop keeps polling only while that
- * pays off. After an attempt that finds no work, it blocks at once for the next few waits, and then
- * makes another attempt.
+ * work arrives soon, and takes processor time from other threads if not. A memory's answer usually
+ * arrives soon, so the loop polls while an answer is outstanding. Otherwise it keeps polling only
+ * as long as polling finds work. After an attempt that finds no work, it blocks at once for the
+ * next few waits, and then makes another attempt.
  *
  * <p>Between two polls the loop yields its processor. On a busy machine, another program may then
  * keep the processor for milliseconds, whereas a blocked thread would run soon after its wake-up.

@@ -4,10 +4,10 @@ import java.util.Objects;
 import java.util.function.Consumer;
 
 /**
- * The program of a Byzantine process. It may attempt any memory operation and send any message.
- * {@link Behaviours} has a dozen behaviours that work against any algorithm. An attack on a
- * particular algorithm is written like the algorithm itself, using the memories and links of {@link
- * Assault#process}.
+ * The program of a Byzantine process. It may attempt any memory operation and send any message. The
+ * class {@link Behaviours} provides a dozen ready-made attacks that apply to any algorithm. An
+ * attack on a particular algorithm is written like the algorithm itself, using the memories and
+ * message links of the process that {@link Assault#process} returns.
  *
  * <p>A Byzantine process that throws counts as crashed. All random choices must come from the
  * process's random source (its coin), so that a run can be reproduced from its {@link Plan}.

@@ -95,7 +95,7 @@ public record Counterexample(
         + "\n  drawn  "
         + drawn
         + (minimal
-            ? "\n  this plan is minimal: no simplification of it breaks the requirement"
+            ? "\n  this plan is minimal: every simplification of it passes the check"
             : "\n  this plan may not be minimal: shrinking reached its limit")
         + " ("
         + runs

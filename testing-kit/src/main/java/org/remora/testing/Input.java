@@ -23,7 +23,7 @@ public record Input(Value value, long nanos, int priority) {
     Objects.requireNonNull(value);
     if (nanos < 0 || priority < 0) {
       throw new IllegalArgumentException(
-          "the time and the priority of a proposal (Input) must not be negative");
+          "the start time and the priority of a proposal (Input) must not be negative");
     }
     if (value.isBottom()) {
       nanos = 0;

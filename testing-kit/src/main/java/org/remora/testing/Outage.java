@@ -66,10 +66,9 @@ public final class Outage {
     checkPeriod(since, until);
     if (since < 12 * DELAY) {
       throw new IllegalArgumentException(
-          "memoryEmptiedWhileOthersLag() must begin at 12000 ns or later, so that a memory can"
-              + " miss some writes first, but it begins at "
+          "memoryEmptiedWhileOthersLag() must begin at 12000 ns or later, not at "
               + since
-              + " ns");
+              + " ns: a memory needs time to miss some writes first");
     }
     return new Outage(
         Fault.MemoryRebirth.class,

@@ -18,11 +18,18 @@ import org.remora.sim.SimWorld;
  * example {@code n=3 m=1 seed=17 flights=one-delay order=p1~m1,p2~m1 faults=m1@4000,p3#7
  * byzantine=p1:two-faced}. {@link Trial#parse} reads that text.
  *
- * <p>The example has three processes and one memory. Every latency ({@code flights}) is the same
- * fixed delay. The first event belongs to an operation of process 1 on memory 1, and the second to
- * an operation of process 2 on that memory. Memory 1 crashes at 4,000 ns. Process 3 crashes after
- * it has sent 7 operations and messages. Process 1 is Byzantine, with the behaviour {@code
- * two-faced}.
+ * <p>The fields of the example mean:
+ *
+ * <ul>
+ *   <li>{@code n=3 m=1}: there are three processes and one memory.
+ *   <li>{@code flights=one-delay}: every latency is the same fixed delay.
+ *   <li>{@code order=p1~m1,p2~m1}: the simulator first delivers a request or answer between process
+ *       1 and memory 1, and then one between process 2 and memory 1.
+ *   <li>{@code faults=m1@4000,p3#7}: memory 1 crashes at 4,000 ns, and process 3 crashes after it
+ *       has sent 7 operations and messages.
+ *   <li>{@code byzantine=p1:two-faced}: process 1 is Byzantine, with the behaviour {@code
+ *       two-faced}.
+ * </ul>
  *
  * <p>The text may have these optional fields:
  *

@@ -188,7 +188,7 @@ final class PlanText {
                 + word
                 + "' must begin with a process id from 1 to "
                 + n
-                + ", and each id may appear only once per field name");
+                + ", and no two fields with the same name may have the same id");
       }
       all.set(process - 1, parse.apply(word.substring(word.indexOf(':') + 1)));
     }

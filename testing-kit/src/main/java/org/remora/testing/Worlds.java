@@ -23,9 +23,9 @@ import org.remora.sim.SimWorld;
  * returns a new object.
  *
  * <p>A bound on faults, such as {@link #minority}, is a function of the number of processes or
- * memories. Crashed processes and Byzantine processes have separate bounds, but the bounds do not
- * add up: the larger one also limits the total. For example, if at most 2 processes crash and at
- * most 1 is Byzantine, then at most 2 are faulty in all.
+ * memories. Crashed processes and Byzantine processes have separate bounds, but the two are not
+ * summed: the larger bound also limits the total number of faulty processes. For example, if at
+ * most 2 processes crash and at most 1 is Byzantine, then at most 2 are faulty in all.
  */
 public final class Worlds {
   /** With more processes the adversary chooses between broadcasts instead of single messages. */
@@ -552,7 +552,7 @@ public final class Worlds {
       List<Fault> failures = faults.stream().filter(Worlds::isFailure).toList();
       require(
           !failures.isEmpty(),
-          "the predicate passed to tolerating() must accept every plan without crashes"
+          "the predicate passed to tolerating() must accept every plan that has no crashes"
               + " or restarts, but it rejected one");
       faults.remove(failures.get(random.nextInt(failures.size())));
     }

@@ -175,7 +175,7 @@ class PlanTest {
     }
     assertThat(counts).containsExactly(0, 1, 2);
     assertThatThrownBy(() -> worlds.tolerating(plan -> false).draw(1))
-        .hasMessageContaining("must accept every plan without crashes");
+        .hasMessageContaining("must accept every plan that has no crashes");
   }
 
   @Test

@@ -136,7 +136,7 @@ class ShrinkingTest {
     assertThat(found.report())
         .contains(
             "agreement is broken",
-            "this plan is minimal: no simplification of it breaks the requirement",
+            "this plan is minimal: every simplification of it passes the check",
             "rerun  -Dremora.plan=");
   }
 

@@ -153,8 +153,8 @@ public record Cabling(List<Node> nodes, List<Cable> cables, List<String> notes) 
     if (merged > 0) {
       all.add(
           merged
-              + (merged == 1 ? " cable is" : " cables are")
-              + " parallel to another: cables between the same two nodes count as one link");
+              + (merged == 1 ? " cable duplicates" : " cables duplicate")
+              + " another cable: cables between the same two nodes count as one link");
     }
     List<String> labels = new ArrayList<>(nodes.size());
     List<String> zones = new ArrayList<>();

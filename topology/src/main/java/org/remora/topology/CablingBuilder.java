@@ -134,7 +134,9 @@ final class CablingBuilder {
     attribute(node, "zone", value, line);
     String now = attributes.get(node).get("zone");
     if (before != null && !before.equals(now)) {
-      throw error(line, "node " + name + " is in zone " + before + " and in zone " + now);
+      throw error(
+          line,
+          "node " + name + " can be in only one zone, but is given " + before + " and " + now);
     }
   }
 
@@ -209,7 +211,7 @@ final class CablingBuilder {
     }
     if (cleaned > 0) {
       notes.add(
-          "ignored the no-break spaces, repeated spaces or invisible characters in "
+          "cleaned up irregular spaces or invisible characters in "
               + cleaned
               + (cleaned == 1 ? " name" : " names"));
     }

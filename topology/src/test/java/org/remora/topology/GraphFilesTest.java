@@ -87,7 +87,7 @@ class GraphFilesTest {
     assertThat(reading("a.csv", "node_a,node_b\n\"1,2\n"))
         .hasMessage("a.csv: line 2: a quote is not closed");
     assertThat(reading("a.csv", "node_a,node_b,rack_a,rack_b\n1,2,a,b\n1,3,c,b\n"))
-        .hasMessage("a.csv: line 3: node 1 is in zone a and in zone c");
+        .hasMessage("a.csv: line 3: node 1 can be in only one zone, but is given a and c");
     assertThat(reading("a.csv", "")).hasMessageStartingWith("a.csv: line 1: the header");
     assertThat(reading("a.csv", "node_a,node_b\n")).hasMessage("a.csv: the graph has no nodes");
   }

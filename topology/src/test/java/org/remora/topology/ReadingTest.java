@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Graph files as people, spreadsheets and other tools write them. */
 class ReadingTest {
   private static final String PARALLEL =
-      "1 cable is parallel to another: cables between the same two nodes count as one link";
+      "1 cable duplicates another cable: cables between the same two nodes count as one link";
 
   @TempDir private Path folder;
 
@@ -204,7 +204,7 @@ class ReadingTest {
         .containsExactly(
             "line 4 is a row of totals, and is not counted as a node",
             "columns not used: remark",
-            "ignored the no-break spaces, repeated spaces or invisible characters in 1 name");
+            "cleaned up irregular spaces or invisible characters in 1 name");
     assertThat(ZoneFile.read(file("z.csv", "node,zone\na,\nb,\n")).notes())
         .containsExactly("the column for zones is empty");
     assertThat(zoneRefusal("node,zone\na,1\nb,\n"))
@@ -238,7 +238,7 @@ class ReadingTest {
     String racks = "node_a,node_b,rack_a,rack_b\na,b,rack A,rack B\na,c,rack\u00a0A,rack B\n";
     GraphFiles.GraphFile read = GraphFiles.read(file("a.csv", racks));
     assertThat(read.zones()).isEqualTo(Zones.of(List.of("rack A", "rack B", "rack B")));
-    assertThat(read.notes()).singleElement().asString().startsWith("ignored the no-break spaces");
+    assertThat(read.notes()).singleElement().asString().startsWith("cleaned up irregular spaces");
     assertThat(refusal("a.csv", racks.replace("\u00a0A", " a"))).contains("zone 'rack a'");
     assertThat(notes("a.dot", "graph { A -- a }"))
         .containsExactly(
@@ -338,7 +338,7 @@ class ReadingTest {
     assertThat(trunk.portB()).isEqualTo("swp9");
     assertThat(trunk.gigabits()).hasValue(100);
     assertThat(cabling.toGraph().notes())
-        .anyMatch(note -> note.startsWith("3 cables are parallel"));
+        .anyMatch(note -> note.startsWith("3 cables duplicate another cable"));
   }
 
   /** Written by networkx 3.6, {@code dot -Tdot}, and in the way of yEd. */

@@ -261,7 +261,7 @@ final class VerbsProcess implements ProcessContext {
         throw new IOException(
             "process "
                 + self
-                + " does not reach memory "
+                + " cannot reach memory "
                 + memory
                 + ": "
                 + transport.trouble(memory));

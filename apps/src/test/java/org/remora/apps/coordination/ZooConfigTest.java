@@ -89,7 +89,7 @@ class ZooConfigTest {
         "enforce.auth.enabled=true | unknown authentication scheme",
         "server.1=a:1:2\\nserver.2=b:1:2 | configures several servers",
         "tickTime=soon | tickTime must be a number, not soon",
-        "maxClientCnxns=-1 | the limit of connections must not be negative: -1"
+        "maxClientCnxns=-1 | the connection limit must not be negative: -1"
       })
   void aMistakeIsToldInOneLine(String text, String message) throws IOException {
     Path file = write(text.replace("\\n", "\n"));

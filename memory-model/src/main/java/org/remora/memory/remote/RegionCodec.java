@@ -27,7 +27,7 @@ import org.remora.memory.ValueWriter;
  *                  BITS:  permission | policy | name length (4) | name
  *                  LISTS: policy | name length (1) | name | permission
  *   permission   three sets of processes: may read, may write, may do both
- *   set          BITS:  number of words (1) | words (8 each), with one bit per process
+ *   set          BITS:  number of longs (1) | longs (8 each), with one bit per process
  *                LISTS: number of processes (4) | process numbers (4 each)
  *   policy       kind (1) | number of processes (4) | number of faults (4)
  * </pre>
@@ -36,8 +36,9 @@ import org.remora.memory.ValueWriter;
  * only in a {@link LegalChange.Fenced} policy.
  *
  * <p>LISTS has a short form for the set of all processes 1 to n, if n is in 1024..{@value
- * #PROCESSES_MAX}: the single number -n. This form does not break compatibility. The full list of
- * such a set is too large for a message, so earlier releases never sent such a set.
+ * #PROCESSES_MAX}: the single number -n. The full list of that many processes does not fit in a
+ * message, so earlier releases could not send these sets at all. The short form therefore does not
+ * break compatibility.
  */
 public enum RegionCodec {
   /** The layout of messages over sockets, and of journals. */
@@ -229,9 +230,9 @@ public enum RegionCodec {
     int largest = set.stream().max().orElse(-1);
     if (largest > PROCESSES_MAX) {
       throw new IllegalArgumentException(
-          "process "
+          "process number "
               + largest
-              + " is beyond "
+              + " exceeds "
               + PROCESSES_MAX
               + ", the largest number that can be encoded");
     }

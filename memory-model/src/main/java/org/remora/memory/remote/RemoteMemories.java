@@ -8,11 +8,18 @@ import org.remora.memory.Region;
 import org.remora.memory.Run;
 
 /**
- * Holds the clients through which a process accesses remote memories. Each start of the process has
- * a new id, its {@link Run}. A memory admits that id unless it has seen a newer one from the same
- * process. The process sends nothing until a majority of the memories have admitted its id, or a
- * timeout has passed. After this wait, the process ends if it learns that a memory has admitted a
- * newer id. Used on the event loop, except for the constructor and {@link #first}.
+ * Holds the clients through which a process accesses remote memories.
+ *
+ * <p>Each start of the process gets a new run id ({@link Run}), so that the memories can fence off
+ * its earlier runs. The process presents this id when it connects. A memory accepts the id unless
+ * it has already seen a newer one from the same process.
+ *
+ * <p>At first, the process holds back its operations and messages. It begins to send them when a
+ * majority of the memories have accepted its id, or after a timeout. If a memory refuses the id
+ * before then, the process chooses a higher id and reconnects. If a memory refuses the id later,
+ * the process stops, because a newer run has replaced it.
+ *
+ * <p>Used on the event loop, except for the constructor and {@link #first}.
  */
 public final class RemoteMemories {
   /**

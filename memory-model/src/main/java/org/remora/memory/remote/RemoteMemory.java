@@ -17,10 +17,10 @@ import org.remora.memory.RegionConflictException;
 import org.remora.memory.Value;
 
 /**
- * One process's client of a remote memory, over any transport. The client is bound to one
- * <em>incarnation</em> of the memory; a new incarnation begins when the memory's host restarts
- * without its contents. The client keeps its operations in one queue: first the operations in
- * flight on the {@link RemoteConnection}, then the operations that are not sent yet. While the
+ * A client through which one process accesses a remote memory, over any transport. The client is
+ * bound to one <em>incarnation</em> of the memory; a new incarnation begins when the memory's host
+ * restarts without its contents. The client keeps its operations in one queue: first the operations
+ * in flight on the {@link RemoteConnection}, then the operations that are not sent yet. While the
  * client waits for the host to create a region, operations on that region are held back. They join
  * the queue when the host has answered, so operations on other regions may overtake them.
  *
@@ -32,10 +32,11 @@ import org.remora.memory.Value;
  *
  * <p>If the host restarts as a new incarnation, this client treats the memory as crashed from then
  * on. Accepting the empty registers as answers would lose acknowledged writes. Algorithms that can
- * use an empty memory get a client of the new incarnation from {@link #successor}. A process may
- * thus have several clients of one memory. The host keeps only one connection per process, so these
- * clients could evict each other. To prevent that, a client checks the host's incarnation while it
- * connects. Only the client that is bound to that incarnation finishes connecting.
+ * cope with a memory that has lost its contents get a client of the new incarnation from {@link
+ * #successor}. A process may thus have several clients of one memory. The host keeps only one
+ * connection per process, so these clients could evict each other. To prevent that, a client checks
+ * the host's incarnation while it connects. Only the client that is bound to that incarnation
+ * finishes connecting.
  */
 public final class RemoteMemory implements Memory {
   static final long RETRY_NANOS_MIN = 5_000_000;
@@ -257,10 +258,11 @@ public final class RemoteMemory implements Memory {
     if (!region.words()) {
       throw new IllegalArgumentException(
           region.name()
-              + " is not a region of words: compare-and-swap needs 8-byte word registers");
+              + " does not support compare-and-swap: its registers are not 8-byte words");
     }
     if (!supportsCompareAndSwap()) {
-      throw new UnsupportedOperationException("memory " + number + " has no compare-and-swap");
+      throw new UnsupportedOperationException(
+          "memory " + number + " does not support compare-and-swap");
     }
     if (transport.isStopped()) {
       return;
@@ -742,7 +744,7 @@ public final class RemoteMemory implements Memory {
       transport.warn(
           "process "
               + transport.self()
-              + " does not reach memory "
+              + " cannot reach memory "
               + number
               + " at "
               + transport.address(number)
@@ -762,8 +764,8 @@ public final class RemoteMemory implements Memory {
     if (former != null) {
       connection = null;
       former.close(
-          "a memory knows an earlier run of this process, so this process reconnects"
-              + " with a higher epoch number to replace that run");
+          "an earlier run of this process is still registered at a memory;"
+              + " reconnecting with a higher epoch number to replace that run");
       connectLater();
     }
   }

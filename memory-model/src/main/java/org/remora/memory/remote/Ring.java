@@ -5,7 +5,8 @@ import java.util.function.Supplier;
 
 /**
  * A queue that reuses its element objects, called slots. Adding a slot allocates nothing, unless
- * the queue gets longer than ever before. A removed slot stays valid until the next slot is added.
+ * the queue gets longer than ever before. The caller may still read a removed slot until it adds
+ * the next one, which may reuse that object.
  */
 public final class Ring<T> {
   private final Supplier<T> maker;

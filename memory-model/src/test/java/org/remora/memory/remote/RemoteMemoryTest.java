@@ -487,7 +487,7 @@ final class RemoteMemoryTest {
             2 * RemoteMemory.RETRY_NANOS_MIN);
     assertThat(transport.jitters).endsWith(RemoteMemory.RETRY_NANOS_MAX / 2);
     assertThat(transport.logged)
-        .containsExactly("process 1 does not reach memory 1 at host 1: no route");
+        .containsExactly("process 1 cannot reach memory 1 at host 1: no route");
 
     transport.connectsNowhere = false;
     transport.pass(RemoteMemory.RETRY_NANOS_MAX);
@@ -525,7 +525,7 @@ final class RemoteMemoryTest {
     assertThatThrownBy(() -> memory.read(SLOTS, 64, (outcome, value) -> {}))
         .isInstanceOf(IndexOutOfBoundsException.class);
     assertThatThrownBy(() -> memory.compareAndSwap(SLOTS, 0, 0, 1, (outcome, word) -> {}))
-        .hasMessageContaining("not a region of words");
+        .hasMessageContaining("its registers are not 8-byte words");
     assertThatThrownBy(
             () -> memory.write(SLOTS, 0, Value.of(new byte[65]), outcome -> ended.add("written")))
         .isInstanceOf(IllegalArgumentException.class);

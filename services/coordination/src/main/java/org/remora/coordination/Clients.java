@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All clients of one coordination server. Passes the effects of applied log commands to the
- * clients. Used on the event loop only.
+ * All clients of one coordination server. Sends them the answers and watch events that result from
+ * applied log commands. Used on the event loop only.
  */
 final class Clients implements StateObserver {
   private static final Logger LOG = LoggerFactory.getLogger(CoordinationServer.class);

@@ -45,7 +45,7 @@ public final class CoordinationServer implements AutoCloseable {
         new Clients(
             state, batches, settings, new Reconfiguration(replica, settings, state, batches));
     batches.onLost(
-        () -> clients.closeAll("it is unknown whether the clients' last requests took effect"));
+        () -> clients.closeAll("it is unknown whether the clients' pending requests took effect"));
     keeper = new Keeper(process, replica, clients);
     batches.onRoom(
         () -> {

@@ -112,7 +112,7 @@ public final class CoordinationSettings {
   public CoordinationSettings withConnectionsPerAddress(int connections) {
     if (connections < 0) {
       throw new IllegalArgumentException(
-          "the limit of connections must not be negative: " + connections);
+          "the connection limit must not be negative: " + connections);
     }
     return with(other -> other.connectionsPerAddress = connections);
   }

@@ -178,7 +178,10 @@ final class DataDirectory {
       }
       byte[] bytes = in.readNBytes(length);
       if (bytes.length < length || in.read() != END) {
-        notes.add(file + " ends in the middle of a transaction, after " + hex(replay.zxid()));
+        notes.add(
+            file
+                + " ends in the middle of a transaction; the last complete transaction is "
+                + hex(replay.zxid()));
         return null;
       }
       Adler32 checksum = new Adler32();

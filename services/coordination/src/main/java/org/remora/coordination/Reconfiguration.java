@@ -37,9 +37,10 @@ import org.slf4j.LoggerFactory;
  * Item.BeginReconfig} stores the request in the replicated state, which admits one request at a
  * time. The server to which the client is connected then makes the changes, and {@link
  * Item.EndReconfig} writes the resulting members to the {@code ConfigNode}. If that server fails,
- * the leader continues from the stored request. That server and the leader may work on the request
- * at once. Each change carries the membership that its proposer last saw. If the membership has
- * changed since then, the log ignores the change. So a late change cannot undo a later request.
+ * the leader continues from the stored request. If the server was only suspected of having failed,
+ * it and the leader may work on the request concurrently. Each change carries the membership that
+ * its proposer last saw. If the membership has changed since then, the log ignores the change. So a
+ * late change cannot undo a later request.
  */
 final class Reconfiguration {
   /** {@code server.5=HOST:PORT:PORT[:ROLE][;[HOST:]PORT]}. */

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.socket.Durability;
 
 /**
- * A server for the tests of programs that use ZooKeeper, in this JVM and on a port that is free:
+ * An embedded ZooKeeper-compatible server for tests. It runs in this JVM, on a free port:
  *
  * <pre>{@code
  * private static final TestingServer SERVER = TestingServer.start();

@@ -60,7 +60,7 @@ public record RestoreCommand(int series, Value backup, boolean last, Value conte
     int last = reader.takeByte();
     if (kind != KIND || last > 1) {
       throw new MalformedValueException(
-          "a log entry that restores a piece of a backup has an invalid header: kind "
+          "malformed restore command in the log: invalid header with kind "
               + kind
               + ", last-piece flag "
               + last);
@@ -70,7 +70,7 @@ public record RestoreCommand(int series, Value backup, boolean last, Value conte
     reader.end();
     if (command.backup.length() == 0 || command.content.isBottom()) {
       throw new MalformedValueException(
-          "a log entry that restores a piece of a backup lacks the backup's id or the data");
+          "malformed restore command in the log: the backup's id or the data is missing");
     }
     return command;
   }

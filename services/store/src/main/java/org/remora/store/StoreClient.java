@@ -43,10 +43,10 @@ import org.jspecify.annotations.Nullable;
  * linearizable. Thread-safe; changes of one client are made one after the other. There is nothing
  * to close.
  *
- * <p>Using this client loads little of Remora. Besides the JDK, it needs {@link KeyValueClient},
- * {@code Download} and {@link StoreSecurity}, which uses one class of the module {@code
- * remora-memory-model}. The method {@link #awaitReady} also needs {@code Readiness} and its JSON
- * parser.
+ * <p>This client depends on only a few of Remora's classes. Besides the JDK, it needs {@link
+ * KeyValueClient}, {@code Download} and {@link StoreSecurity}, which uses one class of the module
+ * {@code remora-memory-model}. The method {@link #awaitReady} also needs {@code Readiness} and its
+ * JSON parser.
  */
 public final class StoreClient implements KeyValueClient {
   private static final long PAUSE_MILLIS = 50;

@@ -8,8 +8,7 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * A command that changes the store. It is encoded as the fields below, in this order. The symbol ⊥
- * means "no value", and takes only the 4 bytes of the length.
+ * A command that changes the store. It is encoded as the fields below, in this order.
  *
  * <pre>
  *   conditional   1 byte: 1 for true, 0 for false
@@ -18,7 +17,11 @@ import org.remora.memory.ValueWriter;
  *   value         a 4-byte length, then that many bytes
  * </pre>
  *
- * @param conditional whether the change is made only if the key has the value {@code expected}
+ * <p>The symbol ⊥ means "no value", which differs from an empty value. It is encoded as the length
+ * -1, with no bytes after it.
+ *
+ * @param conditional whether the change is made only if the key's current value equals {@code
+ *     expected}
  * @param key any text
  * @param expected the value that the key must have for the change; ⊥ if the key must be absent
  * @param value the new value; ⊥ deletes the key

@@ -41,8 +41,8 @@ import org.slf4j.LoggerFactory;
  * GET    /keys/KEY                       200 and the value, or 404
  * PUT    /keys/KEY                       200; the request body is the new value
  * DELETE /keys/KEY                       200
- * PUT or DELETE /keys/KEY?expected=V     200, or 409 and the key's value if that is not V
- * PUT or DELETE /keys/KEY?absent         200, or 409 and the key's value if the key exists
+ * PUT or DELETE /keys/KEY?expected=V     200 if the key's value is V, else 409 and the value
+ * PUT or DELETE /keys/KEY?absent         200 if the key is absent, else 409 and its value
  * POST   /members/CHANGE/NUMBER          200; CHANGE is add-replica, remove-replica, add-memory
  *                                        or remove-memory
  * POST   /log?ring=N                     200: sets the size of the log's ring buffer; the
@@ -64,9 +64,9 @@ import org.slf4j.LoggerFactory;
  * <p>Three headers make a write safe to repeat. With them, the write takes effect only once, even
  * if the client sends it to several replicas. Remora-Session names the session, and Remora-Sequence
  * numbers the write in that session. Remora-Answered-Below says that the client has the answers to
- * all writes below that number. Status 503 means that the replica had no answer in time; the client
- * should send the request again. Status 410 means that the session has ended, so it is unknown
- * whether its pending commands took effect.
+ * all writes below that number. Status 503 means that the replica could not complete the request in
+ * time; the client should send the request again. Status 410 means that the session has ended, so
+ * it is unknown whether its pending commands took effect.
  */
 public final class StoreServer implements AutoCloseable {
   /** Said while the log does not answer. */
@@ -424,7 +424,8 @@ public final class StoreServer implements AutoCloseable {
     if (!entry.matches("[0-9]{1,18}")) {
       throw new BadRequest(
           400,
-          "accept-loss needs entry=N: log entries up to N must be kept, later ones may be lost");
+          "accept-loss needs entry=N, where N is the last log entry to keep;"
+              + " later entries may be lost");
     }
     return Long.parseLong(entry);
   }

@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Lists the orders in which messages and answers from memories can arrive at one process, for the
  * explorer (the model checker) to try.
  *
- * <p>The input is a state of the process and everything that can arrive in that state. The code
- * calls the state a <em>node</em>, and each possible arrival an <em>offer</em>. The output is a
+ * <p>The input is a state of the process and everything that can arrive in that state. In the code,
+ * the state is named a <em>node</em>, and each possible arrival an <em>offer</em>. The output is a
  * list of <em>deliveries</em>. Each delivery is one sequence of arrivals.
  *
  * <p>Not every order is needed: {@link LazyOrders} defines which are. If the process waits for

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
  * Checks liveness properties for the explorer (the model checker) by continuing an execution under
  * a fair schedule. In each round everything in flight arrives and every timer expires. No process
  * or memory crashes. Byzantine processes are silent, so all their registers read as ⊥ (no value).
- * Only for a property that was created with the method {@link Property#leadsToWhatever} do the
- * Byzantine processes keep writing. If a state repeats before the property's goal is reached, the
- * execution can repeat the same rounds for ever, so the property is violated.
+ * There is one exception: they keep writing if the property was created with the method {@link
+ * Property#leadsToWhatever}, and so must hold whatever they write. If a state repeats before the
+ * property's goal is reached, the execution can repeat the same rounds for ever, so the property is
+ * violated.
  */
 final class Continuation {
   private static final int ROUNDS_MAX = 10_000;
@@ -68,10 +69,10 @@ final class Continuation {
       state = round(state);
     }
     throw new IllegalStateException(
-        "the liveness check is inconclusive: the execution neither reached the property's goal"
-            + " nor repeated a state within "
+        "the liveness check is inconclusive: after "
             + ROUNDS_MAX
-            + " rounds of the fair schedule");
+            + " rounds of fair scheduling, the execution had neither satisfied the property"
+            + " nor entered a cycle");
   }
 
   /**
@@ -91,10 +92,10 @@ final class Continuation {
     }
     if (path.size() == ROUNDS_MAX_WHATEVER) {
       throw new IllegalStateException(
-          "the liveness check is inconclusive: the execution neither reached the property's goal"
-              + " nor repeated a state within "
+          "the liveness check is inconclusive: after "
               + ROUNDS_MAX_WHATEVER
-              + " rounds of the fair schedule");
+              + " rounds of fair scheduling, the execution had neither satisfied the property"
+              + " nor entered a cycle");
     }
     path.add(fingerprint);
     for (int[] next : rounds(state)) {

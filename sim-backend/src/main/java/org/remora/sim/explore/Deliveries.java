@@ -4,14 +4,15 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches what a process can receive next in one of its states, so that the explorer (the model
- * checker) computes that only once. The cached value is either the possible sequences of answers
- * and messages, or the possible results of a read from a majority of the memories.
+ * Caches what a process can receive next, so that the explorer (the model checker) computes that
+ * only once. Each cache belongs to one local state of one process. The cached value is either the
+ * possible sequences of answers and messages, or the possible results of a read from a majority of
+ * the memories.
  *
- * <p>The cache key is the array {@code offers}. It has two numbers for each request, answer or
- * message in flight. The first number identifies that item. For a request, the second number
- * identifies the answers that the addressed memory could give now. For an answer or a message, the
- * second number is a constant.
+ * <p>The key is an {@code int} array that describes what is in flight. It has two numbers for each
+ * pending request of the process, and for each answer or message on its way to the process. The
+ * first number identifies that item. For a request, the second number identifies the answers that
+ * the addressed memory could give now. For an answer or a message, the second number is a constant.
  *
  * <p>Look-ups take no lock, as in {@link Memo}.
  */

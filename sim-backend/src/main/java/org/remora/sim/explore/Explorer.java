@@ -16,9 +16,10 @@ import org.remora.memory.RegionTable;
  *
  * <p>The processes run the production code. If several executions differ only in the order of
  * events that commute, only one of these executions is explored. The comment of {@link World} says
- * which one, and proves that no outcome is missed. The exploration covers the outcomes of all
- * crashes even if it generates no crash events; {@code World} and {@code LazyOrders} explain why.
- * An {@link Adversary} describes what Byzantine processes may do.
+ * which one, and proves that no outcome is missed. Crash events are optional, and off by default.
+ * The search still covers the outcomes of all crashes, because others cannot tell a crash from an
+ * endless delay. {@code World} and {@code LazyOrders} give the full argument. An {@link Adversary}
+ * describes what Byzantine processes may do.
  *
  * <p>If the search visits all states, its verdict does not depend on the number of worker threads.
  * With several workers, however, the reported numbers of states and transitions may vary from run

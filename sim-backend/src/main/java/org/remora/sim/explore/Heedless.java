@@ -15,13 +15,14 @@ import java.util.Set;
  * then continues in the same way whatever the answer is. So the explorer need not try different
  * times at which such a read takes effect.
  *
- * <p>A state of a process is called a node. A read counts as ignored at a node if every possible
- * answer has the same effect: the same next node, and the same requests and messages. The possible
- * answers come from all memory contents that the explorer has seen.
+ * <p>A read counts as ignored in a local state of the process if every possible answer has the same
+ * effect: the same next local state, and the same requests and messages. The possible answers come
+ * from all memory contents that the explorer has seen.
  *
  * <p>The explorer verifies that the process keeps ignoring the read. After an exploration, {@link
- * #check} follows all computed steps, starting from the node at which the read was ignored. The
- * read must be ignored at each node on these paths, until its answer arrives.
+ * #check} starts from each local state in which a read was ignored, and follows all transitions
+ * that the exploration recorded. The read must be ignored in every local state on these paths,
+ * until its answer arrives.
  */
 final class Heedless {
   private final World world;
@@ -106,8 +107,9 @@ final class Heedless {
         throw new IllegalStateException(
             "the search is invalid: the model checker assumed that process "
                 + next.process
-                + " would never use the answer to a read, but the process uses it later; to turn"
-                + " this optimization off, set a bound on the timer expiries of that process");
+                + " would never use the answer to a read, but the process uses it later; the"
+                + " checker assumes this only if a process's timers may expire without limit,"
+                + " so set a limit with Explorer.expiriesMax()");
       }
       for (int input : node.steps().keys()) {
         ProcessAutomaton.Step step = automaton.step(node, input);

@@ -15,18 +15,22 @@ import java.util.List;
  * One step contains two reads, the arrivals of their answers, and the sending of the message.
  *
  * <p><b>Terms.</b> An <em>effect</em> is the execution of a request at a memory. An
- * <em>arrival</em> is the receipt of an answer or message by a process. An arrival is
- * <em>silent</em> if the process sends nothing and decides nothing in that step. The significant
- * events are called <em>anchors</em>: an effect that may change a memory, an arrival that is not
- * silent, and the expiry of a timer. That leaves only silent arrivals and the effects of reads.
+ * <em>arrival</em> is the receipt of an answer or message by a process. So a memory operation has
+ * two events: first its effect, and later the arrival of its answer. An arrival is <em>silent</em>
+ * if the process sends nothing and decides nothing in response. In the example, the arrival of the
+ * first answer is silent.
+ *
+ * <p>The significant events are called <em>anchors</em>. There are three kinds: an effect that may
+ * change a memory, an arrival that is not silent, and the expiry of a timer. Every other event is a
+ * silent arrival or the effect of a read.
  *
  * <p><b>Why nothing is missed.</b> Take any execution. Move each of the following events towards
  * the end, as long as it commutes with the next event:
  *
  * <ul>
- *   <li>A silent arrival commutes with all events outside its own process. It moves until the next
- *       event belongs to the same process and a swap would make a difference: the arrival would no
- *       longer be silent, or the two events do not commute.
+ *   <li>A silent arrival commutes with all events outside its own process. It stops before an event
+ *       of its own process if swapping the two would make a difference. A swap makes a difference
+ *       if the two events do not commute, or if the arrival would not be silent after the swap.
  *   <li>The effect of a read moves until the next event is the arrival of its answer, or an effect
  *       at its memory that it does not commute with. The read itself changes nothing.
  *   <li>An effect that may change a memory moves in the same way, although it is an anchor. It
@@ -43,10 +47,10 @@ import java.util.List;
  * has one of two forms:
  *
  * <ul>
- *   <li>The anchor is an effect. Only effects of reads precede it, which are at the same memory and
- *       do not commute with the anchor. The answers to these reads arrive later. Such a prefix is
- *       called an <em>early effect</em>, because the effect cannot wait until its answer arrives.
- *       See {@link #early}.
+ *   <li>The anchor is an effect. Only effects of reads precede it. These reads are at the same
+ *       memory and do not commute with the anchor. The answers to these reads arrive later. Such a
+ *       prefix is called an <em>early effect</em>, because the effect cannot be postponed to just
+ *       before the arrival of its answer. See {@link #early}.
  *   <li>The anchor is an event of a process. Only silent arrivals at that process precede it, none
  *       of which can be moved after the anchor. The arrival of an answer includes the effect that
  *       produces the answer, unless that effect has already happened. Such a prefix is called a
@@ -63,13 +67,14 @@ import java.util.List;
  * is not silent, or a request to that memory whose result would have been different with the
  * previous content.
  *
- * <p><b>Further savings.</b> With majority reads ({@link Explorer#readsMajorities}), no read has to
- * take effect before its answer arrives. Instead, {@link PastAnswers} remembers the results that
- * the read would have had at earlier times. {@link MajorityReads} leaves out most of the orders in
- * which the answers to such reads can arrive.
+ * <p><b>Further savings.</b> With majority reads ({@link Explorer#readsMajorities}), the search
+ * need not try the effect of a read as a separate, earlier event. It chooses the read's result when
+ * the answer arrives. To allow that, {@link PastAnswers} remembers the results that the read would
+ * have had at earlier times. {@link MajorityReads} leaves out most of the orders in which the
+ * answers to such reads can arrive.
  *
- * <p>A read whose result its process ignores ({@link Heedless}) need not take effect before
- * anything else.
+ * <p>If a process ignores the result of a read ({@link Heedless}), the search need not try that
+ * read's effect ahead of other events.
  *
  * <p>The possible deliveries depend only on the state of the process and on the answers and
  * messages that can arrive. They are computed once for each such combination.

@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
  * memories. The explorer tries each possible result of the read, instead of each order of the
  * answers. This is valid only for programs that obey the rules of {@link Explorer#readsMajorities}.
  *
- * <p>Such a majority read consists of <em>parts</em>: the read requests that are in flight to the
- * individual memories for the same range of registers.
+ * <p>Such a majority read consists of the read requests that are in flight to the individual
+ * memories for the same range of registers. The code refers to these requests as <em>parts</em>.
  *
  * <ul>
  *   <li>Until the process has enough answers to continue, it merely stores them, and they influence
  *       nothing. The explorer can therefore postpone these answers past all unrelated answers,
  *       messages and timer expiries. They then arrive just before the answer that lets the process
  *       continue.
- *   <li>It is enough to deliver the answers of one majority read directly after each other, and to
- *       handle different majority reads in one fixed order.
+ *   <li>The explorer misses no outcome if it delivers the answers of one majority read
+ *       consecutively, and handles different majority reads in one fixed order.
  *   <li>A memory can have several possible answers, for example because a Byzantine process chooses
  *       the values. It does not matter which memory gave which answer. If several memories have the
  *       same possible answers, the explorer therefore tries each combination in one order only. For

@@ -20,9 +20,9 @@ import org.remora.memory.Value;
 /**
  * Models a memory as an automaton for the explorer (the model checker). A state is the memory's
  * content, and an operation leads to the next content and to an answer. The production class {@code
- * RegionTable} computes each step. A fresh instance of it replays the operations that produced the
- * current content, and then executes the next operation. All memories hold the same regions, so
- * they share one automaton.
+ * RegionTable} computes each step. For each step, a new {@code RegionTable} first rebuilds the
+ * current content by replaying the operations that produced it, and then executes the next
+ * operation. All memories hold the same regions, so they share one automaton.
  *
  * <p><b>The adversary's writes.</b> The adversary stands for all Byzantine processes. A register is
  * <em>wild</em> while the adversary may write it. A write of the adversary commutes with every

@@ -14,8 +14,8 @@ import java.util.List;
  * time may be anywhere between its submission and the arrival of the answer. So the explorer
  * chooses the result only when the answer arrives. It chooses among the present values of the
  * registers and all values that they have had since the submission. Without this class, the
- * explorer would have to branch at every change of a memory. It would need one branch for each
- * subset of the reads in flight, in which those reads take effect first.
+ * explorer would have to branch at every change of a memory. Any subset of the reads in flight
+ * could take effect before the change, and each subset would need its own branch.
  */
 final class PastAnswers {
   private final World world;

@@ -474,8 +474,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
       if (!region.words()) {
         throw new IllegalArgumentException(
             region.name()
-                + " does not support compare-and-swap: it is not a region of words"
-                + " (64-bit registers)");
+                + " does not support compare-and-swap: its registers are not 8-byte words");
       }
       submit(new Operation.Swap(region.id(), register, expected, desired), completion);
     }

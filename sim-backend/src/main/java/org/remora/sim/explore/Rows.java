@@ -4,8 +4,8 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A growing table of {@code long} arrays, indexed from 0, in which {@link Symmetry} caches its
- * results. Thread-safe; look-ups take no lock.
+ * A growing table of {@code long[]} rows, indexed from 0. The model checker's symmetry reduction
+ * ({@link Symmetry}) caches its results here. Thread-safe; look-ups take no lock.
  */
 final class Rows {
   private volatile AtomicReferenceArray<long @Nullable []> rows = new AtomicReferenceArray<>(64);

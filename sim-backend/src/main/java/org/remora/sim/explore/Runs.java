@@ -22,12 +22,13 @@ package org.remora.sim.explore;
  * run.
  *
  * @param earlier the number of the restarted process, which the explorer also uses for the earlier
- *     run; 0 if no process restarts
+ *     run; 0 if this kind of restart is not explored
  * @param newer the number that the explorer uses for the new run, higher than all process numbers;
- *     0 if there is no new run
- * @param fenced whether memories and processes refuse an earlier run as described above. If the
- *     earlier run has crashed instead of staying active, this setting applies to its requests that
- *     are still in flight
+ *     0 if {@code earlier} is 0
+ * @param fenced whether memories and processes refuse an earlier run as described above. This
+ *     setting also applies to an ordinary restart ({@link Explorer#restarts}), for which {@code
+ *     earlier} and {@code newer} are 0. There it decides whether memories refuse the requests that
+ *     the crashed run left in flight
  */
 record Runs(int earlier, int newer, boolean fenced) {
   /** The number that programs and memories see for a run. */

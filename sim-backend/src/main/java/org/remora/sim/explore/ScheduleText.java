@@ -25,8 +25,8 @@ import java.util.regex.Pattern;
  * </pre>
  *
  * <p>If several requests, answers or messages in flight have the same token, they are sorted by
- * content and numbered from 0. A suffix gives that number: {@code p1>m2.1} is the second request of
- * process 1 to memory 2.
+ * content and numbered from 0. A suffix gives that number: {@code p1>m2.1} selects, from the
+ * pending requests of process 1 to memory 2, the second in that sort order.
  */
 final class ScheduleText {
   private static final Pattern WORD =

@@ -14,9 +14,10 @@ import org.remora.memory.Value;
  *
  * <p>A process that reads at a majority of memories continues when a majority has answered. The
  * other reads are then <em>spent</em>. A spent read can still matter, because a process has only
- * one read of the same registers in flight per memory. The next such read waits until that one
- * completes, and a newer read replaces a waiting read. By the rules of {@link
- * Explorer#readsMajorities}, which the program must obey, a spent read delays nothing else.
+ * one read of the same registers in flight per memory. A later read of those registers waits until
+ * the spent read completes. If a third read starts meanwhile, it replaces the waiting read. By the
+ * rules of {@link Explorer#readsMajorities}, which the program must obey, a spent read delays
+ * nothing else.
  *
  * <p>Claim: the explorer need not try different times at which a spent read completes. For the
  * proof, take an execution in which a spent read A completes later, or never. Let B be the read

@@ -15,8 +15,9 @@ import org.remora.memory.Value;
 import org.remora.sim.TraceEvent;
 
 /**
- * Records an execution from the explorer (the model checker) as a list of {@link TraceEvent}s, for
- * diagrams. The explorer has no clock, so each event is shown as taking one message delay.
+ * Records an execution that the explorer (the model checker) has found, as a list of {@link
+ * TraceEvent}s, for diagrams. The explorer has no clock, so each event is shown as taking one
+ * message delay.
  */
 final class Tracer {
   private final Map<Integer, Region> regions = new HashMap<>();

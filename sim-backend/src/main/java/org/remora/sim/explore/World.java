@@ -27,10 +27,11 @@ import org.remora.memory.Value;
  * messages. So two adjacent events that commute can be swapped, and no process, memory or decision
  * notices.
  *
- * <p>The search has two modes. By default it generates no events for crashes; the section on
- * crashes below shows why none are needed. In that mode the class {@link LazyOrders} chooses the
- * orders to explore. In the other mode crashes are explicit events, and the search covers only the
- * executions that obey three rules:
+ * <p>The search runs either with or without explicit events for crashes. Without crash events,
+ * which is the default, the class {@link LazyOrders} chooses the orders to explore. The paragraph
+ * on crashes below shows that this still covers all crashes.
+ *
+ * <p>With crash events, the search explores only the executions that obey three rules:
  *
  * <ol>
  *   <li><b>All processes start first</b>, in the order of their numbers. A start depends on nothing
@@ -66,13 +67,16 @@ import org.remora.memory.Value;
  * steps commutes with all events of other owners, so it may as well directly follow the previous
  * step. A memory may crash at any time.
  *
- * <p><b>Restarts.</b> Until its restart, a process behaves like any process that may crash, so the
- * argument above holds for its first run. From the restart on nobody waits for the answers to the
- * first run's operations. The operations of the first run may take effect at a memory only until
- * the first operation of the new run takes effect there. So whether a memory refuses an old
- * operation depends only on the effects at that memory. Once refused, the operation may as well not
- * have been submitted. The rest of the argument about the order of effects is unchanged. If the
- * first run stays active after the restart, see the class {@link Runs}.
+ * <p><b>Restarts.</b> A <em>run</em> of a process lasts from one start of that process to the next.
+ * Until its restart, a process behaves like any process that may crash, so the argument above holds
+ * for the old run. After the restart, operations of the old run may still be in flight, but nobody
+ * waits for their answers. Once the first operation of the new run has taken effect at a memory,
+ * that memory refuses the operations of the old run. So whether an old operation is refused depends
+ * only on the effects at its memory. A refused operation may as well not have been submitted. The
+ * rest of the argument about the order of effects is unchanged.
+ *
+ * <p>The old run may also have been merely paused, and wake up after the new run has started. The
+ * class {@link Runs} covers that case.
  */
 final class World {
   /** Receives each successor of a state with the events that lead there, or a broken property. */

@@ -239,7 +239,7 @@ class CardFaults {
               "memory 1 refuses region slots: the region is defined for more processes")
           .hasMessageContaining("--processes");
       get(first.defineAt(1, Region.of(4, "own", 1, 8, Permission.open(1), LegalChange.NEVER)));
-      while (!said.toString(StandardCharsets.UTF_8).contains("process 2 does not reach memory 1")) {
+      while (!said.toString(StandardCharsets.UTF_8).contains("process 2 cannot reach memory 1")) {
         TimeUnit.MILLISECONDS.sleep(10); // the test's time limit ends this
       }
       assertThat(second.failure()).isEmpty();
@@ -250,7 +250,7 @@ class CardFaults {
           .contains(
               "memory 1 refuses process 2: the memory's host serves only processes 1 to 1. Start the host with")
           .containsPattern(
-              "process 2 does not reach .*: the memory's host serves only processes 1 to 1. Start");
+              "process 2 cannot reach .*: the memory's host serves only processes 1 to 1. Start");
     } finally {
       System.setErr(before);
     }

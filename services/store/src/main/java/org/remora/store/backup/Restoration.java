@@ -30,10 +30,10 @@ import org.remora.store.StoreServer;
  *
  * <p>The replicas need no special start-up mode. If a client's write reaches the log before the
  * backup does, all replicas refuse the backup. If several backups compete, the order of the log
- * decides which backup is restored. Several servers may restore the same file at once. A server
- * that stops in the middle starts over after its restart, and no client can use the store before
- * the restoration is complete. The file is read part by part, and no replica needs a snapshot from
- * another replica. So only the replicas' heap limits the size of the backup.
+ * decides which backup is restored. Several replicas may restore the same file concurrently. A
+ * replica that stops in the middle starts over after its restart, and no client can use the store
+ * before the restoration is complete. The file is read part by part, and no replica needs a
+ * snapshot from another replica. So only the replicas' heap limits the size of the backup.
  */
 public final class Restoration {
   /** The number of commands in flight. */
@@ -77,7 +77,8 @@ public final class Restoration {
     if (most > room) {
       throw new IOException(
           path
-              + " has a value that is too large: entry-bytes in the group file must be at least "
+              + " contains a value that does not fit in a log entry:"
+              + " entry-bytes in the group file must be at least "
               + (settings.entryBytes() + most - room)
               + ", not "
               + settings.entryBytes());

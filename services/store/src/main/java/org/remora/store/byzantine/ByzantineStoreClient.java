@@ -68,7 +68,8 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
           });
 
   /** The last reason why a replica gave no answer. */
-  private volatile String why = "more replicas must agree than can be Byzantine";
+  private volatile String why =
+      "the client needs f + 1 matching answers, because up to f replicas may be Byzantine";
 
   /** Whether this client ends the log. It then needs its connections for the final state. */
   private volatile boolean handsOver;
