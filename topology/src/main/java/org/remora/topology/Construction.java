@@ -62,8 +62,8 @@ public sealed interface Construction {
       }
       if (!choices.isEmpty() && choices.size() != permutations + matchings) {
         throw new BadGraphException(
-            "in the construction of a random graph, the list 'choices' must be empty, or its"
-                + " length must be the sum of 'permutations' and 'matchings'");
+            "in the construction of a random graph, the list 'choices' must either be empty or"
+                + " have one entry for each permutation and each matching");
       }
     }
 

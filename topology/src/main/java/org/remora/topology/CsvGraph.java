@@ -82,8 +82,9 @@ final class CsvGraph {
     if (!alone.isEmpty()) {
       cabling.note(
           alone.size()
-              + (alone.size() == 1 ? " node has" : " nodes have")
-              + " no cable, for example the node "
+              + (alone.size() == 1
+                  ? " node has no cable: "
+                  : " nodes have no cable; one of them is ")
               + cabling.name(alone.iterator().next()));
     }
     Cabling read = cabling.build();
@@ -123,7 +124,8 @@ final class CsvGraph {
     if (columns.a() != 0
         && columns.b() != 0
         && columns.names().indexOf(Names.clean(first).toLowerCase(Locale.ROOT)) > 0) {
-      throw CablingBuilder.error(line, "the table is a matrix: write a row for each cable");
+      throw CablingBuilder.error(
+          line, "the table is an adjacency matrix, which is not supported: write a row per cable");
     }
   }
 

@@ -79,9 +79,9 @@ final class DotGraph {
     }
     if (besideLine > 0) {
       cabling.note(
-          "a name with spaces needs quotes: without them, as in line "
+          "in line "
               + besideLine
-              + ", each word is read as a separate node");
+              + ", each word is read as a separate node: put quotes around a name with spaces");
     }
     if (invisible > 0) {
       cabling.note(

@@ -7,11 +7,13 @@ import java.util.function.Consumer;
  * many crashes that graph tolerates. Also holds the listener for progress.
  *
  * @param exactNodesMax the exact crash tolerance is computed for graphs of up to this many nodes
- * @param exact is called periodically during that computation, and can cancel it
+ * @param exact a callback that the exact computation calls periodically; the callback can cancel
+ *     the computation
  * @param attackSteps the number of steps in the heuristic search for crashes that stop consensus; 0
  *     derives the number from the graph's size
- * @param weightsNodesMax edge weights are optimised for graphs of up to this many nodes; good
- *     weights prove a higher crash tolerance
+ * @param weightsNodesMax one proof of crash tolerance gives each edge a weight, and proves more if
+ *     the weights are well chosen. The planner optimises the weights for graphs of up to this many
+ *     nodes
  * @param listener gets one line for each stage of the work; may be called from two threads
  */
 public record Effort(

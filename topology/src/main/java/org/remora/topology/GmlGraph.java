@@ -146,8 +146,8 @@ final class GmlGraph {
       cabling.note(
           groups.size()
               + (groups.size() == 1
-                  ? " node is only a container of other nodes, and is left out"
-                  : " nodes are only containers of other nodes, and are left out"));
+                  ? " node is ignored because it only groups other nodes"
+                  : " nodes are ignored because they only group other nodes"));
     }
     for (Entry edge : graph.all("edge")) {
       int[] ends = new int[2];
@@ -158,7 +158,7 @@ final class GmlGraph {
           throw CablingBuilder.error(
               edge.line,
               groups.contains(id)
-                  ? "an edge must not end at " + id + ", which is a container of other nodes"
+                  ? "an edge must not end at " + id + ", which is a group of nodes"
                   : "unknown node " + id);
         }
         ends[i] = node;

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * library.
  *
  * <p>Files are read with the JDK's XML parser, because JGraphT's importer silently drops hyperedges
- * and defaults, and refuses yEd's files.
+ * and the default values of attributes. That importer also refuses yEd's files.
  */
 final class GraphMlGraph {
   private static final int DEPTH_MAX = 200;
@@ -238,8 +238,8 @@ final class GraphMlGraph {
       cabling.note(
           groups
               + (groups == 1
-                  ? " node is only a container of other nodes, and is left out"
-                  : " nodes are only containers of other nodes, and are left out"));
+                  ? " node is ignored because it only groups other nodes"
+                  : " nodes are ignored because they only group other nodes"));
     }
     for (Open edge : edges) {
       int a = end(cabling, names, edge, edge.source);
@@ -281,7 +281,7 @@ final class GraphMlGraph {
           edge.line,
           "an edge must not end at "
               + names.getOrDefault(id, id)
-              + ", which is a container of other nodes");
+              + ", which is a group of nodes");
     }
     return cabling.node(names.getOrDefault(id, id), edge.line);
   }

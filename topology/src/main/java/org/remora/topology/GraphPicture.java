@@ -332,7 +332,9 @@ public final class GraphPicture {
           3,
           false,
           false,
-          "crashed nodes with no such neighbour: " + (n - read) + " (at least half of all nodes)");
+          "crashed nodes with no surviving neighbour: "
+          + (n - read)
+          + " (at least half of all nodes)");
       line(4, SURVIVOR, "", "link of a surviving node");
     }
     int hidden = 0;

@@ -166,7 +166,7 @@ final class HostFinder {
     }
     reason =
         others
-            ? "all devices whose name or role does not mark them as a switch"
+            ? "all devices except those identified as switches by name or role"
             : byRole ? "by role" : "by name";
     return true;
   }

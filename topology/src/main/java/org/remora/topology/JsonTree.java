@@ -44,7 +44,12 @@ final class JsonTree {
     JsonToken token = parser.currentToken();
     if (token == null || depth > DEPTH_MAX) {
       int line = parser.currentLocation().getLineNr();
-      throw new BadGraphException("line " + line + ": the JSON ends early or is nested too deep");
+      throw new BadGraphException(
+          "line "
+              + line
+              + (token == null
+                  ? ": the JSON ends unexpectedly"
+                  : ": the JSON is nested more than " + DEPTH_MAX + " levels deep"));
     }
     return switch (token) {
       case START_OBJECT -> {

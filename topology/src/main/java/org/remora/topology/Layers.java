@@ -231,7 +231,7 @@ final class Layers {
       }
     }
     throw new IllegalStateException(
-        "internal error: the number of nodes is odd, but a matching of the random graph"
-            + " has no unmatched node");
+        "internal error: a matching of the random graph pairs up all nodes,"
+            + " although the number of nodes is odd");
   }
 }

@@ -74,8 +74,9 @@ public final class Network {
       all.add(
           "ignored "
               + direct
-              + (direct == 1 ? " cable that connects" : " cables that connect")
-              + " one host directly to another");
+              + (direct == 1
+                  ? " cable that connects two hosts directly"
+                  : " cables that connect two hosts directly"));
     }
     notes = List.copyOf(all);
     for (int h = 0; h < hosts.length; h++) {

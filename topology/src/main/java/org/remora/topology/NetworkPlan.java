@@ -69,7 +69,8 @@ public record NetworkPlan(
                 d,
                 new Construction.Other(
                     less.construction().name()
-                        + ", chosen because no single device failure was found to stop it"),
+                        + ", chosen because the search found no device whose failure alone"
+                          + " stops consensus"),
                 zones,
                 request.queuePairs(),
                 request.seed().derive("coins"),

@@ -11,9 +11,10 @@ import java.util.List;
  * @param devices the number of devices
  * @param survived how many devices may fail, no matter which; at most 2, and proved by trying every
  *     combination
- * @param isExact whether the search finished: either it found {@code survived + 1} failures that
- *     stop consensus, or it reached its limit of two failures. If false, the search tried only some
- *     combinations of {@code survived + 1} failures, and none of them stopped consensus
+ * @param isExact true if the search found {@code survived + 1} failures that stop consensus, or if
+ *     it tried all single failures and all pairs and none stopped consensus. If false, the search
+ *     ran out of its work budget: it tried only some combinations of {@code survived + 1} failures,
+ *     and none of them stopped consensus
  * @param tried how many combinations the search tried in its last stage: single failures in the
  *     first stage, pairs of failures in the second
  * @param fatal the names of devices whose combined loss stops consensus, empty if none are known
@@ -54,10 +55,10 @@ public record OutageReport(
   /** The result in one line. */
   public String text() {
     if (!isExact) {
-      return (survived == 0 ? "" : "survives the loss of any 1 of " + devices + "; ")
+      return (survived == 0 ? "" : "survives the loss of any 1 of " + devices + " devices; ")
           + tried
-          + (survived == 0 ? " single failures" : " combinations of two failures")
-          + " were tried, and none stops the service; the rest were not tried";
+          + (survived == 0 ? " single failures were checked" : " pairs of failures were checked")
+          + ", and none stops the service; the rest were not checked";
     }
     if (survived == 0) {
       return "the loss of " + fatal.get(0) + " alone stops the service";
@@ -66,7 +67,8 @@ public record OutageReport(
         + survived
         + " of "
         + devices
+        + " devices"
         + (fatal.isEmpty() ? "" : ", but not of " + String.join(" and ", fatal))
-        + ": all cases were tried";
+        + ": all cases were checked";
   }
 }

@@ -13,7 +13,7 @@ import java.util.TreeMap;
  * <p>Unlike the crash of a process, the loss of a host or rack also takes away the memories of the
  * lost hosts. The loss of a switch cuts off the hosts that have no other switch. Hosts can still
  * communicate if their switches are in the same connected part of the network. Consensus survives
- * only if the hosts of a single part can continue on their own.
+ * only if some part has enough hosts to decide without the other parts.
  *
  * <p>This class searches for one or two failures that stop consensus. Only the worst cases need to
  * be tried, because losing more devices never helps. Losing a rack is at least as bad as losing a

@@ -88,19 +88,20 @@ public record Plan(
       notes.add(
           layers.seed().carriesCertificate()
               ? "the proof of crash tolerance for random graphs (certificate 'seed') holds only if"
-                  + " the seed was random, and was not picked from several seeds"
-              : "the seed is so short that it counts as picked by hand, so the proof of crash"
-                  + " tolerance for random graphs does not apply");
+                  + " you chose the seed at random, once: do not try several seeds and keep"
+                  + " the best"
+              : "the proof of crash tolerance for random graphs does not apply: the seed has fewer"
+                  + " than 128 bits, so it counts as picked by hand and not as random");
     }
     if (!graph.isConnected()) {
       notes.add("the graph is not connected");
     }
     if (assessment.spectrum().method().equals(SpectrumBounds.DEGREE)) {
       notes.add(
-          "eigenvalues were not computed: for more than "
+          "eigenvalues were not computed: computing them takes minutes for more than "
               + Assessment.SPECTRUM_NODES
-              + " nodes that takes minutes, and the proof for random graphs"
-              + " (certificate 'seed') gives a higher crash tolerance");
+              + " nodes, and they would prove a lower crash tolerance than the proof for random"
+              + " graphs (certificate 'seed')");
     }
     return notes;
   }

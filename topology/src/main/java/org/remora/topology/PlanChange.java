@@ -9,21 +9,24 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds or removes nodes in the graph of a {@link Plan}, and changes few of the other links.
+ * Adds nodes to a {@link Plan} or removes nodes from it, while keeping most of the existing links.
+ * A plan is a graph whose links say which nodes share memory, with proofs of how many crashes the
+ * graph tolerates. The procedure depends on how the graph was built.
  *
- * <p>In some plans, the edges come from random permutations and matchings of the nodes. A
- * permutation links each node to its successor in a cycle, and a matching links the nodes in pairs.
- * In each permutation, a new node is inserted after a uniformly random node. This removes at most
- * one edge and adds two. When a node is removed, its predecessor is linked to its successor. The
- * class {@code Layers} has the corresponding steps for matchings.
+ * <p>The first procedure is for a graph that was built from random permutations and matchings of
+ * the nodes. A permutation links each node to its successor in a cycle, and a matching links the
+ * nodes in pairs. In each permutation, a new node is inserted after a uniformly random node. This
+ * removes at most one link and adds two. When a node is removed, its predecessor is linked to its
+ * successor. The class {@code Layers} has the corresponding steps for matchings.
  *
  * <p>After these steps, the permutations and matchings are still uniformly distributed. So the
- * proof of crash tolerance for random graphs (the seed certificate) still applies. It applies only
- * if the user's choice of the nodes to add or remove does not depend on the current edges.
+ * proof of crash tolerance for random graphs, called the seed certificate, still applies. There is
+ * one condition: the user's choice of the nodes to add or remove must not depend on the current
+ * links.
  *
- * <p>In other plans, a new node x replaces random edges (u, v) by (u, x) and (x, v) (Singla et al.,
- * Jellyfish, 2012). Afterwards, a proof applies only if it does not depend on how the graph was
- * constructed.
+ * <p>The second procedure is for all other graphs. To add a node x, it picks random links, and
+ * replaces each such link (u, v) by (u, x) and (x, v) (Singla et al., Jellyfish, 2012). Afterwards,
+ * a proof applies only if it does not depend on how the graph was constructed.
  */
 public final class PlanChange {
   private PlanChange() {}

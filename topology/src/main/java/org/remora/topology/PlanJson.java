@@ -220,7 +220,8 @@ public final class PlanJson {
     }
     CompactGraph graph = graph(tree, nodes);
     if (tree.whole("edges") != graph.edges()) {
-      throw new BadGraphException("plan file: 'edges' differs from the number of links");
+      throw new BadGraphException(
+          "plan file: the count in 'edges' differs from the number of links listed");
     }
     List<String> labels = tree.has("labels") ? tree.texts("labels") : PlanRequest.numbered(nodes);
     Zones zones = tree.has("zones") ? Zones.of(tree.texts("zones")) : null;

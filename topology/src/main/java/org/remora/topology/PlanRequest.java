@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The parameters from which the {@link Planner} chooses a graph of shared-memory links. Immutable;
- * the {@code with} methods give changed copies.
+ * methods such as {@code withSeed} return a modified copy.
  *
  * @param labels the nodes' names, in order, all different
  * @param degree the maximum number of links, common to all nodes
@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  *     may have {@code degree} links
  * @param zones the zone (such as the rack) of each node, or null
  * @param evenSpread whether a node's neighbours must be spread evenly over the other zones, even if
- *     another graph is proved to tolerate more crashes; all zones must then have the same size
+ *     an uneven spread would give a higher proved crash tolerance; all zones must then have the
+ *     same size
  * @param seed the source of all random choices
  * @param queuePairs the limits of the network cards
  * @param effort the limits on computing time

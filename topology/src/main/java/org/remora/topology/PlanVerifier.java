@@ -60,12 +60,16 @@ public final class PlanVerifier {
     check(
         tolerance.refuted() + " crashes can stop consensus",
         witness.refutes(graph) && witness.crashes(n) == tolerance.refuted(),
-        "the plan's example of such crashes leaves " + witness.size() + " survivors");
+        "the plan's example of crashes that stop consensus leaves "
+            + witness.size()
+            + " nodes alive");
     Split split = plan.assessment().split();
     check(
         "no consensus algorithm can tolerate " + tolerance.impossible() + " crashes",
         split.separates(graph) && split.crashes(n) == tolerance.impossible(),
-        "two groups of " + split.size() + " nodes each, with no memory accessible to both");
+        "the plan's evidence is two groups of "
+            + split.size()
+            + " nodes each, with no memory accessible to both");
     int universal = UniversalBound.tolerance(n, graph.maxDegree());
     check(
         "no graph of this degree tolerates more than " + tolerance.universal() + " crashes",
@@ -154,7 +158,7 @@ public final class PlanVerifier {
         "certificate " + claim.kind().text() + ": " + claim.tolerance(),
         recomputed >= claim.tolerance() && failure <= claim.failureLog2(),
         recomputed < 0
-            ? "the certificate does not apply to this graph"
+            ? "this proof of crash tolerance does not apply to this graph"
             : "recomputed: " + recomputed);
   }
 
@@ -163,7 +167,7 @@ public final class PlanVerifier {
       check(
           "certificate exact: " + claim.tolerance(),
           false,
-          "the graph is too large for the exact search");
+          "the graph is too large to compute its exact crash tolerance");
       return;
     }
     effort.listener().accept("rechecking the exact crash tolerance");
@@ -191,7 +195,7 @@ public final class PlanVerifier {
     check(
         "consensus survives the loss of any "
             + claimed.lossesSurvived()
-            + " zones, and "
+            + " zones; "
             + claimed.innerEdges()
             + " links have both ends in the same zone",
         found.equals(claimed),

@@ -12,9 +12,10 @@ import org.jspecify.annotations.Nullable;
  * tolerates. The caller limits the degree, which is the number of links per node.
  *
  * <p>If the degree is at least ⌊n/2⌋ for n nodes, the planner builds a dense graph. Depending on n
- * and the degree, that is a complete bipartite graph, or a ring in which each node has up to ⌊n/2⌋
- * links. This graph tolerates the crash of all nodes but one. The exception is a degree of exactly
- * ⌊n/2⌋ where n·⌊n/2⌋ is odd: one node then lacks a link, and the tolerance is lower.
+ * and the degree, that is a complete bipartite graph, or a ring with additional links, so that each
+ * node has up to ⌊n/2⌋ links. This graph tolerates the crash of all nodes but one. The exception is
+ * a degree of exactly ⌊n/2⌋ where n·⌊n/2⌋ is odd: one node then lacks a link, and the tolerance is
+ * lower.
  *
  * <p>If the degree is smaller and there are at most 64 nodes, the planner compares candidates by
  * their exact tolerance: circulant graphs, graphs from the literature, and random graphs. For more
@@ -196,7 +197,8 @@ public final class Planner {
     if (h % 2 == 0) {
       return new Built(
           SmallGraphs.ring(n, h / 2),
-          new Construction.Other("ring with links from each node to its nearest nodes"));
+          new Construction.Other(
+              "ring in which each node is linked to the " + h + " nearest nodes"));
     }
     CompactGraph ring = SmallGraphs.ring(n, (h - 1) / 2);
     // Node v and its near-antipode v + h: a matching of all but one.
@@ -206,7 +208,8 @@ public final class Planner {
     }
     return new Built(
         CompactGraph.of(n, edges),
-        new Construction.Other("ring with links to the nearest nodes and across the ring"));
+        new Construction.Other(
+            "ring with additional links to nearby nodes and to the opposite node"));
   }
 
   private static int seedTolerance(int n, int d) {

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param tolerance how many crashes the graph with these links is proved to survive, no matter
  *     which nodes crash
  * @param certifiedBy the method of that proof
- * @param fewest true if it is proved that no smaller set of additional links raises the number of
- *     crashes survived; false if such a set may exist
+ * @param fewest true if the number of links is proved minimal: with fewer added links, the graph
+ *     survives no more crashes than before. False if fewer links might be enough
  */
 public record Reinforcement(
     List<PlanDiff.Link> links, int tolerance, Certificate.Kind certifiedBy, boolean fewest) {

@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Builds the planner's candidate graphs that have an explicit construction: circulant graphs,
- * bipartite graphs, and well-known graphs from the literature.
+ * Builds graphs that have an explicit construction: circulant graphs, bipartite graphs, and
+ * well-known graphs from the literature. The {@link Planner} considers these graphs when it chooses
+ * which nodes of a cluster share memory.
  */
 final class SmallGraphs {
   private SmallGraphs() {}

@@ -7,8 +7,8 @@ package org.remora.topology;
  * @param low a lower bound on them
  * @param high an upper bound on them
  * @param method how the bounds were proved: one of {@code "cholesky"}, {@code
- *     "growth-of-random-vectors"} and {@code "degree"}. The last stands for the trivial bounds,
- *     which hold for every graph of this degree
+ *     "growth-of-random-vectors"} and {@code "degree"}. The last means the trivial bounds 0 and 2d,
+ *     where d is the graph's maximum degree
  * @param failureLog2 log2 of the probability that the bounds are wrong; minus infinity for a
  *     deterministic method
  * @param lambda a bound on the second largest absolute eigenvalue of the adjacency matrix (λ in the

@@ -5,8 +5,9 @@ import java.util.Arrays;
 /**
  * Looks for two large groups of processes such that no memory is accessible to both groups (a
  * {@link Split}). If messages between two such groups are delayed, neither group can tell whether
- * the other has crashed. So no consensus algorithm survives the crash of all processes outside one
- * group.
+ * the other has crashed. If each group could decide alone, the two could decide differently. So
+ * with n processes and two groups of at least k processes each, no consensus algorithm tolerates n
+ * − k crashes.
  *
  * <p>The search assigns each memory to one of two sides. A process belongs to the group of a side
  * if all memories that it can access are on that side. Simulated annealing moves memories between

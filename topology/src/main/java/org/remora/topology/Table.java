@@ -151,8 +151,9 @@ final class Table<H extends Table.Header> {
     if (above > 0) {
       notes.add(
           above
-              + (above == 1 ? " line above the header is" : " lines above the header are")
-              + " ignored");
+              + (above == 1
+                  ? " line above the header is ignored"
+                  : " lines above the header are ignored"));
     }
     if (repeated > 0) {
       notes.add("the header is repeated " + (repeated == 1 ? "once" : repeated + " times"));
@@ -235,8 +236,8 @@ final class Table<H extends Table.Header> {
       throw CablingBuilder.error(
           line,
           value
-              + " is a number that a spreadsheet shortened: format the column as text,"
-              + " or quote the value");
+              + " looks like a number that a spreadsheet converted to scientific notation:"
+              + " format the column as text, or quote the value");
     }
   }
 

@@ -23,7 +23,7 @@ public final class TextFile {
 
   /** Kinds of files that are not text, with their first bytes and advice for the user. */
   private enum Binary {
-    ZIP("PK\u0003\u0004", "a workbook or an archive: save the table as CSV, or unpack it"),
+    ZIP("PK\u0003\u0004", "a workbook or an archive: save the table as CSV, or unpack the archive"),
     OLD_WORKBOOK("\u00D0\u00CF\u0011\u00E0", "a workbook: save the table as CSV"),
     GZIP("\u001F\u008B", "compressed: unpack it first"),
     ZSTD("(\u00B5/\u00FD", "compressed: unpack it first"),
@@ -97,33 +97,33 @@ public final class TextFile {
           bytes,
           3,
           StandardCharsets.UTF_8,
-          "valid UTF-8, although its first bytes declare that encoding");
+          "not valid UTF-8, although it starts with a UTF-8 byte order mark");
     }
     if (start.startsWith("\u00FF\u00FE")) {
       return text(
           bytes,
           2,
           StandardCharsets.UTF_16LE,
-          "valid UTF-16, although its first bytes declare that encoding");
+          "not valid UTF-16, although it starts with a UTF-16 byte order mark");
     }
     if (start.startsWith("\u00FE\u00FF")) {
       return text(
           bytes,
           2,
           StandardCharsets.UTF_16BE,
-          "valid UTF-16, although its first bytes declare that encoding");
+          "not valid UTF-16, although it starts with a UTF-16 byte order mark");
     }
     if (start.length() > 3 && start.charAt(0) != 0 && start.charAt(1) == 0) {
-      return text(bytes, 0, StandardCharsets.UTF_16LE, "text");
+      return text(bytes, 0, StandardCharsets.UTF_16LE, "not text");
     }
     if (start.length() > 3 && start.charAt(0) == 0 && start.charAt(1) != 0) {
-      return text(bytes, 0, StandardCharsets.UTF_16BE, "text");
+      return text(bytes, 0, StandardCharsets.UTF_16BE, "not text");
     }
     Matcher declared = DECLARED.matcher(start);
     if (declared.find()) {
       String name = declared.group(1);
       return text(
-          bytes, 0, charset(name), "valid " + name + ", although it declares that encoding");
+          bytes, 0, charset(name), "not valid " + name + ", although it declares that encoding");
     }
     String text = textOrNull(bytes, 0, StandardCharsets.UTF_8);
     if (text == null && isWesternEuropean(bytes)) {
@@ -147,7 +147,7 @@ public final class TextFile {
   private static String text(byte[] bytes, int from, Charset charset, String what) {
     String text = textOrNull(bytes, from, charset);
     if (text == null) {
-      throw new BadGraphException("the file is not " + what);
+      throw new BadGraphException("the file is " + what);
     }
     return text;
   }

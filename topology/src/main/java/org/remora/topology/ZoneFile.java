@@ -163,7 +163,8 @@ public final class ZoneFile {
       String zone = zones.get(node);
       zone = zone == null ? zones.get(Names.clean(node)) : zone;
       if (zone == null) {
-        throw new BadGraphException("the zones file does not name node " + node + alike(node));
+        throw new BadGraphException(
+            "node " + node + " is missing from the zones file" + alike(node));
       }
       each.add(zone);
     }

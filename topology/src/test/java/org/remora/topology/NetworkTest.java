@@ -46,8 +46,8 @@ class NetworkTest {
   @ParameterizedTest
   @CsvSource({
     "server1/leaf1 server2/leaf1 leaf1/spine1, server1;server2, by name",
-    "web-1/leaf1 db/leaf1 leaf1/spine1, web-1;db, all devices whose name or role does not mark"
-        + " them as a switch",
+    "web-1/leaf1 db/leaf1 leaf1/spine1, web-1;db, all devices except those identified as"
+        + " switches by name or role",
     "a/x b/x c/y x/y, a;b;c, the devices with only one neighbour"
   })
   void hostsAreRecognised(String cables, String hosts, String reason) {

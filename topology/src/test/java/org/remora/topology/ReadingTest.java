@@ -103,7 +103,8 @@ class ReadingTest {
   @Test
   void workbooksAndArchivesAreRefusedWithWhatToDo() throws IOException {
     assertThat(refusal(file("a.csv", new byte[] {'P', 'K', 3, 4, 0, 0})))
-        .isEqualTo("the file is a workbook or an archive: save the table as CSV, or unpack it");
+        .isEqualTo(
+            "the file is a workbook or an archive: save the table as CSV, or unpack the archive");
     assertThat(refusal(file("a.dot", new byte[] {0x1F, (byte) 0x8B, 8, 0})))
         .isEqualTo("the file is compressed: unpack it first");
   }
@@ -163,7 +164,9 @@ class ReadingTest {
     assertThat(notes("a.csv", "From,To\nx,y\nFrom,To\ny,z\n"))
         .containsExactly("the header is repeated once");
     assertThat(refusal("a.csv", ",host1,host2,host3\nhost1,0,1,0\nhost2,1,0,0\nhost3,0,1,0\n"))
-        .isEqualTo("line 2: the table is a matrix: write a row for each cable");
+        .isEqualTo(
+            "line 2: the table is an adjacency matrix, which is not supported:"
+                + " write a row per cable");
     assertThat(links("a.csv", ",source,target\n0,x,y\n1,y,z\n")).isEqualTo("x-y y-z");
     assertThat(refusal("a.csv", "From,To\nleaf1,spine1\nleaf2,spine2\nleaf3,spine1/spine2\n"))
         .startsWith("'spine1/spine2' looks like a list of several nodes");
@@ -213,7 +216,7 @@ class ReadingTest {
     assertThat(zoneRefusal("node,degree\na,some\n"))
         .endsWith("line 2: a degree must be a whole number, not 'some'");
     assertThat(catchThrowableOfType(BadGraphException.class, () -> read.zonesFor(List.of("A"))))
-        .hasMessage("the zones file does not name node A; did you mean a?");
+        .hasMessage("node A is missing from the zones file; did you mean a?");
   }
 
   private String zoneRefusal(String text) throws IOException {
@@ -412,7 +415,7 @@ class ReadingTest {
     GraphFiles.GraphFile read = GraphFiles.read(file);
     assertThat(read.zones()).isEqualTo(Zones.of(List.of("r1", "r2", "r1")));
     assertThat(read.notes())
-        .containsExactly("1 node is only a container of other nodes, and is left out");
+        .containsExactly("1 node is ignored because it only groups other nodes");
     assertThat(Cabling.read(file).cables().get(1).portB()).isEqualTo("p");
   }
 
@@ -437,7 +440,7 @@ class ReadingTest {
     assertThat(refusal("a.graphml", graphml(nodes + "<hyperedge/></graph>")))
         .startsWith("line 1: a hyperedge joins several nodes");
     assertThat(refusal("a.graphml", graphml(nodes + "<edge source='a' target='g'/></graph>")))
-        .isEqualTo("line 1: an edge must not end at g, which is a container of other nodes");
+        .isEqualTo("line 1: an edge must not end at g, which is a group of nodes");
     assertThat(refusal("a.graphml", graphml("<graph/><graph/>")))
         .startsWith("line 1: a second graph begins");
     assertThat(refusal("a.graphml", graphml(""))).isEqualTo("the file has no <graph>");

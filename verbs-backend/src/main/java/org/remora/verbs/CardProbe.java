@@ -418,7 +418,9 @@ public final class CardProbe {
         "no write lands after its permission was revoked",
         rounds,
         violations,
-        refused + " writes correctly refused; revoking the permission takes " + median(took));
+        refused
+            + " writes were refused, as they should be; revoking the permission takes "
+            + median(took));
   }
 
   /** Writes again and again, until a write is not acknowledged. */

@@ -41,8 +41,8 @@ import org.remora.memory.remote.Authentication;
  * <p>The nonce of a HELLO also identifies the run of the process. Its first 16 bytes are a magic
  * number and the run's epoch ({@link Run#greeting}). The next 8 are the run's random id ({@link
  * Run#session}), and the last 8 are random. Older releases do not distinguish runs, but their nonce
- * has the same length. An older host treats all 32 bytes as random. An older process sends 32
- * random bytes, and its run counts as {@link Run#UNNUMBERED}.
+ * has the same length. A host of such a release treats all 32 bytes as random. A process of such a
+ * release sends 32 random bytes, and its run counts as {@link Run#UNNUMBERED}.
  *
  * <p>A proof is computed over the {@link #transcript}. The transcript holds the protocol's name,
  * which end sends the proof, the numbers of the process and the memory, and both nonces. It also

@@ -49,7 +49,7 @@ import org.slf4j.LoggerFactory;
  * exactly the process's rights, or not at all if the process has no rights. A remote key (rkey)
  * that a process steals or guesses belongs to another domain and is therefore worthless.
  *
- * <p>A process that connects states its number. It must prove that identity ({@link
+ * <p>A connecting process sends its process number. It must prove that identity ({@link
  * PeerAuthentication}) before anything is registered for it. The host proves its own identity too.
  * With n processes, the identities 1 to n are the processes, and n + m is the host of memory m. At
  * most {@value #STRANGERS_MAX} connections may be unauthenticated at once, each for a bounded time.
@@ -258,7 +258,7 @@ public final class MemoryHost implements Host {
     public Settings growsTo(int processesMax) {
       if (processesMax < processes || processesMax > PROCESSES_MAX) {
         throw new IllegalArgumentException(
-            "growsTo (the most processes that the group may grow to) must be in "
+            "growsTo (the maximum number of processes in the group) must be in "
                 + processes
                 + ".."
                 + PROCESSES_MAX

@@ -73,9 +73,10 @@ final class PostedWork {
       }
       case CHANGE_PERMISSION, DEFINE, WISH ->
           throw new IllegalStateException(
-              operation.kind
-                  + " must be sent to the memory's host as a message, and cannot be posted to"
-                  + " the RDMA card");
+              "cannot post "
+                  + operation.kind
+                  + " to the RDMA card: this operation must be sent to the memory's host as a"
+                  + " message");
     }
   }
 

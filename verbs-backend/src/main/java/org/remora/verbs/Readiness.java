@@ -71,8 +71,8 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
       problems.add(
           new Problem(
               String.valueOf(e.getMessage()),
-              "install libibverbs1 librdmacm1 ibverbs-providers; for a build from source also gcc"
-                  + " libibverbs-dev librdmacm-dev, then build again"));
+              "install libibverbs1 librdmacm1 ibverbs-providers; if you build from source, also"
+                  + " install gcc libibverbs-dev librdmacm-dev and rebuild"));
       return new Readiness(devices, lockable, problems);
     }
     if (devices.isEmpty()) {
@@ -98,7 +98,8 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
     }
     if (lockable >= 0 && lockable < LOCKABLE_ENOUGH) {
       problems.add(
-          new Problem("only " + (lockable >> 10) + " KiB of memory may be locked", LOCK_MORE));
+          new Problem(
+              "the limit on locked memory is only " + (lockable >> 10) + " KiB", LOCK_MORE));
     }
     String relaxed = System.getenv(RELAXED);
     if (relaxed != null && !relaxed.isEmpty()) {
@@ -153,8 +154,7 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
                   Access.LOCAL_WRITE | Access.REMOTE_WRITE | Access.REMOTE_READ)) {
         if (pair.isClosed() || memory.isClosed()) {
           throw new IOException(
-              "this check created a queue pair and a memory registration, but one of them was"
-                  + " unexpectedly closed");
+              "a queue pair or memory registration created as a test was closed unexpectedly");
         }
       }
     } catch (IOException e) {
@@ -176,8 +176,8 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
         advice.add(
             new Problem(
                 device.name() + " has no atomic operations",
-                "Remora's algorithms work without RDMA atomic operations; only a program that uses"
-                    + " compare-and-swap needs them, on all cards"));
+                "Remora's algorithms work without RDMA atomic operations; but if your program uses"
+                    + " compare-and-swap, every card must support them"));
       }
       if (device.ports().stream()
           .anyMatch(port -> port.active() && port.ethernet() && port.mtu() < MTU_BEST)) {

@@ -32,10 +32,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One process of a group whose memories and other processes run in other JVMs, on this machine or
- * others. Reads and writes are one-sided; messages go over channels ({@link ChannelLinks}). The
- * process connects to all members and reconnects whenever a connection breaks. An unreachable
- * member is no error: the algorithms tolerate it.
+ * One process of a group that communicates over RDMA. The group's other processes and the hosts of
+ * its memories run in other JVMs, on this machine or others. Reads and writes are one-sided;
+ * messages go over channels ({@link ChannelLinks}). The process connects to all members and
+ * reconnects whenever a connection breaks. An unreachable member is no error: the algorithms
+ * tolerate it.
  *
  * <p>A process that is started again with the same number replaces its earlier run, even if the
  * earlier run was only paused. From then on, memory hosts and other processes refuse the earlier
@@ -153,7 +154,7 @@ public final class VerbsNode implements Node {
     public Settings hostsAfter(int processes) {
       if (processes < 1) {
         throw new IllegalArgumentException(
-            "hostsAfter (the number of processes that the memory hosts were started with)"
+            "hostsAfter (the number of processes in the memory hosts' initial settings)"
                 + " must be positive, not "
                 + processes);
       }

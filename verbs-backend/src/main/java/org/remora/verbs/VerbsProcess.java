@@ -238,7 +238,8 @@ final class VerbsProcess implements ProcessContext {
     }
     String why = "process " + self + " was replaced by a newer run";
     failure = new IllegalStateException(why);
-    LOG.error("{}: the older run, in this JVM, stops", why);
+    LOG.error(
+        "{}: another process was started with the same number, so the one in this JVM stops", why);
     loop.stop();
   }
 

@@ -20,9 +20,9 @@ import org.remora.memory.remote.RegionCodec;
  * <pre>
  *   process to host                       host to process
  *   PROVE   see Handshake                 PROVEN
- *   OPEN    queue pair, sequence          OPENED  queue pair, sequence, the process's sequence,
+ *   OPEN    queue pair, sequence          OPENED  queue pair, sequence, echoed sequence,
  *                                                 the host card's limit on reads in flight,
- *                                                 whether the host supports fences
+ *                                                 whether the host supports KEYS and WISH
  *   ASK     ticket, region                TELL    ticket, geometry
  *   KEYS    ticket, region, epoch         TELL
  *   WISH    ticket, region, epoch         CHANGED
@@ -30,16 +30,22 @@ import org.remora.memory.remote.RegionCodec;
  *   DEFINE  region, descriptor            DEFINED region, result
  * </pre>
  *
+ * <p>PROVE and PROVEN authenticate the two ends to each other.
+ *
  * <p>OPEN connects the queue pairs that carry reads and writes. Each end sends the first packet
- * sequence number of its queue pair ("sequence" in the table).
+ * sequence number of its queue pair ("sequence" in the table). The host also echoes the sequence
+ * number from OPEN, so that the process can ignore the answer to an earlier OPEN.
  *
  * <p>ASK requests a region's {@link Geometry}: the region's location and the process's rights. TELL
  * delivers it. When a geometry is new or has changed, the host also sends TELL unasked, with ticket
  * 0.
  *
- * <p>KEYS and WISH are for regions with a fence. Such a region has a current epoch number, and
- * accepts only operations that are tagged with that number. KEYS asks for the RDMA keys of an
- * epoch, and WISH asks the region to move to an epoch.
+ * <p>CHANGE asks the host to change a region's permission, which says who may read and write the
+ * region. DEFINE asks the host to create a region.
+ *
+ * <p>KEYS and WISH are for regions that fence off outdated operations. Such a region has a current
+ * epoch number, and accepts only operations that are tagged with that number. KEYS asks for the
+ * RDMA keys of an epoch, and WISH asks the region to move to an epoch.
  *
  * <p>The host checks every message. A malformed message ends the connection of its sender.
  */
@@ -79,7 +85,7 @@ final class Wire {
       case TOO_FEW ->
           "the region is defined for more processes than the host serves. Start the host with a"
               + " larger --processes, or with the group file that the processes use";
-      default -> "reason " + how + ", which this release does not know";
+      default -> "unknown reason code " + how + " (the host may run a newer release)";
     };
   }
 

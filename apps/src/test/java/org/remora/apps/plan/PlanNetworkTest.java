@@ -67,10 +67,10 @@ class PlanNetworkTest {
             group.toString());
     assertThat(ran.code()).as(ran.err()).isZero();
     assertThat(ran.out())
-        .contains("devices    survives the loss of any 1 of 42, but not of ")
+        .contains("devices    survives the loss of any 1 of 42 devices, but not of ")
         .contains(
             "group      server01, server09, server17:"
-                + " survives the loss of any 1 of 42, but not of ");
+                + " survives the loss of any 1 of 42 devices, but not of ");
     List<String> rows = Files.readAllLines(links);
     assertThat(rows.get(0)).isEqualTo("host,port,peer,peer_port,via");
     assertThat(rows).filteredOn(row -> row.startsWith("server01,")).hasSizeBetween(1, 4);

@@ -540,7 +540,9 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
       requireOutput();
       if (restBytes > 0) {
         throw new IllegalStateException(
-            restBytes + " bytes of the last message have not been written yet");
+            "cannot shut down the output: "
+                + restBytes
+                + " bytes of the last message have not been written yet");
       }
       outputShut = true;
       endDue = true;

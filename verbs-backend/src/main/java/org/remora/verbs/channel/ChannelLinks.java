@@ -34,7 +34,8 @@ import org.slf4j.LoggerFactory;
  * Transport}. The process with the higher number connects, and reconnects when the connection
  * breaks. The process with the lower number connects only if it has had no connection for {@link
  * Settings#greetingMillis}. That is needed when the lower-numbered process has restarted: the other
- * process may still be using the old address. One thread serves all connections.
+ * process may still be trying the address from before the restart. One thread serves all
+ * connections.
  *
  * <p>Guarantees: between processes that do not crash, each message arrives exactly once, even if a
  * connection breaks in between, and messages of one sender arrive in order. The sender named with a
@@ -46,9 +47,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A restarted process counts as a new peer. Each start of a process is called a {@link Run}. The
  * new run receives the messages that the earlier run had not acknowledged. Once a peer has accepted
- * the new run, the peer refuses the earlier run, which may only have been paused. The peer then
- * delivers nothing from the earlier run, and sends nothing to it. The earlier run stops when more
- * than half of the other processes have refused it.
+ * the new run, the peer refuses the earlier run, even if that run was merely paused and is still
+ * alive. The peer then delivers nothing from the earlier run, and sends nothing to it. The earlier
+ * run stops when more than half of the other processes have refused it.
  */
 public final class ChannelLinks implements AutoCloseable {
   /**

@@ -3,8 +3,8 @@ package org.remora.verbs.channel;
 /**
  * The limits of an {@link RdmaSelector} and the message channels that it serves. A message is sent
  * as one or more frames, and each frame takes one buffer. A channel holds at most {@code
- * receiveBuffers + sendBuffers + 7} buffers. Messages that are larger than a buffer take at most
- * another {@code 2 * messageBytesMax} bytes per channel.
+ * receiveBuffers + sendBuffers + 7} buffers, of which 7 are reserved for control frames. Messages
+ * that are larger than a buffer take at most another {@code 2 * messageBytesMax} bytes per channel.
  *
  * @param bufferBytes the size of one buffer, including a header of 32 bytes; at least 128
  * @param receiveBuffers how many frames a peer may send before the first of them is read and
@@ -12,8 +12,8 @@ package org.remora.verbs.channel;
  * @param sendBuffers how many frames of a channel may be in flight to its peer; at least 1
  * @param poolBuffers the maximum number of buffers for all channels of the selector together. When
  *     buffers run short, a new channel gets fewer receive buffers than {@code receiveBuffers}. A
- *     channel needs at least one receive buffer, so {@code sendBuffers + 8} buffers in all. If
- *     fewer are left, new connections wait until others close
+ *     channel needs at least {@code sendBuffers + 8} buffers: its send buffers, one receive buffer,
+ *     and the 7 for control frames. If fewer are left, new connections wait until others close
  * @param messageBytesMax the longest message that is received; a peer that sends a longer one
  *     violates the protocol
  * @param backlog how many connections may wait in a server channel to be accepted

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
  * that a receiver is never overrun, and that no sender waits for ever.
  *
  * <p><b>No overrun.</b> Every frame needs a buffer posted at the other end. A sender needs one
- * credit for each DATA frame. The receiver issues one credit for each buffer that it posts for
- * data. The total number of credits issued since the start is called the grant. Every frame carries
- * the current grant. A CREDIT frame has no data, and is sent only to deliver the grant. So, at the
- * receiver,
+ * credit for each DATA frame. The receiver issues one credit for each buffer that it has posted for
+ * data, when it next sends a frame. The total number of credits issued since the start is called
+ * the grant. Every frame carries the current grant. A CREDIT frame has no data, and is sent only to
+ * deliver the grant. So, at the receiver,
  *
  * <pre>buffers posted >= grant - DATA frames received + buffers set aside,</pre>
  *
@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * before it sends the acknowledgement.
  *
  * <p><b>No deadlock.</b> New credits travel with any frame that is sent. A separate CREDIT frame is
- * sent when the peer has no credit left, or when at least half of the receive buffers are posted
- * but have no credit issued yet.
+ * sent when the peer has no credit left, or when the credits that wait to be issued cover at least
+ * half of the receive buffers.
  *
  * <p>Suppose that end A wants to issue more credits, but may not send a CREDIT frame because end B
  * has not acknowledged the last two. Every frame from B acknowledges all CREDIT frames that B has

@@ -293,7 +293,7 @@ final class RdmaFabric implements Fabric {
     try {
       connections.destroy(id, null);
     } catch (IOException e) {
-      LOG.warn("cannot release a connection id", e);
+      LOG.warn("cannot release an RDMA connection handle (rdma_cm_id)", e);
     }
   }
 

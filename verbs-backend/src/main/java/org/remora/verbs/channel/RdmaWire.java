@@ -105,7 +105,8 @@ final class RdmaWire implements Wire {
     ChannelOptions options = fabric.selector.options();
     if (!fabric.connections.card(id).equals(fabric.card)) {
       throw new IOException(
-          "the route to the peer does not use the RDMA device of this channel's" + " selector");
+          "the peer is reached through a different RDMA device than the one that this"
+              + " channel's selector was opened on");
     }
     pair =
         QueuePair.ofConnection(

@@ -124,7 +124,10 @@ public final class Nic {
       Natives.load(own.toString());
       String whose = "";
       if ("system".equals(System.getProperty(LIBDISNI_PROPERTY, "bundled"))) {
-        whose = LIBDISNI_PROPERTY + "=system, but java.library.path has no compatible libdisni: ";
+        whose =
+            "the property "
+                + LIBDISNI_PROPERTY
+                + " is set to 'system', but java.library.path has no compatible libdisni: ";
       } else {
         extract(disni);
         if (!define(disni)) {
