@@ -64,10 +64,7 @@ public final class RegionTable {
         Arrays.copyOf(old, id < old.length ? old.length : Math.max(id + 1, 2 * old.length));
     if (grown[id] != null) {
       throw new RegionConflictException(
-          "region "
-              + id
-              + " is defined already, under the name "
-              + grown[id].region.name());
+          "region " + id + " is defined already, under the name " + grown[id].region.name());
     }
     grown[id] = new State(region);
     regions = grown;

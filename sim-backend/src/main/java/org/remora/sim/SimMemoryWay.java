@@ -89,8 +89,7 @@ final class SimMemoryWay implements Memory {
     region.checkRegisters(register, 1);
     if (!region.words()) {
       throw new IllegalArgumentException(
-          region.name()
-              + " does not support compare-and-swap: its registers are not 8-byte words");
+          region.name() + " does not support compare-and-swap: its registers are not 8-byte words");
     }
     if (process.submits()) {
       process.costs.compareAndSwap();

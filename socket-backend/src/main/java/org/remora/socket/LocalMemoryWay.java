@@ -101,8 +101,7 @@ final class LocalMemoryWay implements Memory {
     region.checkRegisters(register, 1);
     if (!region.words()) {
       throw new IllegalArgumentException(
-          region.name()
-              + " does not support compare-and-swap: its registers are not 8-byte words");
+          region.name() + " does not support compare-and-swap: its registers are not 8-byte words");
     }
     if (!loop.isStopped()) {
       costs.compareAndSwap();

@@ -279,9 +279,7 @@ final class GraphMlGraph {
     if (node.isGroup) {
       throw CablingBuilder.error(
           edge.line,
-          "an edge must not end at "
-              + names.getOrDefault(id, id)
-              + ", which is a group of nodes");
+          "an edge must not end at " + names.getOrDefault(id, id) + ", which is a group of nodes");
     }
     return cabling.node(names.getOrDefault(id, id), edge.line);
   }

@@ -333,8 +333,8 @@ public final class GraphPicture {
           false,
           false,
           "crashed nodes with no surviving neighbour: "
-          + (n - read)
-          + " (at least half of all nodes)");
+              + (n - read)
+              + " (at least half of all nodes)");
       line(4, SURVIVOR, "", "link of a surviving node");
     }
     int hidden = 0;

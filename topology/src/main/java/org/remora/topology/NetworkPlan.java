@@ -70,7 +70,7 @@ public record NetworkPlan(
                 new Construction.Other(
                     less.construction().name()
                         + ", chosen because the search found no device whose failure alone"
-                          + " stops consensus"),
+                        + " stops consensus"),
                 zones,
                 request.queuePairs(),
                 request.seed().derive("coins"),

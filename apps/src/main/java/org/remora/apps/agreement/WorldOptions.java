@@ -345,8 +345,8 @@ final class WorldOptions {
     check(
         values.size() <= processCount,
         String.format(
-            "--propose has %,d values, but at most %,d are allowed: one per"
-                + " process", values.size(), processCount));
+            "--propose has %,d values, but at most %,d are allowed: one per" + " process",
+            values.size(), processCount));
     for (int p = 1; p <= values.size(); p++) {
       int length = values.get(p - 1).length();
       check(length > 0, String.format("--propose: the value of process %d is empty", p));
@@ -376,8 +376,8 @@ final class WorldOptions {
     check(
         all.size() <= processCount,
         String.format(
-            "--priorities has %,d values, but at most %,d are allowed: one per"
-                + " process", all.size(), processCount));
+            "--priorities has %,d values, but at most %,d are allowed: one per" + " process",
+            all.size(), processCount));
     return all;
   }
 

@@ -247,7 +247,9 @@ final class ZooConfig implements SettingSource {
 
   private Answer answer(String name) {
     if (inGroup && OF_GROUP.contains(name)) {
-      return new Answer(name, Use.NOT_NEEDED,
+      return new Answer(
+          name,
+          Use.NOT_NEEDED,
           "this setting is ignored; the group file (--group) is used instead");
     }
     for (Rule rule : LINES) {

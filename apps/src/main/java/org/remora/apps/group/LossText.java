@@ -15,8 +15,8 @@ final class LossText {
   static String of(LossReport report) {
     StringBuilder text = new StringBuilder();
     switch (report.loss()) {
-      case NONE -> text.append(
-          "The log is not blocked by lost data, so there is no loss to accept.\n");
+      case NONE ->
+          text.append("The log is not blocked by lost data, so there is no loss to accept.\n");
       case UNREACHABLE -> {
         text.append("The log is blocked: too few reachable memories still hold its entries.\n");
         report.emptiedMemories().forEach(m -> text.append("  memory " + m + ": lost contents\n"));
@@ -48,12 +48,11 @@ final class LossText {
         text.append("The log can be restored from replica " + report.source())
             .append(
                 ", which has all acknowledged changes up to" + " entry " + report.newest() + ".\n")
-            .append(
-                "A later change may be lost if all replicas that applied it are marked *.\n");
+            .append("A later change may be lost if all replicas that applied it are marked *.\n");
         if (!report.silentReplicas().isEmpty()) {
           text.append(
                   "The log is blocked, waiting for an answer from "
-                  + replicas(report.silentReplicas()))
+                      + replicas(report.silentReplicas()))
               .append(
                   ". Start each missing replica first, with its 'store' directory if it has"
                       + " one.\n");
@@ -72,8 +71,10 @@ final class LossText {
         text.append(": no answer\n");
       } else {
         text.append(entry == 0 ? ": no state" : ": has applied the log up to entry " + entry)
-            .append(incomplete ?
-                "; it restarted, so it may have lost its most recent entries\n" : "\n");
+            .append(
+                incomplete
+                    ? "; it restarted, so it may have lost its most recent entries\n"
+                    : "\n");
       }
     }
     silentMemories(report, text);

@@ -80,8 +80,7 @@ class AgreeOverGraphTest {
     assertThat(agree("--graph", path, "--crash-memory", "3@0").code()).isZero();
     Ran ran = agree("--graph", path, "--crash-memory", "2@0", "--crash-memory", "4@0");
     assertThat(ran.code()).isEqualTo(1);
-    assertThat(ran.out())
-        .contains("only 0 of 5 processes can work (0 with their neighbours)\n");
+    assertThat(ran.out()).contains("only 0 of 5 processes can work (0 with their neighbours)\n");
   }
 
   @Test

@@ -169,8 +169,7 @@ final class MemoryCommandTest {
           },
           {"memory --config " + fsync, "fsync:5: fsync: must be none, interval or each, not often"},
           {
-            "memory --number x --listen tcp:127.0.0.1:0",
-            "--number must be a 32-bit integer, not x"
+            "memory --number x --listen tcp:127.0.0.1:0", "--number must be a 32-bit integer, not x"
           },
           {"memory --config " + config + " --bytes-max 0 --listen tcp:127.0.0.1:0", "--key-file"},
           {"memory --number 1 --listen 127.0.0.1:0", "--listen: an address is tcp:HOST:PORT"},

@@ -17,8 +17,7 @@ public enum Peer {
   MICRORAFT(
       "MicroRaft", "MicroRaft", "messages are passed in one JVM; latency measured at the leader"),
   /** JGroups-raft. */
-  JGROUPS_RAFT(
-      "JGroups-raft", "JGroupsRaft", "TCP, in-memory log; latency measured at the leader"),
+  JGROUPS_RAFT("JGroups-raft", "JGroupsRaft", "TCP, in-memory log; latency measured at the leader"),
   /** Aeron Cluster. */
   AERON_CLUSTER(
       "Aeron Cluster",

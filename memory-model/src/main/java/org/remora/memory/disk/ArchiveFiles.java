@@ -39,18 +39,19 @@ import org.remora.memory.Value;
  *   file        kind  layout
  *   records-N   'r'   header | mask (4) | record ...
  *   snapshot-N  's'   header | part ... | end mark (4) | checksum (4)
- *   a backup    'b'   like a snapshot; see {@link StateFile}
- *   closed      'c'   header
- *   forgotten         empty; marks all other files as deleted
+ *   closed      'c'   header; exists only after a clean shutdown
+ *   forgotten         empty; if it exists, all other files count as deleted
  *   lock              empty
  * </pre>
+ *
+ * <p>A backup ({@link StateFile}) has the layout of a snapshot, and the kind 'b'.
  *
  * <p>The magic is the text {@code RMRARCHV}. N is a record number: the first record of a records
  * file, the last record that a snapshot covers, or the last record before the archive was closed.
  * The end mark is −2. A part of length −1 stands for {@link Value#BOTTOM}. Checksums are CRC32C. A
  * record's checksum covers the record number and the bytes; a snapshot's checksum covers all
- * preceding bytes of the file. The mask is a number that starts at a random value and differs in
- * each file.
+ * preceding bytes of the file. Each records file has a mask of its own, a number that clients
+ * cannot predict.
  *
  * <p>Records files have format version 2; the other files have version 1. A records file of version
  * 1 has no mask, and is read as if the mask were 0.

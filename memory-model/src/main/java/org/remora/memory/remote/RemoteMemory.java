@@ -257,8 +257,7 @@ public final class RemoteMemory implements Memory {
     region.checkRegisters(register, 1);
     if (!region.words()) {
       throw new IllegalArgumentException(
-          region.name()
-              + " does not support compare-and-swap: its registers are not 8-byte words");
+          region.name() + " does not support compare-and-swap: its registers are not 8-byte words");
     }
     if (!supportsCompareAndSwap()) {
       throw new UnsupportedOperationException(
