@@ -49,7 +49,7 @@ import picocli.CommandLine.Spec;
     usageHelpWidth = 100,
     footer = {
       "",
-      "The column \"left\" counts aborted runs: those in which a process gave up without deciding.",
+      "The column \"aborted\" counts the runs in which a process gave up without deciding.",
       "",
       "Exit code: 0 if all properties held in every run so far, 1 if not, 2 for bad usage or bad",
       "input.",
@@ -109,8 +109,8 @@ public final class CampaignCommand implements Callable<Integer> {
       names = "--seed",
       paramLabel = "S",
       description =
-          "The seed at which a new configuration starts; 1 by default. A resumed configuration"
-              + " continues with its next seed.")
+          "The first seed for each configuration that has not been run yet; 1 by default. A"
+              + " configuration that has been run before continues after its last seed.")
   private long seed = 1;
 
   @Option(names = "--json", description = "Prints the summary as one JSON object.")

@@ -84,7 +84,7 @@ record CampaignSummary(Map<String, Row> algorithms, List<Failed> failures) {
     text.append(
         String.format(
             "%-23s %14s %14s %14s %14s %10s%n",
-            "algorithm", "configurations", "runs", "decided", "left", "violations"));
+            "algorithm", "configurations", "runs", "decided", "aborted", "violations"));
     algorithms.forEach(
         (algorithm, row) ->
             text.append(

@@ -49,7 +49,7 @@ import picocli.CommandLine.Spec;
       "  Check five processes (two Byzantine) and three memories (one crashed):",
       "    remora check --algorithm fast-and-robust --processes 5 --faulty-processes 2 \\",
       "        --memories 3 --faulty-memories 1",
-      "  Check two processes, one of them Byzantine, although that violates n >= 2f+1:",
+      "  See what fails if n >= 2f+1 is violated (two processes, one of them Byzantine):",
       "    remora check --algorithm robust-backup --processes 2 --mutation too-few-processes",
       "  Check every execution of a small system:",
       "    remora check --algorithm protected-memory-paxos --exhaustive --memories 3",
@@ -87,16 +87,16 @@ public final class CheckCommand implements Callable<Integer> {
             + " the algorithm:",
         "  crash-only Paxos    Two processes propose competing values.",
         "  hybrid-ben-or       Explores two rounds on the graph from --graph,",
-        "                      with every outcome of the coin flips. If 3 or 4",
-        "                      processes are live, explores only one round.",
-        "  robust-backup       Explores only the algorithm's broadcast.",
-        "                      Process 1 is Byzantine.",
+        "                      with every outcome of the coin flips.",
+        "                      With 3 or 4 live processes, explores one round.",
+        "  robust-backup       Explores only the broadcast step, not the whole",
+        "                      algorithm. Process 1 is Byzantine.",
         "  preferential-paxos  Explores only the step that chooses among the",
         "                      inputs. Process 1 is Byzantine.",
         "  cheap-quorum        Explores all steps of the algorithm.",
         "                      --faulty-processes must be 0 or 1.",
         "  log                 Two replicas act as leader at the same time.",
-        "                      Each appends one entry for a client."
+        "                      Each leader appends one entry for a client."
       })
   private boolean exhaustive;
 

@@ -115,7 +115,7 @@ record Exploration(
       out.println("no violation");
       report
           .neverSeen()
-          .forEach(name -> out.println("expected in at least one state, but never seen: " + name));
+          .forEach(name -> out.println("no explored state meets this expected condition: " + name));
     }
   }
 

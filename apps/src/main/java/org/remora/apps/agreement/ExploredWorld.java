@@ -108,8 +108,9 @@ abstract class ExploredWorld {
     throw new BadInputException(
         "--exhaustive does not support "
             + world.algorithm()
-            + ". It supports all crash-only algorithms and cheap-quorum. It also checks the"
-            + " broadcast of robust-backup, and how preferential-paxos chooses among the inputs."
+            + ". The option supports all crash-only algorithms, cheap-quorum, and parts of two"
+            + " others: the broadcast of robust-backup, and the choice among the inputs in"
+            + " preferential-paxos."
             + " Use --runs for random executions");
   }
 
@@ -227,8 +228,7 @@ abstract class ExploredWorld {
     int byzantine = faulty(options, processes, few ? 2 : 1);
     check(
         byzantine > 0,
-        "--faulty-processes: with --exhaustive, robust-backup needs at least one Byzantine"
-            + " process");
+        "--faulty-processes must be at least 1 to check robust-backup with --exhaustive");
     if (mutation == Mutation.HISTORY_UNCHECKED) {
       check(
           processes == 3 && byzantine == 1,

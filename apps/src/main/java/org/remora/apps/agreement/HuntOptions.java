@@ -36,18 +36,18 @@ final class HuntOptions {
       paramLabel = "F",
       description =
           "Exactly F processes fail; the seed determines which and how. They crash, or are"
-              + " Byzantine if the algorithm tolerates that. Default: 0 if another option sets"
-              + " faults (such as --faulty-memories), otherwise a random number that the algorithm"
-              + " tolerates.")
+              + " Byzantine if the algorithm tolerates that. By default F is random, up to the"
+              + " most that the algorithm tolerates. If you give another fault option, such as"
+              + " --faulty-memories, the default is 0.")
   private @Nullable Integer faultyProcesses;
 
   @Option(
       names = "--faulty-memories",
       paramLabel = "F",
       description =
-          "Exactly F memories crash; the seed determines which and when. Default: 0 if another"
-              + " option sets faults (such as --faulty-processes), otherwise a random number that"
-              + " the algorithm tolerates.")
+          "Exactly F memories crash; the seed determines which and when. By default F is random,"
+              + " up to the most that the algorithm tolerates. If you give another fault option,"
+              + " such as --faulty-processes, the default is 0.")
   private @Nullable Integer faultyMemories;
 
   @Option(
@@ -55,7 +55,7 @@ final class HuntOptions {
       paramLabel = "E",
       description =
           "An adversary chooses the order of the first E events. Later events happen in order of"
-              + " simulated time. By default E is chosen at random from the seed.",
+              + " simulated time. By default E is random, and depends on the seed.",
       converter = AdversarialConverter.class)
   private @Nullable Integer adversarial;
 
@@ -230,7 +230,7 @@ final class HuntOptions {
     checkFaults(processes, memories, !processCrashes.isEmpty() || !memoryCrashes.isEmpty());
     check(
         processes == null || processCrashes.size() < processCount,
-        "no replica is left: --crash-process names all of them");
+        "--crash-process crashes every replica; leave at least one running");
     return new LogHunt(
         Given.ofLog(
             processes,

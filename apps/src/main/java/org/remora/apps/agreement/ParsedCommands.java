@@ -9,10 +9,9 @@ import org.remora.checking.Laboratory;
 import org.remora.topology.Assessment;
 
 /**
- * Builds the simulator runs for {@code remora table}. The table describes each run as a command
- * line, which the option {@code --evidence} prints. This class builds the run from that line, with
- * the same option parsers as {@code remora} itself. So a user who enters the printed line repeats
- * that run.
+ * Builds the simulator runs for {@code remora table}. Each run is defined by a command line. This
+ * class parses that line with the same option parsers as {@code remora} itself. The option {@code
+ * --evidence} prints these lines, so a user can repeat any run by entering its line.
  */
 final class ParsedCommands implements Laboratory.Commands {
   @Override

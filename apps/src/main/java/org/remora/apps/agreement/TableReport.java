@@ -43,7 +43,7 @@ record TableReport(
     List<String[]> cells = new ArrayList<>();
     cells.add(
         new String[] {
-          "algorithm", "faults", "processes", "memories", "delays", "with too many faults"
+          "algorithm", "faults", "processes", "memories", "delays", "if half were a majority"
         });
     rows.forEach(row -> cells.add(cells(row)));
     lines(cells, i -> i == 0 ? List.of() : note(rows.get(i - 1)), text);

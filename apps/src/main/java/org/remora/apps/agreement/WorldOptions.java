@@ -74,15 +74,15 @@ final class WorldOptions {
         "  protected-memory-paxos  n >= f+1, m >= 2f+1",
         "  aligned-paxos           n+m >= 2f+1, where f counts crashed processes",
         "                          and crashed memories together",
-        "  hybrid-ben-or           the live processes plus their graph neighbours",
-        "                          (even crashed ones) must together be a",
-        "                          majority; no memory may crash",
+        "  hybrid-ben-or           (live processes + their neighbours) > n/2;",
+        "                          crashed neighbours in the graph count too;",
+        "                          no memory may crash",
         "The following algorithms tolerate f Byzantine processes and g crashed memories, if n >="
             + " 2f+1 and m >= 2g+1:",
         "  robust-backup           Paxos in which a receiver validates a message",
         "                          by re-running the sender's steps",
-        "  preferential-paxos      like robust-backup, but decides one of the f+1",
-        "                          inputs with the highest priority",
+        "  preferential-paxos      like robust-backup, but inputs have priorities:",
+        "                          the decision is one of the top f+1 inputs",
         "  cheap-quorum            decides in one round trip, or aborts",
         "  fast-and-robust         decides in one round trip, or falls back to",
         "                          preferential-paxos"
@@ -103,8 +103,8 @@ final class WorldOptions {
       names = "--memories",
       paramLabel = "M",
       description =
-          "The number of memories, 0 to 1,000. The default is 3 (0 for paxos). hybrid-ben-or has"
-              + " one per process.",
+          "The number of memories, 0 to 1,000. The default is 3 (0 for paxos). With hybrid-ben-or"
+              + " there is always one memory per process.",
       converter = MemoriesConverter.class)
   private @Nullable Integer memories;
 
@@ -276,7 +276,7 @@ final class WorldOptions {
       check(
           within("--memories", memories, 0, NODES_MAX) == processCount,
           String.format(
-              "--memories %s: %s has one memory per process, so the number must be %,d",
+              "--memories %s: %s has one memory per process, so --memories must be %,d",
               memories, algorithm, processCount));
       return processCount;
     }

@@ -44,7 +44,7 @@ final class FailoverReport {
     row(text, "detection", millis(FailoverBench.Failover::detection));
     row(text, "takeover", millis(FailoverBench.Failover::takeover));
     double[] total = millis(FailoverBench.Failover::total);
-    row(text, "total time without appends", total);
+    row(text, "total pause in appends", total);
     text.append(System.lineSeparator());
     Map<Long, Integer> histogram = new TreeMap<>();
     for (double each : total) {

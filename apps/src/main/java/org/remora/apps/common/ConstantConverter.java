@@ -5,7 +5,7 @@ import org.remora.memory.Names;
 import picocli.CommandLine.ITypeConverter;
 
 /**
- * Converts a word on the command line to the constant with that name.
+ * Converts a word on the command line to the enum constant of that name.
  *
  * @param <E> the type of the constants
  */

@@ -27,7 +27,7 @@ public final class JsonText {
       fields.write(object);
       object.writeEndObject();
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot write to a string", e);
+      throw new UncheckedIOException("internal error: writing JSON to a string failed", e);
     }
     return text.toString();
   }

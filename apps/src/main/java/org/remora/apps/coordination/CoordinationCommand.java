@@ -102,7 +102,8 @@ public final class CoordinationCommand implements Callable<Integer> {
       names = "--admin",
       paramLabel = "PORT",
       description =
-          "Serves /health and /metrics over HTTP: PORT for this machine only, or tcp:HOST:PORT.",
+          "Serves /health and /metrics over HTTP at this address. Give PORT to accept only"
+              + " connections from this machine, or give tcp:HOST:PORT.",
       converter = CoordinationOptions.DoorConverter.class)
   private @Nullable InetSocketAddress admin;
 

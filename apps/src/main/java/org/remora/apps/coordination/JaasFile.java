@@ -65,7 +65,7 @@ final class JaasFile {
               });
     }
     if (users.isEmpty()) {
-      throw new BadInputException(file + " has no users in a section " + SECTION);
+      throw new BadInputException(file + " has no section " + SECTION + " that lists users");
     }
     return users;
   }

@@ -29,7 +29,7 @@ final class DeviceProbe {
   static int serve(InetSocketAddress at, PrintWriter out) {
     try (MemoryHost host = CardProbe.serve(at)) {
       String listens = at.getHostString() + ":" + host.address().getPort();
-      out.println("ready; on the other machine: remora devices --probe " + listens);
+      out.println("ready; run this on the other machine: remora devices --probe " + listens);
       out.flush();
       new CountDownLatch(1).await();
     } catch (IOException e) {

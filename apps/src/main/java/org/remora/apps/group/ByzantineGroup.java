@@ -87,7 +87,8 @@ final class ByzantineGroup {
       int client = settings.number("administrator", 0);
       if (client < 1 || client > made.clients()) {
         throw settings.mistake(
-            "administrator", "must be a client in 1.." + made.clients() + ", not " + client);
+            "administrator",
+            "the client number must be in 1.." + made.clients() + ", not " + client);
       }
       made = made.withAdministrator(client);
     }

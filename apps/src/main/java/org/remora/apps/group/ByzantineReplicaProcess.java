@@ -46,8 +46,8 @@ final class ByzantineReplicaProcess {
     FinalState beginning = group.beginning();
     if (liar != null && beginning != null) {
       throw new BadInputException(
-          "--liar cannot be used in a group that continues from another group's state ('succeeds'"
-              + " in the group file)");
+          "--liar cannot be used in a group that continues from another group's state (the group"
+              + " file has the setting 'succeeds')");
     }
     try (Ending ending = new Ending(spec);
         Node process = member.connect(group.ofReplica(self))) {
@@ -93,8 +93,8 @@ final class ByzantineReplicaProcess {
           group.stateFile()
               + ": "
               + e.getMessage()
-              + "; the settings 'members', 'run' and 'administrator' of this group must not have"
-              + " changed since 'remora client hand-over' wrote this state file");
+              + "; check that this group's settings 'members', 'run' and 'administrator' are the"
+              + " same as when 'remora client hand-over' wrote this state file");
     }
   }
 }

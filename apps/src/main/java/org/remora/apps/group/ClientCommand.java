@@ -42,8 +42,8 @@ import picocli.CommandLine.Spec;
     synopsisSubcommandLabel = "ACTION",
     footer = {
       "",
-      "Exit code: 0 on success; 1 if the key has no value, if cas finds another"
-          + " value, or if no replica answers."
+      "Exit code: 0 on success; 1 if the key has no value, if cas finds a value other than the"
+          + " expected one, or if no replica answers."
     })
 public final class ClientCommand implements Runnable {
   @Spec private CommandSpec spec;
@@ -215,8 +215,8 @@ public final class ClientCommand implements Runnable {
       out()
           .println(
               changed.before().isEmpty()
-                  ? "not changed: the key does not have the expected value; the key is missing or"
-                      + " its value is empty"
+                  ? "not changed: the key is missing or its value is empty, but another value was"
+                      + " expected"
                   : "not changed: the key does not have the expected value;"
                       + " its value is "
                       + changed.before());
@@ -251,7 +251,9 @@ public final class ClientCommand implements Runnable {
     return askForKey(client -> changed(client.set(key, null)));
   }
 
-  @Command(name = "cas", description = "Sets the value of a key if it has the expected value now.")
+  @Command(
+      name = "cas",
+      description = "Sets a key only if its current value is the expected one (compare-and-set).")
   int cas(
       @Parameters(paramLabel = "KEY") String key,
       @Parameters(
@@ -290,9 +292,9 @@ public final class ClientCommand implements Runnable {
               out()
                   .println(
                       "This group has permanently stopped accepting commands, and its final state"
-                          + " is saved. Copy "
+                          + " is saved. Copy the file "
                           + state
-                          + " to each replica of "
+                          + " to each replica of the successor group "
                           + next
                           + ", and start that group");
             }
@@ -336,9 +338,9 @@ public final class ClientCommand implements Runnable {
       name = "resize",
       description =
           "Changes limits of the running log: how many entries a memory keeps, how many may be"
-              + " undecided at once, and how large an entry may be. Do not copy the new limits into"
-              + " the group file: a replica stops if that file differs from the settings that the"
-              + " log began with.")
+              + " undecided at once, and how large an entry may be. Leave the group file"
+              + " unchanged: it must keep the log's original settings. A replica stops if its"
+              + " group file has other settings.")
   int resize(
       @Option(
               names = "--ring",
@@ -348,7 +350,8 @@ public final class ClientCommand implements Runnable {
       @Option(
               names = "--window",
               paramLabel = "N",
-              description = "The number of entries that may be undecided at once.")
+              description = "The largest number of log entries in flight (proposed but not yet"
+                  + " decided).")
           @Nullable Integer window,
       @Option(
               names = "--entry-bytes",
@@ -433,7 +436,7 @@ public final class ClientCommand implements Runnable {
       } else {
         out()
             .printf(
-                "%s has %,d keys in %,d bytes, and includes all changes up to log entry %,d%n",
+                "%s holds %,d keys (%,d bytes), and includes all changes up to log entry %,d%n",
                 target, contents.keys(), backup.file().bytes(), backup.file().number());
       }
       return ExitCode.HOLDS;
@@ -445,11 +448,12 @@ public final class ClientCommand implements Runnable {
   @Command(
       name = "accept-loss",
       description = {
-        "Resumes a log that is blocked because most memories have lost their contents. Prints"
+        "Resumes a log that is blocked because at least half of the memories have lost their"
+            + " contents. Prints"
             + " what the replicas still have, and what could be missing. Changes nothing without"
             + " --yes.",
-        "Exits with 1 if data was lost and that loss has not been accepted with --yes, or if too"
-            + " few memories are reachable."
+        "Exits with 1 if too few memories are reachable, or if data was lost and the loss has not"
+            + " been accepted with --yes."
       })
   int acceptLoss(
       @Option(
@@ -514,7 +518,7 @@ public final class ClientCommand implements Runnable {
       out()
           .println(
               "Nothing was changed."
-                  + (lost ? " To continue without the changes that may be lost, add --yes." : ""));
+                  + (lost ? " To accept the possible loss and continue, add --yes." : ""));
     }
     return accepted || !(lost || waits) ? ExitCode.HOLDS : ExitCode.FAILS;
   }

@@ -82,7 +82,7 @@ public final class GroupFile {
               .get(begun)
               .mistake(
                   "added",
-                  "in the list 'replicas', those marked 'added' must come after all others");
+                  "in the list 'replicas', the entries marked 'added' must come last");
         }
         begun++;
         if (!is("spare", replica)) {
@@ -321,8 +321,8 @@ public final class GroupFile {
       if (successors == SUCCESSIONS_MAX) {
         throw part.mistake(
             "succeeds",
-            "the group files refer to each other in a cycle, or the number of "
-                + "predecessors exceeds "
+            "the group files refer to each other in a cycle, or the chain of predecessor group"
+                + " files is longer than "
                 + SUCCESSIONS_MAX);
       }
       predecessor = read(part.path("succeeds")).byzantine(successors + 1);
@@ -341,8 +341,8 @@ public final class GroupFile {
     if (top.has("byzantine")) {
       throw top.mistake(
           "byzantine",
-          "this section is supported only for the key-value store; the coordination service"
-              + " tolerates only crashes");
+          "this section is supported only for the key-value store; the coordination service does"
+              + " not tolerate Byzantine faults");
     }
   }
 
@@ -415,7 +415,7 @@ public final class GroupFile {
   public int number(String option, int number, int most) {
     if (number < 1 || number > most) {
       throw new BadInputException(
-          option + " must be in 1.." + most + " according to " + file + ", not " + number);
+          option + " is " + number + ", but " + file + " allows only 1.." + most);
     }
     return number;
   }

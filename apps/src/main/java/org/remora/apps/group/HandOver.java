@@ -37,9 +37,9 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
     if (to == null || !to.succeeds(from)) {
       throw new BadInputException(
           next
-              + " is not configured as the successor of the running group. In the successor's"
-              + " section 'byzantine', set 'succeeds' to the path of the running group's file, and"
-              + " 'state' to the path where the final state is to be written");
+              + " is not configured as the successor of the running group. Its section 'byzantine'"
+              + " needs two settings: 'succeeds', the path of the running group's configuration"
+              + " file, and 'state', the path where the final state is to be written");
     }
     if (Files.exists(to.stateFile())) {
       throw OutputFile.notWritable("state", to.stateFile(), "it exists already");

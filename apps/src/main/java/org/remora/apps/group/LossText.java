@@ -22,21 +22,23 @@ final class LossText {
         report.emptiedMemories().forEach(m -> text.append("  memory " + m + ": lost contents\n"));
         silentMemories(report, text);
         text.append(
-                "Start the memories that do not answer. If one of them is lost for good, start an")
-            .append(
-                " empty memory in its place:\nthe log is then restored from the replicas'"
+                "Start the memories that do not answer. If one of them is lost for good, start an"
+                    + " empty memory in its place:\nthe log is then restored from the replicas'"
                     + " state.\n");
       }
       case LOG -> {
         text.append(
-            "The group file marks replicas as 'added', which requires an existing log, but no"
-                + " memory holds one.\n");
+            "The group file marks replicas as 'added', so they join an existing log. But no memory"
+                + " holds a log.\n");
         members(report, text);
         text.append(
             "If you accept the loss, the log restarts empty: all acknowledged changes are lost.\n");
         if (!report.silentReplicas().isEmpty()) {
-          text.append("Start " + replicas(report.silentReplicas()))
-              .append(" first: a replica that does not answer may still have the data.\n");
+          text.append(
+              "A replica that does not answer may still have the data. Before you accept the loss,"
+                  + " start "
+                  + replicas(report.silentReplicas())
+                  + ".\n");
         }
       }
       case MEMORIES -> {
@@ -48,13 +50,15 @@ final class LossText {
         text.append("The log can be restored from replica " + report.source())
             .append(
                 ", which has all acknowledged changes up to" + " entry " + report.newest() + ".\n")
-            .append("A later change may be lost if all replicas that applied it are marked *.\n");
+            .append("A change after that entry may be lost if only replicas marked * applied"
+                + " it.\n");
         if (!report.silentReplicas().isEmpty()) {
           text.append(
                   "The log is blocked, waiting for an answer from "
                       + replicas(report.silentReplicas()))
               .append(
-                  ". Start each missing replica first, with its 'store' directory if it has"
+                  ". First start each replica that does not answer, with its 'store' directory if"
+                      + " it has"
                       + " one.\n");
         }
       }
@@ -73,7 +77,7 @@ final class LossText {
         text.append(entry == 0 ? ": no state" : ": has applied the log up to entry " + entry)
             .append(
                 incomplete
-                    ? "; it restarted, so it may have lost its most recent entries\n"
+                    ? "; it restarted, so it may have lost its most recent log entries\n"
                     : "\n");
       }
     }

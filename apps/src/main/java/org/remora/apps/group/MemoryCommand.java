@@ -75,7 +75,8 @@ public final class MemoryCommand implements Callable<Integer> {
       names = "--transport",
       paramLabel = "NAME",
       description = {
-        "tcp, unix or rdma; by default what --listen or the group file says. For rdma, --listen is"
+        "The transport: tcp, unix or rdma. By default it is taken from the prefix of the --listen"
+            + " address (tcp: or unix:), or from the group file. For rdma, --listen is"
             + " the address of an RDMA card and a port, HOST:PORT."
       },
       converter = Transport.Converter.class)
@@ -85,7 +86,7 @@ public final class MemoryCommand implements Callable<Integer> {
       names = "--processes",
       paramLabel = "N",
       description =
-          "The number of processes in the group; for --transport rdma and for " + "--define.")
+          "The number of processes in the group. Needed with --transport rdma and with --define.")
   private @Nullable Integer processes;
 
   @Option(
@@ -128,7 +129,8 @@ public final class MemoryCommand implements Callable<Integer> {
   @Option(
       names = "--trust-everybody",
       description =
-          "For rdma: no authentication. Any client can claim to be any process, so use it only on"
+          "Turns off authentication (rdma only). Any client can then claim to be any process, so"
+              + " use this option only on"
               + " a private network.")
   private boolean trustEverybody;
 
@@ -204,7 +206,7 @@ public final class MemoryCommand implements Callable<Integer> {
       names = "--fsync",
       paramLabel = "POLICY",
       description =
-          "How often to force the --store file to the disk: none (left to the operating system),"
+          "When to sync the --store file to disk: none (left to the operating system),"
               + " interval (every 10 ms) or each (before every answer; the default).",
       converter = MemorySettings.PolicyConverter.class)
   private Durability.@Nullable Policy fsync;

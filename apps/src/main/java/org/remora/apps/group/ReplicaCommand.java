@@ -78,8 +78,9 @@ public final class ReplicaCommand implements Callable<Integer> {
       names = "--liar",
       paramLabel = "NAME",
       description =
-          "Makes this replica lie, to test a Byzantine group. Examples: "
-              + "equivocates, lies-to-clients. The replica counts as one of the f faulty "
+          "Gives this replica the named Byzantine behaviour, such as 'equivocates' or"
+              + " 'lies-to-clients', to test a Byzantine group. The replica counts as one of the f"
+              + " faulty "
               + "ones.",
       converter = LiarConverter.class)
   private @Nullable Liar liar;

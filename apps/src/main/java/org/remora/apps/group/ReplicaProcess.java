@@ -30,7 +30,7 @@ import org.remora.socket.SocketProcess;
 import org.remora.verbs.VerbsNode;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** Runs a replica of a group, and the server for its clients, until the command is told to stop. */
+/** Runs a replica of a group, and the server for its clients, until the process is shut down. */
 public final class ReplicaProcess {
   private static final long CLOSE_SECONDS_MAX = 5;
 
@@ -187,7 +187,7 @@ public final class ReplicaProcess {
 
   /** The line that announces the running replica. */
   public String listens(InetSocketAddress clients) {
-    return "replica " + self + " at " + endpoint() + ", accepts clients at " + clients;
+    return "replica " + self + " at " + endpoint() + " accepts clients at " + clients;
   }
 
   /** The address of the replica for the other members. */
@@ -210,7 +210,7 @@ public final class ReplicaProcess {
           spec.commandLine().getErr(),
           "replica "
               + self
-              + " runs without a store on disk: "
+              + " cannot use its store directory, so it does not save its state to disk: "
               + e.getMessage()
               + ". Set another store directory for it in "
               + group);

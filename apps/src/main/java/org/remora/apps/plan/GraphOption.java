@@ -16,8 +16,9 @@ import org.remora.topology.Planner;
 import org.remora.topology.Seed;
 
 /**
- * Provides the graph that says which processes share memory. The graph is read from the file of
- * {@code --graph}, or generated for {@code --degree}.
+ * Provides the graph that says which processes share memory. The graph is read from the file given
+ * with {@code --graph}. Or it is generated, with the number of links per process given by {@code
+ * --degree}.
  */
 public final class GraphOption {
   /** The seed for the planner. Any seed will do, since runs show how good the graph is. */

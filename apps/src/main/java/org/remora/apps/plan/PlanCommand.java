@@ -26,8 +26,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "plan",
     description = {
-      "Plans which nodes of a cluster share memory (the links), and proves how many crashes"
-          + " consensus then survives. Such a proof is called a certificate.",
+      "Plans which pairs of nodes in a cluster share memory. Each such pair is a link. Also proves"
+          + " how many node crashes the consensus algorithm tolerates with these links. Such a"
+          + " proof is called a certificate.",
       "With --graph, audits an existing graph. With --network, plans for the hosts of a network."
     },
     mixinStandardHelpOptions = true,
@@ -86,7 +87,8 @@ public final class PlanCommand extends PlanTask {
       names = "--zones",
       paramLabel = "FILE",
       description =
-          "CSV with the header node,zone[,degree]. Links are made only between different zones. The column degree limits "
+          "The nodes and their zones, as a CSV file with the header node,zone[,degree]. Links are"
+              + " made only between different zones. The column degree limits "
               + "the links of each node.")
   private @Nullable Path zoneFile;
 

@@ -121,9 +121,9 @@ final class PlanNetwork implements PlanText.Extra {
     if (made.plan().degree() < allowed) {
       PlanText.line(
           out,
-          "           the plan uses only %d of the %d allowed links per host. A lost host takes its"
-              + " memory with it, which blocks the hosts linked to it. With all allowed links, the"
-              + " loss of one device would block so many hosts that consensus stops",
+          "           the plan uses only %d of the %d allowed links per host, because with all of"
+              + " them one device failure could stop consensus. When a host is lost, its memory is"
+              + " lost too, and every host that uses that memory is blocked",
           made.plan().degree(),
           allowed);
     }
@@ -131,7 +131,8 @@ final class PlanNetwork implements PlanText.Extra {
     if (capacity != null) {
       PlanText.line(
           out,
-          "capacity   the highest oversubscription is %.1f to 1, at %s; if %s fails, some switch"
+          "capacity   the highest oversubscription is %.1f to 1, at switch %s; if %s fails, some"
+              + " switch"
               + " keeps only %.0f%% of its uplink capacity",
           capacity.oversubscription(),
           capacity.at(),
@@ -140,9 +141,9 @@ final class PlanNetwork implements PlanText.Extra {
     }
     PlanText.line(
         out,
-        "ports      the busiest port carries %s and needs %s%s",
-        PlanText.count(made.connections().busiestPort(), "link"),
-        PlanText.count(made.connections().busiestPort() * ports.perLink(), "queue pair"),
+        "ports      links at the busiest port: %d; queue pairs needed there: %d%s",
+        made.connections().busiestPort(),
+        made.connections().busiestPort() * ports.perLink(),
         ports.budget() > 0 ? " of the allowed " + ports.budget() : "");
     if (members != null) {
       PlanText.line(

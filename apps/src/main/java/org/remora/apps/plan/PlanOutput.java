@@ -54,7 +54,8 @@ final class PlanOutput {
       paramLabel = "S",
       description =
           "The seed for all random choices; by default a new random one. To reproduce a plan,"
-              + " pass its seed. Proofs that rely on a random seed apply only if it has at least"
+              + " pass its seed. Some proofs of crash tolerance assume that the links are random."
+              + " They hold only if the seed has at least"
               + " 32 random hexadecimal digits.",
       converter = SeedConverter.class)
   private @Nullable Seed seed;

@@ -22,8 +22,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "shrink",
     description =
-        "Takes nodes out of a JSON plan. Changes only a few links. If the proof of the plan's crash"
-            + " tolerance relies on the links being random, that proof stays valid.",
+        "Takes nodes out of a JSON plan. Changes only a few links. Random links stay random, so a"
+            + " proof of crash tolerance that assumes random links stays valid.",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     sortOptions = false,
@@ -40,9 +40,8 @@ final class PlanShrinkCommand extends PlanTask {
       required = true,
       paramLabel = "NODE",
       description =
-          "The names of the nodes to take out. Choose them without regard to which nodes they"
-              + " are linked to. Otherwise the remaining links are not random, and the proof of"
-              + " crash tolerance may not hold.")
+          "The names of the nodes to take out. Do not choose them by looking at their links: a"
+              + " proof of crash tolerance that assumes random links may then no longer hold.")
   private List<String> removed = new ArrayList<>();
 
   @Override

@@ -81,26 +81,27 @@ final class PlanText {
     Spectrum s = plan.assessment().spectrum();
     line(
         out,
-        "Laplacian eigenvalues within %.6f and %.6f (%s), lambda at most %.6f",
+        "Laplacian eigenvalues between %.6f and %.6f (method '%s'); second largest absolute"
+            + " adjacency eigenvalue (lambda) at most %.6f",
         s.low(),
         s.high(),
         s.method(),
         s.lambda());
     ZoneReport zones = plan.zoneReport();
     if (zones != null) {
-      line(out, "zones      the plan has %s within a zone", count(zones.innerEdges(), "link"));
+      line(out, "zones      links between nodes of the same zone: %d", zones.innerEdges());
       line(
           out,
-          "           a node has at most %s in any one other zone; spreading the neighbours evenly"
-              + " over the zones would give %d",
-          count(zones.neighboursInOneZoneMax(), "neighbour"),
+          "           the most neighbours that a node has in a single other zone: %d; with"
+              + " neighbours spread evenly over the zones, that number would be %d",
+          zones.neighboursInOneZoneMax(),
           zones.neighboursInOneZoneIdeal());
       line(
           out,
           "           consensus survives the loss of all processes in any %s%s",
           count(zones.lossesSurvived(), "zone"),
           zones.lossesFatal() > 0
-              ? ", but some set of " + count(zones.lossesFatal(), "lost zone") + " stops it"
+              ? ", but losing " + count(zones.lossesFatal(), "zone") + " can stop consensus"
               : "");
     }
     if (plan.zones() != null) {
@@ -124,17 +125,17 @@ final class PlanText {
     boolean[] stuck = stuck(plan);
     List<String> survivors = names(plan, stuck, true);
     if (survivors.isEmpty()) {
-      line(out, "consensus is only known to stop if all nodes crash");
+      line(out, "no set of crashes is known that stops consensus, other than the crash of all"
+          + " nodes");
       return;
     }
     line(
         out,
-        "in the worst case, %s can stop consensus: %s are then only %d of %d nodes, which is not"
-            + " a majority",
+        "in the worst case, %s can stop consensus: %s and all %s neighbours, even crashed ones,"
+            + " are then only %d of %d nodes, which is not a majority",
         crashes(plan.tolerance().refuted()),
-        survivors.size() == 1
-            ? "the only surviving node and its neighbours"
-            : "the " + survivors.size() + " surviving nodes and their neighbours",
+        "the " + count(survivors.size(), "surviving node"),
+        survivors.size() == 1 ? "its" : "their",
         reached(plan, stuck),
         n);
     line(out, "           stuck:   %s", some(survivors));
@@ -154,8 +155,8 @@ final class PlanText {
         String.join(", ", links),
         reinforcement.certifiedBy().text(),
         reinforcement.fewest()
-            ? "fewer new links would not be enough"
-            : "fewer new links might also be enough");
+            ? "fewer new links cannot raise the crash tolerance"
+            : "fewer new links might give the same crash tolerance");
   }
 
   private static boolean[] stuck(Plan plan) {

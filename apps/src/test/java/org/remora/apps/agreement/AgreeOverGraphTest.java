@@ -137,7 +137,7 @@ class AgreeOverGraphTest {
         .isEqualTo("remora agree: --processes 4 does not match the graph, which has 5 nodes\n");
     assertThat(agree("--graph", path, "--memories", "3").err())
         .isEqualTo(
-            "remora agree: --memories 3: hybrid-ben-or has one memory per process, so the number must be 5\n");
+            "remora agree: --memories 3: hybrid-ben-or has one memory per process, so --memories must be 5\n");
     assertThat(agree("--graph", folder.resolve("none.csv").toString()).err())
         .startsWith("remora agree: --graph: ")
         .endsWith("none.csv: there is no such file\n");

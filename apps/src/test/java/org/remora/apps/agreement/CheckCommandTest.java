@@ -177,7 +177,7 @@ class CheckCommandTest {
     "log --degree 4 --coin local, '--degree, --coin cannot be combined with --algorithm log'",
     "log --crash-process 1@0, --crash-process needs --processes",
     "log --faulty-processes 1, --faulty-processes needs --processes",
-    "log --processes 2 --crash-process 1@0 --crash-process 2@0, no replica is left",
+    "log --processes 2 --crash-process 1@0 --crash-process 2@0, crashes every replica",
     "log --replay p9, --replay: invalid field of the plan: p9",
     "log --exhaustive --processes 3, log with --exhaustive needs --processes 2",
     "log --exhaustive --mutation adopt-first, --exhaustive supports only these values of"
@@ -197,7 +197,7 @@ class CheckCommandTest {
     "paxos --exhaustive --crash-process 1@1, --crash-process after time 0 cannot be combined",
     "cheap-quorum --exhaustive --retries 1, --retries does not apply to cheap-quorum",
     "cheap-quorum --exhaustive --processes 3 --faulty-processes 2, at most one",
-    "robust-backup --exhaustive --faulty-processes 0, needs at least one Byzantine process",
+    "robust-backup --exhaustive --faulty-processes 0, must be at least 1 to check robust-backup",
     "fast-and-robust --exhaustive, --exhaustive does not support fast-and-robust",
     "hybrid-ben-or --exhaustive --coin local, --coin cannot be combined with --exhaustive",
     "hybrid-ben-or --exhaustive --memories 1, has one memory per process",

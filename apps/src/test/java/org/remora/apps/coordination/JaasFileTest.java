@@ -40,7 +40,8 @@ class JaasFileTest {
     assertThatThrownBy(() -> JaasFile.read(file))
         .hasMessageContaining("Krb5LoginModule is not supported");
     write("Client { " + DIGEST + " required; };");
-    assertThatThrownBy(() -> JaasFile.read(file)).hasMessageContaining("has no users");
+    assertThatThrownBy(() -> JaasFile.read(file))
+        .hasMessageContainingAll("has no section ", " that lists users");
     write("Server {");
     assertThatThrownBy(() -> JaasFile.read(file)).hasMessageContaining(file.toString());
   }

@@ -114,7 +114,7 @@ class GroupTest {
     Path backup = directory.resolve("backup");
     client(group, "put colour red");
     assertThat(client(group, "backup " + backup).out())
-        .startsWith(backup + " has 1 keys in ")
+        .startsWith(backup + " holds 1 keys (")
         .hasLineCount(1);
     client(group, "put colour green");
 

@@ -46,14 +46,14 @@ class LossTextTest {
             Half of the memories or more have lost their contents: 1, 2.
               replica 1: has applied the log up to entry 812
             * replica 2: has applied the log up to entry 810; \
-            it restarted, so it may have lost its most recent entries
+            it restarted, so it may have lost its most recent log entries
             * replica 3: no answer
               memory 3: no answer
             The log can be restored from replica 1, \
             which has all acknowledged changes up to entry 812.
-            A later change may be lost if all replicas that applied it are marked *.
+            A change after that entry may be lost if only replicas marked * applied it.
             The log is blocked, waiting for an answer from replica 3. \
-            Start each missing replica first, \
+            First start each replica that does not answer, \
             with its 'store' directory if it has one.
             """);
   }

@@ -77,10 +77,11 @@ class PlanCommandTest {
                 "--picture",
                 file("a.svg")))
         .isZero();
-    assertThat(out).contains("0 links within a zone", "the most links at one node: 6");
+    assertThat(out).contains("links between nodes of the same zone: 0", "the most links at one"
+        + " node: 6");
     assertThat(Files.readString(folder.resolve("a.svg"))).startsWith("<svg");
     assertThat(remora("plan", "--graph", file("a.dot"))).isZero();
-    assertThat(out).contains("0 links within a zone");
+    assertThat(out).contains("links between nodes of the same zone: 0");
   }
 
   @Test
@@ -113,7 +114,8 @@ class PlanCommandTest {
     assertThat(remora("plan", "--graph", file("a.csv"), "--picture", file("a.svg"))).isZero();
     assertThat(out)
         .contains(
-            "4 crashes can stop consensus: the only surviving node and its neighbours are then"
+            "4 crashes can stop consensus: the 1 surviving node and all its neighbours, even"
+                + " crashed ones, are then"
                 + " only 2 of 5 nodes")
         .contains(
             "to survive any 4 crashes, add the link a - e; the method 'exact' proves that this is"
@@ -181,7 +183,7 @@ class PlanCommandTest {
         "2");
     Files.writeString(folder.resolve("bad.csv"), "node_a,node_b\na,b\nb,b\n");
     refused("bad.csv: line 3: node b is linked to itself", "plan", "--graph", file("bad.csv"));
-    refused("states no crash tolerance", "plan", "verify", csv());
+    refused("contains no claim about crash tolerance", "plan", "verify", csv());
     Files.writeString(folder.resolve("zones.csv"), "node,zone\na,1\na,2\n");
     refused(
         "zones.csv: line 3: node a is listed twice",

@@ -5,8 +5,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A system that the benchmark measures, and how its JVM is started. Each such system gets a row in
- * the table of results.
+ * Describes a system to benchmark, and how to start its JVM. Each such system gets a row in the
+ * table of results.
  *
  * @param name the name in the table
  * @param path a description, for that table, of how a command reaches the replicas

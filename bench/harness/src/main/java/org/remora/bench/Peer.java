@@ -15,7 +15,9 @@ import java.util.Map;
 public enum Peer {
   /** MicroRaft. */
   MICRORAFT(
-      "MicroRaft", "MicroRaft", "messages are passed in one JVM; latency measured at the leader"),
+      "MicroRaft",
+      "MicroRaft",
+      "replicas exchange messages within one JVM; latency measured at the leader"),
   /** JGroups-raft. */
   JGROUPS_RAFT("JGroups-raft", "JGroupsRaft", "TCP, in-memory log; latency measured at the leader"),
   /** Aeron Cluster. */

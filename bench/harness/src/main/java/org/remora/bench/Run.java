@@ -126,7 +126,7 @@ public record Run(List<Measurement> measurements, Optional<String> failure) {
     List<String> lines = Files.readAllLines(errors.toPath(), StandardCharsets.UTF_8);
     String last =
         lines.isEmpty()
-            ? "no output on standard error"
+            ? "the process wrote nothing to standard error"
             : lines.stream()
                 .filter(line -> !line.isBlank() && !line.startsWith("\t"))
                 .reduce((first, second) -> second)

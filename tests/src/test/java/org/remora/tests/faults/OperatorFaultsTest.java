@@ -163,16 +163,16 @@ class OperatorFaultsTest {
           Half of the memories or more have lost their contents: 1.
             replica 1: has applied the log up to entry %1$d
           * replica 2: has applied the log up to entry %1$d; \
-          it restarted, so it may have lost its most recent entries
+          it restarted, so it may have lost its most recent log entries
           The log can be restored from replica 1, \
           which has all acknowledged changes up to entry %1$d.
-          A later change may be lost if all replicas that applied it are marked *.
+          A change after that entry may be lost if only replicas marked * applied it.
           """
               .formatted(entry);
       assertThat(cluster.runClient(1, "accept-loss"))
           .isEqualTo(
               loss
-                  + "Nothing was changed. To continue without the changes that may be lost, add"
+                  + "Nothing was changed. To accept the possible loss and continue, add"
                   + " --yes.\n");
       assertThat(cluster.status(1).orElseThrow().health()).isEqualTo("CUT_OFF");
       assertThat(cluster.runClient(0, "accept-loss", "--yes")).isEqualTo(loss + "Accepted.\n");

@@ -106,7 +106,7 @@ class CommandTest {
   @Test
   void probe() throws Exception {
     try (Jvm host = Jvm.start(MAIN, "devices", "--serve", Pair.address(2) + ":0")) {
-      String address = host.await("ready; on the other machine: remora devices --probe ");
+      String address = host.await("ready; run this on the other machine: remora devices --probe ");
       try (Jvm prober =
           Jvm.start(
               MAIN,
