@@ -204,7 +204,7 @@ public sealed interface AgreeAlgorithm {
     AgreeAlgorithm algorithm = led(name, plan.processes());
     if (plan.memories() == 0 && algorithm.usesMemories() && !algorithm.countsProcesses()) {
       throw new BadScenarioException(
-          "invalid plan: this algorithm needs at least one memory, but the plan has none (m=0)");
+          "this algorithm needs at least one memory, but the number of memories is 0 (m=0)");
     }
     return algorithm;
   }
@@ -409,8 +409,8 @@ public sealed interface AgreeAlgorithm {
       return 2 * spokenFor > processes
           ? ""
           : String.format(
-              "%s needs the working processes plus their graph neighbours to be a majority, but"
-                  + " only %d of %d processes can work (%d with their neighbours)",
+              "%s needs a majority, but only %d of %d processes are alive and can reach all their"
+                  + " memories (%d if their graph neighbours, which also count, are included)",
               NAME, speakers.length, processes, spokenFor);
     }
 
@@ -450,7 +450,7 @@ public sealed interface AgreeAlgorithm {
       int n = plan.processes();
       if (plan.memories() == 0) {
         throw new BadScenarioException(
-            "invalid plan: this algorithm needs at least one memory, but the plan has none (m=0)");
+            "this algorithm needs at least one memory, but the number of memories is 0 (m=0)");
       }
       int valueBytes = VALUE_BYTES_MIN;
       for (Input input : plan.inputs()) {
@@ -460,10 +460,10 @@ public sealed interface AgreeAlgorithm {
       int patience = number(plan, PATIENCE, 1_000_000);
       if (tolerated > n || patience == 0) {
         throw new BadScenarioException(
-            "invalid field of the plan: "
+            "invalid settings for this run: "
                 + plan.settings()
-                + "; 'tolerated' must be at most the number of processes, and 'patience'"
-                + " (a timeout) must be positive");
+                + "; 'tolerated' (the number of Byzantine processes to tolerate) must not exceed"
+                + " the number of processes, and 'patience' (a timeout) must be positive");
       }
       return new Byzantine(
           Names.constant(ByzantineAlgorithm.class, name),

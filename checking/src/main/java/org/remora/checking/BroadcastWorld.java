@@ -36,7 +36,8 @@ import org.remora.sim.explore.Property;
  * <ul>
  *   <li>either of the two messages;
  *   <li>its L1 signature of either message;
- *   <li>any L2 certificate made of L1 signatures of Byzantine and correct processes.
+ *   <li>any L2 certificate that it can assemble. It may use the L1 signatures of Byzantine
+ *       processes, and those that correct processes have already written.
  * </ul>
  *
  * <p>When a correct process delivers a message of the sender, the explorer treats that message as

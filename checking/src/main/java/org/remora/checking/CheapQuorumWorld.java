@@ -119,11 +119,11 @@ public final class CheapQuorumWorld {
     properties.add(Property.always("agreement", outcomes -> decided(outcomes).size() <= 1));
     properties.add(
         Property.always(
-            "the rule that once a value is decided, every abort reports that value",
+            "the rule that an aborting process passes any decided value to the backup algorithm",
             this::carriesDecision));
     properties.add(
         Property.always(
-            "the rule that at most one value is proved to be signed by all processes",
+            "the rule that at most one value collects the signatures of all processes",
             outcomes -> aborted(outcomes, ":2").size() <= 1));
     if (serving) {
       int correct = processes - (byzantine == 0 ? 0 : 1);
@@ -149,7 +149,7 @@ public final class CheapQuorumWorld {
       if (several) {
         properties.add(
             Property.sometimes(
-                "two processes abort the fast path with different values",
+                "two processes abort the fast path and pass different values to the backup",
                 o -> aborted(o, ":1").size() == 2));
       }
     }

@@ -12,8 +12,8 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 
 /**
- * Counts the processes that may access a memory. Each of these processes needs its own connection
- * to the memory's network card.
+ * Counts the connections that a memory's network card needs: one for each process that may access
+ * the memory.
  */
 public final class Connections {
   private Connections() {}

@@ -4,16 +4,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A measured result, and the command that reproduces it. The command {@code remora table} prints a
- * table that compares the algorithms. The values in that table are backed by such results.
+ * A measured result, and the command that reproduces it. Such results back the comparison of
+ * algorithms that {@code remora table} prints.
  *
  * @param shows a readable description of the result
- * @param command the arguments of the command
- * @param holds whether the command finds that every property holds
+ * @param command the arguments of the reproducing command
+ * @param holds whether the reproducing command finds no violation of safety or liveness
  */
 public record Evidence(String shows, List<String> command, boolean holds) {
   /** The end of a description if some runs end without a decision. */
-  static final String ABORTS = "and in all remaining runs a process aborted";
+  static final String ABORTS = "and in each of the other runs a process gave up without a decision";
 
   /** Copies the collections. */
   public Evidence {

@@ -237,8 +237,8 @@ public final class Execution {
     }
     if (!preference()) {
       violations.add(
-          "the decision must be one of the f + 1 highest-priority proposals, but the processes"
-              + " decided "
+          "the decision is not among the f + 1 proposals of highest priority, where f is the"
+              + " number of tolerated faults; the processes decided "
               + decisions());
     }
     if (!justice()) {

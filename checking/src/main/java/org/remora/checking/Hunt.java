@@ -17,11 +17,11 @@ import org.remora.testing.Worlds;
 
 /**
  * Searches for an execution in which a consensus algorithm violates one of its properties, such as
- * agreement. It runs one random execution per seed. The caller gives some settings, and all others
- * are chosen at random.
+ * agreement. It runs one random execution per seed. The caller may fix some settings of the
+ * executions, such as the number of processes. The rest are chosen at random.
  *
  * @param algorithm the name of the algorithm
- * @param given the settings that the caller gives
+ * @param given the fixed settings
  * @param mode the options for all executions: a safety rule to break on purpose, whether memories
  *     enforce permissions, and the limit on events
  */

@@ -26,10 +26,10 @@ import org.remora.sim.explore.Property;
  *
  * <p>The algorithm flips coins between rounds, and an adversary controls them. With at most two
  * rounds, only one flip of each coin matters: the flip after the first round. A world uses one of
- * two kinds of coin. A fixed coin always shows the same side. A turning coin makes the explorer try
- * both sides. Such a coin changes its side when a timer expires, and the explorer tries both
- * orders: the timer expires before the flip, or after it. So one world with turning coins covers
- * all outcomes of the flips.
+ * two kinds of coin. A fixed coin always shows the same side. A switching coin shows one side until
+ * a timer expires, and the other side afterwards. The timer only serves to make the explorer
+ * branch: it tries the flip both before and after the timer expires, and so tries both sides. One
+ * world with switching coins therefore covers all outcomes of the flips.
  */
 public final class HybridWorld {
   private static final Instance INSTANCE = new Instance(1, 64, new Instance.Timing(1, 1, 1, 1));

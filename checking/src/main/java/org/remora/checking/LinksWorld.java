@@ -21,10 +21,11 @@ import org.remora.sim.explore.Property;
 
 /**
  * Small systems (worlds) of three processes in which the explorer, a model checker, tries all
- * executions of the protocol for trusted links. Over a trusted link, a receiver accepts a message
- * only if the protocol allows the sender to send it. The links are built on a broadcast through
- * shared registers. In that broadcast, a process confirms a message with a first-level (L1)
- * signature. The L1 signatures of a quorum form a second-level (L2) certificate.
+ * executions of trusted links. These links carry the messages of an algorithm such as Paxos. A
+ * receiver accepts a message only if that algorithm allows the sender to send it. The links are
+ * built on a broadcast through shared registers. In that broadcast, a process confirms a message
+ * with a first-level (L1) signature. The L1 signatures of a quorum form a second-level (L2)
+ * certificate.
  *
  * <p>Process 1 is Byzantine. It has two candidates for the one message that it sends: an honest
  * message and a lie. At any time it may write any of these values to its registers:
@@ -84,7 +85,7 @@ public final class LinksWorld {
         List.of(BareParts.preferenceMessage(A, 0), BareParts.preferenceMessage(B, 1)),
         List.of(
             Property.always(
-                "the rule that no process adopts a proposal that claims a priority without proof",
+                "the rule that a process ignores a proposal whose claimed priority lacks evidence",
                 adopted -> !adopted.containsValue(B)),
             Property.sometimesDecided(A)));
   }

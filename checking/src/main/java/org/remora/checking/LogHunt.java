@@ -16,13 +16,14 @@ import org.remora.testing.Worlds;
 
 /**
  * Tests the safety and progress of the replicated log in random simulated executions, one per seed.
- * The caller gives some settings, and all others are chosen at random.
+ * The caller may fix some settings of the executions, such as the number of processes. The rest are
+ * chosen at random.
  *
- * @param given the settings that the caller gives
+ * @param given the fixed settings
  * @param rule the safety rule that the log breaks on purpose, to test that the checks notice; null
  *     for none
  * @param enforcement whether memories enforce permissions
- * @param eventsMax the number of events after which a run is given up; 0 for the default
+ * @param eventsMax the number of events after which a run is abandoned; 0 for the default
  */
 public record LogHunt(
     Given given, @Nullable LogMutation rule, RegionTable.Enforcement enforcement, long eventsMax)

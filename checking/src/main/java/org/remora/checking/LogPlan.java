@@ -24,8 +24,8 @@ import org.remora.testing.Plan;
  * <pre>
  * ring=4           the ring buffer of a memory holds 4 entries
  * window=2         the leader has at most 2 undecided entries
- * partial=2        while 2 entries are undecided, the leader proposes only entries that are
- *                  full of commands
+ * partial=1        while 1 or more entries are undecided, the leader proposes a further entry
+ *                  only if it is full of commands
  * entry=256        an entry has at most 256 bytes
  * sessions=64      the log keeps 64 client sessions
  * tail=100000      bytes of decided entries that a replica keeps for lagging replicas
@@ -33,7 +33,8 @@ import org.remora.testing.Plan;
  *                  overwrites entries that this replica still needs
  * resend=50000     nanoseconds until an undecided command is sent again
  * silence=50000    nanoseconds until an unanswered request goes to another memory or replica
- * places=2         at first only processes 1 and 2 have a slot in the log's memory region
+ * places=2         at first the log's memory region has room only for processes 1 and 2 to
+ *                  be replicas
  * listed=3         process 1 knows all memories; other processes know only memories 1 to 3
  * clients=1        each process has 1 client
  * requests=5       each client sends 5 requests
@@ -47,9 +48,9 @@ import org.remora.testing.Plan;
  *                  requests to reconfigure the log, in the same form
  * </pre>
  *
- * <p>{@link LogSettings} has the details of the first ten settings. References to processes and
- * memories that do not exist are ignored, because shrinking a counterexample may remove processes
- * and memories from its plan.
+ * <p>{@link LogSettings} has the details of the settings from {@code ring} to {@code places}.
+ * References to processes and memories that do not exist are ignored, because shrinking a
+ * counterexample may remove processes and memories from its plan.
  *
  * @param settings the settings of the log
  * @param begin the initial replicas and memories

@@ -47,9 +47,10 @@ import org.remora.testing.Run;
  * process runs a replica and some clients, which send commands and reads to that replica.
  *
  * <p>The kit expects a consensus algorithm, in which each process has an input value and decides.
- * Here a process "decides" when all of its clients have their answers. The content of the input
- * value is ignored. A process with an input value runs its clients. A process without an input
- * value sends only the requests that are listed in the plan of the run.
+ * Here a process "decides" when all of its clients have their answers. The input value serves only
+ * as a switch for the clients, and its content is ignored. If the plan of the run gives a process
+ * no input value, its clients are off. That process then sends only the requests that the plan
+ * lists.
  *
  * <p>{@link #safety} requires that all replicas apply prefixes of one sequence. That sequence
  * contains every acknowledged command, no command twice, and no command that was not sent. Commands
@@ -561,11 +562,11 @@ public final class LogProgram implements Program {
     events.stuck = stopped && mayBeStuck(run);
     if (stopped && !events.stuck) {
       stall =
-          "no progress: commands applied per replica "
+          "no progress: the log has stalled; number of applied commands per replica: "
               + parts.values().stream().map(part -> part.machine.size()).toList()
-              + ", live processes "
+              + "; live processes: "
               + run.world().alive()
-              + ", unsent requests per process "
+              + "; number of unsent requests per process: "
               + parts.values().stream()
                   .map(part -> part.own.stream().mapToInt(client -> client.left).sum())
                   .toList();

@@ -32,13 +32,14 @@ import org.remora.sim.explore.Program;
 import org.remora.sim.explore.Property;
 
 /**
- * Small systems (worlds) in which the explorer, a model checker, tries all executions of the
- * replicated log. Each replica considers itself the leader, either from the start or once a timer
- * has expired. Permanent rival leaders are the worst case that the leader detector (Ω) can cause.
+ * Small configurations of the replicated log for exhaustive model checking. Each configuration is
+ * called a world. Each replica considers itself the leader, either from the start or once a timer
+ * has expired. Several leaders that compete for ever are the worst case that the leader detector
+ * (Ω) can cause.
  *
- * <p>The explorer checks properties of the decisions of processes, but a log has no single
- * decision. So each process reports, as its "decision", a text that lists everything that its
- * client has seen so far.
+ * <p>The model checker expects each process to reach a decision, but a log has no single decision.
+ * So each process reports, as its "decision", a text that lists everything that its client has seen
+ * so far.
  *
  * <p>Disagreement between replicas can be detected with the log's simplest command, which opens a
  * client session and returns its id. In some worlds the clients send only that command. A correct

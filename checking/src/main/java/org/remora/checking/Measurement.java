@@ -18,16 +18,16 @@ import org.remora.sim.explore.Report;
  * @param agents how many processes and memories may crash in any combination; null if the algorithm
  *     has no common bound for processes and memories
  * @param byzantine how many Byzantine processes an algorithm survives although it is designed for
- *     crashes only; null for a Byzantine-tolerant algorithm, where {@code processes} gives that
- *     number
+ *     crashes only; null if the algorithm is designed for Byzantine faults, because {@link
+ *     #processes()} then holds this limit
  * @param both the evidence that the algorithm survives failures of processes and of memories
- *     together. In each of its runs, as many processes fail as {@code processes} allows, and as
- *     many memories as {@code memories} allows. Null if such a run violated safety or did not
+ *     together. Each run combines the largest tolerated number of faulty processes with the largest
+ *     tolerated number of crashed memories. Null if such a run violated safety or did not
  *     terminate, or if the algorithm has no separate bounds for processes and memories
  * @param forced a counterexample that shows why the algorithm needs a majority. To tolerate more
- *     faults, the algorithm would have to accept half as a majority. The counterexample is a run of
- *     an algorithm changed in that way, in which processes disagree. Null if no such run was found,
- *     or if the algorithm has no such variant
+ *     faults, the algorithm would have to reduce its quorums from a majority to exactly half. The
+ *     counterexample is a run with such quorums in which processes disagree. Null if no such run
+ *     was found, or if the algorithm has no such variant
  * @param common the reports of runs without faults, with their costs, for systems of several sizes
  * @param explored the result of trying all executions with two processes and at most one memory;
  *     null if that is not done for this algorithm
@@ -272,7 +272,7 @@ public record Measurement(
     private @Nullable Evidence forced(String size, String mutation, String beyond) {
       return lab.breaks(
           check() + size + " --mutation " + mutation,
-          beyond + ", with the algorithm changed to accept half as a majority");
+          beyond + " and with quorums deliberately reduced from a majority to exactly half");
     }
 
     List<Laboratory.Agreed> common() {

@@ -106,7 +106,8 @@ class LogHuntTest {
     Plan plan =
         LOG.parse(
             "n=2 m=3 seed=1 flights=one-delay order=in-time faults=m1@9000,m3@9000 byzantine=-");
-    assertThat(LOG.violation(plan)).startsWith("no progress: commands applied per replica [");
+    assertThat(LOG.violation(plan))
+        .startsWith("no progress: the log has stalled; number of applied commands per replica: [");
   }
 
   /** The trial also draws plans of its own, for a test over seeds. */

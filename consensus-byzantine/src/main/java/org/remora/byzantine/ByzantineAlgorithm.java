@@ -25,11 +25,11 @@ import org.remora.memory.Value;
  *   <li>{@code UNKNOWN}, the default when processes run in separate JVMs: the process first reads
  *       its own registers, which takes one round trip, and takes part if they are empty. A
  *       restarted process can therefore join new instances, but stays out of an instance in which
- *       it finds its own earlier writes. If it had decided before the restart, it always finds
- *       them. Otherwise the read can miss an earlier write, if that was the process's first write
- *       in the instance and reached only a minority of the memories. The restarted process may then
- *       contradict that write, like a Byzantine process, and its decision may differ from the
- *       decision of the correct processes.
+ *       it finds its own earlier writes. A process that decided before the restart always finds its
+ *       writes. An undecided process can miss its first write in the instance, if that write
+ *       reached only a minority of the memories. The restarted process may then contradict that
+ *       write, like a Byzantine process, and its decision may differ from the decision of the
+ *       correct processes.
  * </ul>
  *
  * <p>A memory that restarts without its contents counts as crashed for good. A process that is

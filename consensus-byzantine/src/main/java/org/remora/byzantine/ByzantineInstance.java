@@ -120,11 +120,12 @@ public record ByzantineInstance(
   void checkBound() {
     if (processes < 2 * faults + 1) {
       throw new IllegalArgumentException(
-          processes
-              + " processes do not tolerate "
+          "tolerating f = "
               + faults
-              + " Byzantine processes: that needs n ≥ 2f + 1 = "
-              + (2 * faults + 1));
+              + " Byzantine processes needs at least "
+              + (2 * faults + 1)
+              + " processes (2f + 1), but the group has only "
+              + processes);
     }
   }
 
@@ -221,7 +222,8 @@ public record ByzantineInstance(
       if (lookNanos < 1 || lookNanosMax < lookNanos || panicNanos < 1) {
         throw new IllegalArgumentException(
             "invalid timing: lookNanos (the polling interval) and panicNanos (the timeout of the "
-                + "fast path) must be positive, and lookNanosMax must be at least lookNanos");
+                + "fast path) must be positive, and lookNanosMax (the longest polling interval) "
+                + "must be at least lookNanos");
       }
     }
   }

@@ -42,7 +42,7 @@ import org.remora.memory.WriteOnceRegisters;
  *            on every memory: revoke the leader's right to write, then read Proposal
  *            wait for a majority of memories
  *            if Value[p] was written: abort with it, and with Proof[p] if that was written
- *            else if one value validly signed by L was read: abort with it
+ *            else if the reads found exactly one value validly signed by L: abort with it
  *            else abort with p's own input
  * </pre>
  *
@@ -61,7 +61,7 @@ import org.remora.memory.WriteOnceRegisters;
  *
  * <p><b>A process in panic must revoke the permission at each memory that it reads.</b> An
  * acknowledged revocation at memories 1 and 2 says nothing about memory 3: the leader may still
- * write there after another process has read memory 3.
+ * write there after the panicking process has read memory 3.
  *
  * <p>Used on the event loop only.
  */

@@ -10,15 +10,15 @@ import org.remora.memory.ValueWriter;
 
 /**
  * The message that {@link TrustedLinks} broadcasts, so that receivers can replay and check the
- * sender's steps in a protocol such as Paxos. The papers call this operation T-send [CJKR12,
+ * sender's steps in a protocol such as Paxos. The papers call such a broadcast T-send [CJKR12,
  * ABGMZ19].
  *
  * <p>The message has two lists. The first holds the sender's events since its previous broadcast.
  * An event is an input to the protocol: a received message, an expired timer, or a local input such
  * as a proposal. The second list holds the messages that the protocol sent in response.
  *
- * <p>Older events are not repeated. If an event is the receipt of a message, it names that message
- * without its content. So broadcasts do not grow as the run goes on.
+ * <p>Older events are not repeated. An event for a received message holds only a reference to that
+ * message, not its content. So broadcasts do not grow as the run goes on.
  *
  * @param events the events, in order
  * @param outputs the messages of the protocol, in order

@@ -54,7 +54,10 @@ abstract class Part implements ByzantineConsensus {
         new Calls(
             process,
             decision::completeExceptionally,
-            why -> new IllegalStateException("the process has ended", why));
+            why ->
+                new IllegalStateException(
+                    "the local process has stopped and no longer takes part in the agreement",
+                    why));
   }
 
   /** Starts the participant; on the event loop. */

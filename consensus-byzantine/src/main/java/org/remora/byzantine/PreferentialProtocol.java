@@ -13,8 +13,8 @@ import org.remora.memory.ValueReader;
  * comes with evidence for its priority, such as signatures.
  *
  * <p>Below, T-send and T-receive mean send and receive over {@link TrustedLinks}. On these links
- * each sender also reports its events, such as the messages that it has received. Receivers replay
- * those events to check the sender.
+ * each sender attaches its history: the messages that it has received, and the other events that
+ * drove its steps. Receivers replay that history to check that the sender follows the algorithm.
  *
  * <pre>
  * propose(v, priority, evidence) at p:
@@ -25,9 +25,9 @@ import org.remora.memory.ValueReader;
  *
  * <p>The decision is one of the f + 1 inputs of highest priority. That is because every process
  * adopts the best of n − f inputs, and so misses at most f inputs. A Byzantine process must follow
- * this rule too: the other processes replay the events that it reports, and so know which input it
- * has to adopt. Inputs with invalid evidence do not count; the n − f inputs of the correct
- * processes always arrive.
+ * this rule too: the other processes replay its history, and so know which input it has to adopt.
+ * Inputs with invalid evidence do not count; the n − f inputs of the correct processes always
+ * arrive.
  */
 final class PreferentialProtocol implements Protocol {
   /** The channel of the inputs; Paxos uses two others. */

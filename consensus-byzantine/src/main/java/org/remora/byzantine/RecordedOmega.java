@@ -8,8 +8,8 @@ import org.remora.crash.Omega;
  * The leader detector (Ω) for a {@link ReplayedProcess}. Other processes check such a process by
  * replaying it: they run its algorithm again on the events that it has recorded. Each change of
  * leader is recorded as an event, so every replay sees the same changes. A Byzantine process may
- * invent such events, and a correct process may get a wrong leader from its Ω. Safety never depends
- * on Ω.
+ * invent leader changes. That cannot violate safety, because safety never depends on Ω. Even at a
+ * correct process, Ω may name a wrong leader.
  */
 final class RecordedOmega implements Omega {
   private final List<Runnable> listeners = new ArrayList<>();

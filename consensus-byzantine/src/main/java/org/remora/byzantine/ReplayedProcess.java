@@ -111,7 +111,7 @@ final class ReplayedProcess implements ProcessContext {
   @Override
   public Memory memory(int number) {
     throw new IndexOutOfBoundsException(
-        "an algorithm that other processes check by replaying it must not access shared memory");
+        "this algorithm must not access shared memory, because other processes check it by replay");
   }
 
   @Override
@@ -132,7 +132,7 @@ final class ReplayedProcess implements ProcessContext {
   @Override
   public Signer signer() {
     throw new IllegalStateException(
-        "an algorithm that other processes check by replaying it must not create signatures");
+        "this algorithm must not create signatures, because other processes check it by replay");
   }
 
   @Override

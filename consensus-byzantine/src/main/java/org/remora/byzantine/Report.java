@@ -10,11 +10,12 @@ import org.remora.memory.Value;
  * @param path whether the fast path (Cheap Quorum) or the backup algorithm decided
  * @param panic the reason why the process gave up on Cheap Quorum; null if it did not, or if the
  *     algorithm has no Cheap Quorum
- * @param abort the value that Cheap Quorum aborted with; null if it did not abort, or had no value
+ * @param abort the value that Cheap Quorum passed to the backup algorithm when it aborted; null if
+ *     it did not abort, or had no value
  * @param fastDecision the decision of Cheap Quorum; {@link Value#BOTTOM} if there is none
  * @param backupDecision the decision of the backup algorithm; {@link Value#BOTTOM} if there is
  *     none, or if that algorithm did not run
- * @param findings the violations by which this process has found other processes to be Byzantine
+ * @param findings the protocol violations that this process has detected in other processes
  * @param exhausted whether the process has reached the instance's limit on messages, {@link
  *     ByzantineInstance#broadcastsMax}
  */

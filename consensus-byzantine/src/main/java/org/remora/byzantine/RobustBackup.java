@@ -9,9 +9,9 @@ import org.remora.memory.Value;
 
 /**
  * Robust Backup [ABGMZ19, section 4.1]: Paxos whose messages travel over {@link TrustedLinks}. It
- * solves weak Byzantine agreement (see {@link ByzantineConsensus}) with n ≥ 2·f + 1 processes. Over
- * trusted links a Byzantine process can only behave like a crashed one, and Paxos tolerates a
- * minority of crashes.
+ * solves weak Byzantine agreement (see {@link ByzantineConsensus}) with n ≥ 2·f + 1 processes. The
+ * receivers on these links reject every message that Paxos would not have sent. So a Byzantine
+ * process can do no more harm than a crashed one, and Paxos tolerates crashes of a minority.
  */
 final class RobustBackup extends Part {
   /** Has no fast path. */

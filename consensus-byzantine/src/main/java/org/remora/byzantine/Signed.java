@@ -8,9 +8,9 @@ import org.remora.memory.ValueWriter;
 
 /**
  * A piece of content with one signature. The signature covers a {@link Statement}, which holds the
- * content's hash and its context, such as the number of the consensus instance. The reliable
- * broadcast ({@link Broadcast}) and the fast path of agreement ({@link CheapQuorum}) write this
- * record to shared registers.
+ * content's hash and the context of the signature, such as the number of the consensus instance.
+ * The reliable broadcast ({@link Broadcast}) and the fast path of agreement ({@link CheapQuorum})
+ * write this record to shared registers.
  *
  * @param content the content
  * @param signature the signature

@@ -20,9 +20,10 @@ import org.remora.memory.ValueWriter;
  *
  * <p>The domain is a hash of three things: the keys of the group of processes, the name of the
  * algorithm, and the name of the run ({@link ByzantineAlgorithm#domain}). A group begins a new run
- * when it starts again on emptied memories, and the application may give each run a name. If the
- * signer does not identify the group's keys and the run has no name, the domain is omitted. That is
- * the case in simulations, where signatures are valid in one simulation only.
+ * when it starts again on emptied memories, and the application may give each run a name. The
+ * domain is omitted if the run has no name and the signature implementation provides no digest of
+ * the group's keys. That is the case in simulations, where signatures are valid in one simulation
+ * only.
  *
  * @param kind the purpose of the signature: which protocol and which kind of register it is for
  * @param instance the number of the consensus instance

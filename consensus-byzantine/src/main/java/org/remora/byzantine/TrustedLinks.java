@@ -21,12 +21,12 @@ import org.remora.memory.Value;
  * both checks pass:
  *
  * <ol>
- *   <li>The receiver has itself accepted every broadcast that q reports as received. Each of these
- *       broadcasts must contain a protocol message addressed to q, and q must report them in order.
- *       If such a broadcast is missing, the receiver waits for it. If it can no longer arrive, q is
- *       Byzantine.
+ *   <li>The receiver has itself accepted every broadcast that q reports as received. If the
+ *       receiver has not accepted one of them yet, it waits, possibly for ever. Each of these
+ *       broadcasts must contain a protocol message addressed to q, and q must report them in order,
+ *       each only once. Otherwise q is Byzantine.
  *   <li>The receiver replays q's protocol on the reported events. The replay must send exactly the
- *       reported messages. Otherwise q is Byzantine.
+ *       protocol messages that q's broadcast contains. Otherwise q is Byzantine.
  * </ol>
  *
  * <p><b>All correct processes accept the same messages.</b> Both checks depend only on the messages
@@ -113,7 +113,8 @@ final class TrustedLinks {
   /** Passes a local event to this process's protocol, and records it. */
   void local(Value what) {
     if (!own().local(what)) {
-      throw new IllegalArgumentException("the protocol does not accept this local input: " + what);
+      throw new IllegalArgumentException(
+          "the consensus protocol rejects this input from its own process: " + what);
     }
     tell(new Event.Local(what));
   }

@@ -70,9 +70,9 @@ class AgreeOverGraphTest {
     assertThat(ran.code()).isEqualTo(1);
     assertThat(ran.out())
         .contains(
-            "decision   none: hybrid-ben-or needs the working processes plus their graph"
-                + " neighbours to be a majority, but only 1 of 5 processes can work (2 with their"
-                + " neighbours)\n");
+            "decision   none: hybrid-ben-or needs a majority, but only 1 of 5 processes are alive"
+                + " and can reach all their memories (2 if their graph neighbours, which also"
+                + " count, are included)\n");
   }
 
   @Test
@@ -80,7 +80,10 @@ class AgreeOverGraphTest {
     assertThat(agree("--graph", path, "--crash-memory", "3@0").code()).isZero();
     Ran ran = agree("--graph", path, "--crash-memory", "2@0", "--crash-memory", "4@0");
     assertThat(ran.code()).isEqualTo(1);
-    assertThat(ran.out()).contains("only 0 of 5 processes can work (0 with their neighbours)\n");
+    assertThat(ran.out())
+        .contains(
+            "only 0 of 5 processes are alive and can reach all their memories (0 if their graph"
+                + " neighbours, which also count, are included)\n");
   }
 
   @Test

@@ -58,8 +58,8 @@ public final class Worker {
     if (!agreed) {
       System.err.println(
           acknowledged
-              + " commands were acknowledged, but the replicas differ or lack commands;"
-              + " their states are "
+              + " commands were acknowledged, but the replicas' states differ or lack some of"
+              + " these commands; replica states: "
               + seen(subject));
     }
     System.out.flush();

@@ -3,7 +3,7 @@ package org.remora.subjects;
 import java.util.Map;
 import org.remora.bench.Contender;
 
-/** Sets up Remora's own replicated log as a system to benchmark, once for each transport. */
+/** Provides Remora's replicated log as a system to benchmark, in one variant per transport. */
 public final class LogSubjects {
   private LogSubjects() {}
 

@@ -24,8 +24,8 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * The behaviours of a Byzantine process that knows the protocol. Random choices come from the
- * process's source of randomness.
+ * The attacks that a Byzantine process can run in tests. They use knowledge of the protocol's
+ * registers and messages. Random choices come from the process's source of randomness.
  */
 public enum Behaviour {
   /** Runs the algorithm, and stops writing at some point. */

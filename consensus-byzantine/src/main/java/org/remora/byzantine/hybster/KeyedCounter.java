@@ -8,11 +8,11 @@ import org.remora.memory.ValueWriter;
 
 /**
  * A {@link TrustedCounter} that binds each counter value to one message with a message
- * authentication code (HMAC). That code serves as the certificate for the message. All counters of
- * one log share the secret key. A counter is as trustworthy as the program that holds the object: a
- * program that can read the key can forge certificates. A counter in the same JVM as its replica is
- * good enough for benchmarks and crash tests. To protect against a Byzantine replica, the counter
- * must run in a separate process that the replica cannot control.
+ * authentication code (HMAC). The HMAC is the certificate for the message. All counters of one log
+ * share the secret key. A counter is only as trustworthy as the program that it runs in, because
+ * any program that can read the key can forge certificates. A counter in the same JVM as its
+ * replica is good enough for benchmarks and crash tests. To protect against a Byzantine replica,
+ * the counter must run in a separate process that the replica cannot control.
  */
 public final class KeyedCounter implements TrustedCounter {
   private static final String ALGORITHM = "HmacSHA256";
@@ -48,7 +48,7 @@ public final class KeyedCounter implements TrustedCounter {
   public Certified certify(Position next, Value message) {
     if (next.compareTo(position) <= 0) {
       throw new IllegalArgumentException(
-          "the counter only moves forwards: it cannot go from " + position + " to " + next);
+          "a trusted counter must increase: it cannot go from " + position + " to " + next);
     }
     Certified certified = new Certified(position, next, code(process, position, next, message));
     position = next;

@@ -23,10 +23,10 @@ import org.remora.memory.ValueWriter;
  *
  * @param content the encoded {@link Content}: those batches, and the stable checkpoint of the
  *     process. It stays the same until the process joins a later view
- * @param chain all certificates that the counter has issued since the process left its last working
- *     view. A view change can fail, and the process then tries the next view. In that case the
- *     chain also holds the certificates of the failed attempts. The last certificate is for this
- *     view change
+ * @param chain all certificates that the counter has issued since the process left the last view
+ *     that it had joined successfully. A view change can fail, and the process then tries the next
+ *     view. In that case the chain also holds the certificates of the failed attempts. The last
+ *     certificate is for this view change
  */
 record ViewChange(Value content, List<Link> chain) {
   /** The purpose of a certificate. */

@@ -100,7 +100,9 @@ public record Membership(List<PublicKey> keys) {
       }
       Integer owner = owners.put(key, process);
       if (owner != null) {
-        throw new IOException(where + "this key already belongs to process " + owner);
+        throw new IOException(
+            where + "duplicate public key: it is already listed for process "
+                + owner);
       }
     }
     List<PublicKey> inOrder = new ArrayList<>();

@@ -11,10 +11,12 @@ import org.remora.memory.Value;
 
 /**
  * The first steps of a process in a new epoch of the Byzantine log. An epoch is a period with one
- * leader. The process reads what earlier epochs left in the memories: entries in a leader's ring
- * buffer, and certificates. A certificate is a set of signatures over a prefix of the log. Each
- * process publishes one in its {@link Mark}, a small record at every memory. The process reports
- * what it has read to the new leader.
+ * leader. The process reads what earlier epochs left in the memories, and reports it to the new
+ * leader.
+ *
+ * <p>It reads two things: the entries in a leader's ring buffer, and certificates. A certificate is
+ * a set of signatures over a prefix of the log. Each process publishes its latest certificate in
+ * its {@link Mark}, a small record at every memory.
  *
  * <p>The process reads a majority of the memories. A memory answers these reads only after it has
  * begun to refuse all operations of earlier epochs. Every earlier decision was written to a

@@ -183,7 +183,8 @@ public final class ByzantineClient {
    */
   public CompletableFuture<FinalState> end(ByzantineLog successor, Value group, Value note) {
     if (self - log.processes() != log.administrator()) {
-      throw new IllegalArgumentException("only the administrator can end the log");
+      throw new IllegalArgumentException(
+          "only the administrator client may stop the log for good and hand over to a new log");
     }
     if (!successor.predecessor().equals(proofs.identity())) {
       throw new IllegalArgumentException(
@@ -484,7 +485,7 @@ public final class ByzantineClient {
         case REFUSED ->
             result.completeExceptionally(
                 new IllegalStateException(
-                    "the replicas refused the request: " + reply.content().asText()));
+                    "the replicas refused the request; reason: " + reply.content().asText()));
         case LATER, SUCCEEDED ->
             throw new AssertionError(
                 "internal error: a reply that asks for a retry, or redirects to a successor log,"

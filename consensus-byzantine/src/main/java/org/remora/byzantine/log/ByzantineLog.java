@@ -31,9 +31,9 @@ import org.remora.memory.ValueWriter;
  * @param processes n, the number of replicas, at most {@value #PROCESSES_MAX}
  * @param faults f, how many replicas may be Byzantine
  * @param ring the capacity of a ring buffer, in entries. Every memory holds one ring buffer for
- *     each replica, which writes its entries there while it leads. In addition, f other replicas
- *     must sign the leader's entries. The leader can be at most {@code ring} entries ahead of these
- *     signatures
+ *     each replica, which writes its entries there while it leads. The leader may overwrite an
+ *     entry only after f other replicas have signed it. So the capacity also limits how many
+ *     entries can be waiting for these signatures
  * @param entryBytes the largest size of an entry, in bytes; a command has at most {@link
  *     #commandBytes}
  * @param patienceNanos the timeout for a decision, after which a replica asks for another leader.
@@ -109,18 +109,20 @@ public record ByzantineLog(
     }
     if (processes < 2 * faults + 1) {
       throw new IllegalArgumentException(
-          processes
-              + " processes do not tolerate "
+          "tolerating f = "
               + faults
-              + " Byzantine processes: that needs n ≥ 2f + 1 = "
-              + (2 * faults + 1));
+              + " Byzantine processes needs at least "
+              + (2 * faults + 1)
+              + " processes (2f + 1), but the group has only "
+              + processes);
     }
     if (ring < 2 || entryBytes < 2 * REQUEST_BYTES || patienceNanos < 1 || run.isBottom()) {
       throw new IllegalArgumentException(
-          "invalid settings of the log: ring must be at least 2, entryBytes at least "
+          "invalid settings of the log: ring (the ring buffer's capacity) must be at least 2;"
+              + " entryBytes must be at least "
               + 2 * REQUEST_BYTES
-              + ", and patienceNanos (the timeout) at least 1, and 'run' must not be"
-              + " Value.BOTTOM; got ring="
+              + "; patienceNanos (the timeout) must be positive; run (the log's unique name)"
+              + " must not be Value.BOTTOM; got ring="
               + ring
               + ", entryBytes="
               + entryBytes
@@ -550,8 +552,8 @@ public record ByzantineLog(
         && rules.beginsWhereNamed()
         && !beginning.names(identity(process.signer().group()))) {
       throw new IllegalArgumentException(
-          "cannot start this log from the given state: that state was handed over to a different"
-              + " successor log");
+          "cannot start this log from the given state: the old log that produced the state named"
+              + " a different log as its successor");
     }
     return new ByzantineReplica(process, new Core(this, process, machine, rules, beginning));
   }

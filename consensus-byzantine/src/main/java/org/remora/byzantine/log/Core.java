@@ -16,7 +16,7 @@ import org.remora.memory.Value;
 
 /**
  * One replica of a Byzantine log: the state that its parts share, its current epoch, and the last
- * decided entry.
+ * decided entry. Up to f replicas may be Byzantine.
  *
  * <p>An epoch is a period with one leader. The leader and the other replicas decide by different
  * rules:
@@ -26,16 +26,16 @@ import org.remora.memory.Value;
  *       as soon as a majority of the memories has that entry, without waiting for other signatures.
  *       See {@link Leader}.
  *   <li>The other replicas cannot trust the leader, so they need a certificate. In each epoch, the
- *       leader and f other processes sign histories, that is, prefixes of the log. Their f + 1
- *       signatures over one history are a certificate. A process writes the certificate into its
- *       own registers at every memory. It decides the history as soon as a majority of the memories
- *       has the certificate. See {@link Active} for the signing, and {@link OwnMark} for the
- *       writing.
+ *       leader and f other replicas sign histories, that is, prefixes of the log. Their f + 1
+ *       signatures over one history are a certificate. A replica that has a certificate, whether it
+ *       signed or not, writes it into its own registers at every memory. It decides the history as
+ *       soon as a majority of the memories has the certificate. See {@link Active} for the signing,
+ *       and {@link OwnMark} for the writing.
  * </ul>
  *
- * <p>When f + 1 processes vote for the next epoch, the memories refuse all operations of the
- * current epoch. No further write of that epoch can then reach a majority. So a process that reads
- * a majority afterwards finds everything that was decided. See {@link Wishes} for the votes, and
+ * <p>When f + 1 replicas vote for the next epoch, the memories refuse all operations of the current
+ * epoch. No further write of that epoch can then reach a majority. So a replica that reads a
+ * majority afterwards finds everything that was decided. See {@link Wishes} for the votes, and
  * {@link Arrival} for that read.
  */
 final class Core {

@@ -9,10 +9,15 @@ import java.util.function.BiConsumer;
  * period with one leader. For each sender, only the messages of its highest epoch are kept, up to a
  * limit. Further messages are dropped.
  *
- * <p>The limit does not stall the epoch. A fixed set of f + 1 processes must sign the leader's
- * entries. Until all of these signers have entered the epoch, a correct sender stays within the
- * limit. So the limit never makes a signer drop a correct sender's message. Any other process may
- * lose messages, and catches up later.
+ * <p>Dropping messages does not stall the epoch, for the following reason. In each epoch, a fixed
+ * set of f + 1 processes must sign the leader's entries. The leader can propose at most one ring
+ * buffer full of entries before it needs the signatures of all these signers. So while one signer
+ * has not entered the epoch, the number of proposals is bounded. So is the number of signatures
+ * that are sent for them. The limit is twice the capacity of the ring buffer, plus 2, which is
+ * enough for these messages.
+ *
+ * <p>The limit therefore never makes a signer drop a correct sender's message. A process that is
+ * not a signer may lose messages, and catches up later.
  */
 final class EarlyMessages {
   private final int most;

@@ -67,8 +67,9 @@ public final class FinalState {
                 Rules.KEPT);
     if (state == null) {
       throw new IllegalArgumentException(
-          "the data is not the final state of the given log: it is malformed, lacks"
-              + " valid signatures, or is from another log or an earlier checkpoint");
+          "these bytes are not the signed final snapshot of the given log: they are"
+              + " malformed, lack valid signatures, or come from another log or from a"
+              + " checkpoint before the end");
     }
     return state;
   }

@@ -11,14 +11,17 @@ import org.remora.memory.ValueWriter;
 
 /**
  * The report that a process sends to the leader when it enters an epoch (a period with one leader).
- * It says what earlier epochs have left in the memories. To build the report, the process reads the
- * memories. Each memory answers only after it has begun to refuse all operations of earlier epochs.
+ * It tells the new leader how far the log got in earlier epochs. To build the report, the process
+ * reads the memories. Each memory answers only after it has begun to refuse all operations of
+ * earlier epochs.
  *
- * <p>The report describes the log in two parts. The first part is a prefix with a
- * <em>certificate</em>, which consists of f + 1 signatures over the prefix, all from one epoch. The
- * second part is the <em>tail</em>: the entries that follow this prefix without a gap. An entry
- * belongs to the tail only if it was signed in the certificate's epoch, by the leader of that
- * epoch.
+ * <p>The report divides the log into a certified prefix and a tail. The prefix runs from the first
+ * entry of the log up to some index. It is certified if f + 1 processes have signed it in the same
+ * epoch, where f is the number of Byzantine processes tolerated. Their signatures are the
+ * <em>certificate</em>. The <em>tail</em> consists of the entries that follow the prefix without a
+ * gap. An entry belongs to the tail only if the leader of the certificate's epoch signed it in that
+ * epoch. For example, if entries 1 to 10 are certified and that leader also wrote 11 and 12, the
+ * tail is entries 11 and 12.
  *
  * @param process the process that reports
  * @param certificate the highest certificate that the process found. Certificates are ordered by
@@ -28,7 +31,7 @@ import org.remora.memory.ValueWriter;
  * @param proof the signature over {@code last} by the leader of the certificate's epoch; empty if
  *     the tail is empty
  * @param stable the proof of the newest stable checkpoint that the process knows, as returned by
- *     {@link Checkpoints#proof}. The tail may reach only a limited number of entries beyond that
+ *     {@link Checkpoints#proof}. The tail must end within a fixed number of entries after that
  *     checkpoint
  * @param signature the process's signature over {@code certificate}, {@code last}, {@code stable}
  *     and the epoch

@@ -141,7 +141,7 @@ class KeysTest {
     "'# members\n\nx KEY1', 'line 3: a process number must be from 1 to 4096, not \"x\"'",
     "'0 KEY1', 'line 1: a process number must be from 1 to 4096, not \"0\"'",
     "'1 KEY1\n1 KEY2', 'line 2: process 1 has a key already'",
-    "'1 KEY1\n2 KEY1', 'line 2: this key already belongs to process 1'",
+    "'1 KEY1\n2 KEY1', 'line 2: duplicate public key: it is already listed for process 1'",
     "'1 ?', 'line 1: the key is not Base64'",
     "'1 AAAA', 'line 1: not an Ed25519 public key'",
     "'1 KEY1\n3 KEY2', '2 processes are listed, but there is no public key for process 2'",

@@ -438,7 +438,7 @@ class SuccessionTest {
     assertThatThrownBy(() -> NEXT.join(process, new Journal()))
         .hasMessageContaining("has a predecessor");
     assertThatThrownBy(() -> NEXT.withRing(5).join(process, new Journal(), state))
-        .hasMessageContaining("handed over to a different successor log");
+        .hasMessageContaining("named a different log as its successor");
     assertThatThrownBy(() -> ByzantineLog.of(1, 5).join(process, new Journal(), state))
         .hasMessageContaining("has no predecessor");
   }

@@ -44,7 +44,8 @@ class MutationTest {
               () -> algorithm.join(world.process(1), omega, ByzantineInstance.of(1, 4, 2)))
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessage(
-              "4 processes do not tolerate 2 Byzantine processes: that needs n ≥ 2f + 1 = 5");
+              "tolerating f = 2 Byzantine processes needs at least 5 processes (2f + 1), but the"
+                  + " group has only 4");
     }
   }
 }

@@ -111,7 +111,7 @@ class ByzantineExplorationTest {
     assertThat(report.neverSeen())
         .doesNotContain(
             "a process aborts the fast path",
-            "two processes abort the fast path with different values");
+            "two processes abort the fast path and pass different values to the backup");
     // Cut off at a depth, it is not the same to the state: see Explorer.
     assertThat(report.states()).isCloseTo(states, withPercentage(0.01));
   }
@@ -135,7 +135,7 @@ class ByzantineExplorationTest {
   void aBelievedPriorityIsFound() {
     isFound(
         new LinksWorld(1, Mutation.BELIEVE_PRIORITY).preference(),
-        "the rule that no process adopts a proposal that claims a priority without proof");
+        "the rule that a process ignores a proposal whose claimed priority lacks evidence");
   }
 
   @Test
@@ -155,7 +155,7 @@ class ByzantineExplorationTest {
   void aBrokenRevocationIsFound(Mutation mutation) {
     isFound(
         cheapQuorum(2, 1, 0, mutation),
-        "the rule that once a value is decided, every abort reports that value");
+        "the rule that an aborting process passes any decided value to the backup algorithm");
   }
 
   /** Nobody can revoke: then nobody aborts, and what the leader decided stands. */
@@ -174,7 +174,7 @@ class ByzantineExplorationTest {
   void countingRefusalsIsFound() {
     isFound(
         new CheapQuorumWorld(2, 1, 0, Mutation.COUNT_REFUSALS).refusing().explorer(),
-        "the rule that once a value is decided, every abort reports that value");
+        "the rule that an aborting process passes any decided value to the backup algorithm");
   }
 
   /** Signatures from an earlier run are worth nothing. */
@@ -202,7 +202,7 @@ class ByzantineExplorationTest {
   void unanimityOfAllButOneIsFound() {
     isFound(
         cheapQuorum(3, 1, 1, Mutation.UNANIMITY_OF_ALL_BUT_ONE),
-        "the rule that once a value is decided, every abort reports that value");
+        "the rule that an aborting process passes any decided value to the backup algorithm");
   }
 
   /** The lower bound: no consensus over static permissions is 2-deciding [ABGMZ19, section 6]. */
@@ -210,7 +210,7 @@ class ByzantineExplorationTest {
   void aMemoryThatIgnoresPermissionsIsFound() {
     isFound(
         cheapQuorum(2, 1, 0, null).enforcement(RegionTable.Enforcement.IGNORED),
-        "the rule that once a value is decided, every abort reports that value");
+        "the rule that an aborting process passes any decided value to the backup algorithm");
   }
 
   private static BroadcastWorld broadcast(int processes, int faults, @Nullable Mutation mutation) {
