@@ -33,16 +33,16 @@ import org.remora.memory.Region;
  * and it waits up to 3 seconds for the rest.
  *
  * <p>Without the file, a process may fail to detect that it has restarted. That happens only if
- * every agent that knew it before the restart is silent for those 3 seconds or has restarted too.
- * Two values may then be decided. In Paxos this needs a majority of the processes to be restarted
- * or silent; in Aligned Paxos one silent process can be enough. The process cannot simply refuse to
- * vote. It cannot tell such a restart from a first start while a minority is down, and in that case
- * its vote is needed.
+ * every agent that heard from the process before the restart has restarted too or does not answer
+ * in time. Two values may then be decided. In Paxos this needs a majority of the processes to be
+ * restarted or silent; in Aligned Paxos one silent process can be enough. The process cannot simply
+ * refuse to vote. It cannot tell such a restart from a first start while a minority is down, and in
+ * that case its vote is needed.
  *
  * <p>A memory that restarts without its contents counts as crashed for good. A process that is
- * started afterwards cannot detect the loss, and must not join the instance. If the memory's host
- * has an {@link org.remora.memory.disk.IncarnationFile}, it refuses to start a memory that has lost
- * its contents.
+ * started afterwards cannot detect the loss, and must not join a consensus instance that used the
+ * memory. If the memory's host has an {@link org.remora.memory.disk.IncarnationFile}, the host
+ * refuses to start a memory that has lost its contents.
  */
 public enum CrashAlgorithm {
   /** Paxos over messages: n ≥ 2·f_P + 1. */

@@ -35,7 +35,10 @@ import org.remora.memory.Value;
  *
  * <p>The majorities of any two ballots share a memory. There, each ballot writes its mbal before it
  * reads, so at least one ballot sees its rival: the lower ballot gives up, or the higher one adopts
- * the value found. Protected Memory Paxos replaces the read in phase 2 by a permission.
+ * the value found.
+ *
+ * <p>A related algorithm, Protected Memory Paxos, needs no read in phase 2. In that algorithm a
+ * rival takes away the write permission, so the write itself fails.
  */
 final class DiskPaxos extends SingleDecree {
   /** Its permissions never change. */

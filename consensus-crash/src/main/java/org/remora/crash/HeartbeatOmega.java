@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * nothing: a suspected process counts as alive again at the upper threshold, and a live process is
  * suspected at the lower threshold. The leader is the live process with the lowest number.
  *
- * <p>A counter has moved if it is higher than the newest value read from any memory. It has also
- * moved if it is lower than before at the same memory: a restarted process counts from the
+ * <p>A counter has moved if it is higher than the latest value seen before, at whichever memory. It
+ * has also moved if it is lower than before at the same memory: a restarted process counts from the
  * beginning.
  *
  * <p>A process can give up leadership for a while ({@link #standBack}) or for good ({@link
@@ -67,12 +67,13 @@ import org.slf4j.LoggerFactory;
  * After such a break a process is suspected once its counter has not changed for {@value
  * #STILL_AT_BREAK} periods, whatever its timeout.
  *
- * <p>Algorithms that tolerate the loss of all memories, or use no memories, send the counters by
- * message too. In each period, a process sends one write and one read to each memory, and one
- * broadcast if messages are used. If processes were added to the group later, there is a second
- * region of counters. The original processes use both regions, which doubles their writes and
- * reads. While a memory does not answer, one operation is pending there, and no further operations
- * are sent to it.
+ * <p>The detector can also send the counters in messages. Algorithms need that if they use no
+ * memories, or tolerate the loss of all memories.
+ *
+ * <p>Cost: in each period, a process sends one write and one read to each memory, and one broadcast
+ * if messages are used. If processes were added to the group later, there is a second region of
+ * counters. The original processes use both regions, which doubles their writes and reads. While a
+ * memory does not answer, one operation is pending there, and no further operations are sent to it.
  */
 public final class HeartbeatOmega implements Omega {
   private static final Logger LOG = LoggerFactory.getLogger(HeartbeatOmega.class);

@@ -48,16 +48,26 @@ import org.remora.memory.Value;
  * votes has s = v. That process therefore takes v as its estimate. From then on all processes
  * propose v only.
  *
- * <p>Values. The paper's algorithm is binary; this implementation agrees on arbitrary bytes. A
- * consensus object holds only a 64-bit word. So an estimate holds an <i>id</i> in place of a value:
- * the id of the process whose input is that value. Estimates are compared by the values that their
- * ids stand for. Before a process proposes an id to an object in q's memory, it writes the id's
- * value to the register VALUES[q][id]. So every process that learns the id there also finds the
- * value. Several processes may write that register, but all write the same value. When a sender
- * names an id for the first time, its message also carries the id's value. The receiver counts a
- * message once it knows the values of all ids in it. The coin picks one of the known values. If v
- * had a majority in phase R of a round, every process that ends the round knows v, so the coin can
- * always pick it.
+ * <p>Values. The paper's algorithm is binary; this implementation agrees on arbitrary bytes. But a
+ * consensus object holds only a 64-bit word. So the algorithm refers to a value by an <i>id</i>:
+ * the number of a process that has this value as its input. For example, the estimate 3 stands for
+ * the input of process 3. Two ids count as equal if they stand for equal values.
+ *
+ * <p>A process that learns an id must also be able to get its value. An id travels in two ways:
+ *
+ * <ul>
+ *   <li>Through a consensus object in q's memory. Before a process proposes an id there, it writes
+ *       the value to the register VALUES[q][id] of the same memory. Several processes may write
+ *       that register, but all write the same value.
+ *   <li>In a message. When a sender names an id for the first time, its message also carries the
+ *       value. The receiver counts a message once it knows the values of all ids in it.
+ * </ul>
+ *
+ * <p>The coin. A process's coin picks one of the values that the process knows. The algorithm
+ * terminates only if all processes have a chance to end a round with the same estimate. Some of
+ * them may adopt a value v from the votes, so the coins of the others must be able to pick v. This
+ * is always possible: v had a majority in phase R, so every process that ends the round has
+ * received a vote for v, and knows v.
  *
  * <p>Every process must take part: a process without a proposal adopts the first value that it
  * receives. A process that decides broadcasts the decision and stops. Each receiver broadcasts it

@@ -11,8 +11,9 @@ import org.remora.memory.Value;
  * Maps proposer ids to the proposed values that one process of {@link HybridBenOr} has learned. A
  * vote names a value by its proposer's id. Several processes may propose the same value, so the ids
  * are grouped into equivalence classes, one for each distinct value. Two votes are equal if their
- * ids are in the same class. The classes are numbered from 1, in the order in which their values
- * arrive. Id 0 has class 0 and stands for the vote "?", which means that no value had a majority.
+ * ids are in the same equivalence class. The equivalence classes are numbered from 1, in the order
+ * in which their values arrive. The number 0 is reserved, both as an id and as an equivalence
+ * class. It stands for the vote "?", which means that no value had a majority.
  */
 final class KnownValues {
   /** The class by id, up to the highest known id; 0 for an unknown one. */

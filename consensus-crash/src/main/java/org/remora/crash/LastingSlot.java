@@ -29,8 +29,9 @@ import org.remora.memory.Value;
  *       interrupted halfway, that content would be lost.
  *   <li>When the current run writes a promise to a memory, it must preserve the value that earlier
  *       runs accepted there. So it writes that value again, together with the promise. It need not
- *       preserve a value from one of its own abandoned attempts. Only the current run could have
- *       counted that attempt's acknowledgements and decided the value, and it did not.
+ *       preserve a value that it wrote itself, under a proposal number that it has since abandoned.
+ *       Only the current run could have counted the acknowledgements of that write and decided the
+ *       value, and it did not.
  *   <li>The proposal numbers of earlier runs are not used again, see {@link SafetyRules#isUsed}.
  * </ul>
  */

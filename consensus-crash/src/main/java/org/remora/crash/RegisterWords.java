@@ -43,11 +43,12 @@ import org.remora.memory.Value;
  * C, so the conciliator returns u and the turn agrees on u. By (2) and (3), all agree on the first
  * value that any member agreed on. Validity: only proposed values are written.
  *
- * <p>Termination. If C is written only once before all members have read it, all enter the
- * adopt-commit object with one value and agree. A scheduler that does not see the coins lets that
- * happen with at least a constant probability, for any m. The probability to write doubles with
- * each try, so a turn takes O(log m) operations, and a few turns are expected. The number of turns
- * is bounded because the number of registers is. Beyond the bound the object reports a failure.
+ * <p>Termination. If every member reads the first value in C before any member overwrites it, all
+ * enter the adopt-commit object with one value and agree. A scheduler that does not see the coins
+ * lets that happen with at least a constant probability, for any m. The probability to write
+ * doubles with each try, so a turn takes O(log m) operations, and a few turns are expected. The
+ * number of turns is bounded because the number of registers is. Beyond the bound the object
+ * reports a failure.
  */
 final class RegisterWords implements AgreedWords {
   /** The most turns of one object: by the proven bound, one object in a thousand needs more. */

@@ -29,8 +29,12 @@ import org.slf4j.LoggerFactory;
  *   if a process has, or if one of p's slots is not empty, p ran before and never votes
  *   otherwise p starts to vote when both conditions hold:
  *     quorum − 1 other agents have answered
- *     p has stopped waiting for the remaining agents, at the latest after WAIT_NANOS
+ *     the other processes and enough memories have answered, or WAIT_NANOS has passed
  * </pre>
+ *
+ * <p>In the last condition, enough memories have answered if at most quorum − 2 are still silent.
+ * Also, p does not wait for a process that had already been unreachable for {@link #WAIT_NANOS}
+ * when the check began.
  *
  * <p>Safety. An agent <i>knows</i> a run if it is a process that has received the run's Hello, or a
  * memory in which the run has written its slot. The claim: if a vote of an earlier run mattered,
@@ -45,17 +49,20 @@ import org.slf4j.LoggerFactory;
  *       each of them knows the run.
  * </ul>
  *
- * <p>For Paxos the guarantee is stronger. Suppose that an earlier run voted. Then the check can
- * miss that run only if a majority of the processes has restarted or is silent. Proof: before the
- * earlier run voted, quorum − 1 other agents had answered it. In Paxos all of them are processes,
- * so they know the run. The check misses the run only if each of them has restarted or is silent.
- * Together with p, which has restarted too, they are a quorum.
+ * <p>So one answer from an agent that knows the earlier run is enough to detect the restart.
+ *
+ * <p>In Paxos, a minority of failures cannot defeat the check. Suppose that an earlier run voted.
+ * Then the check can miss that run only if a majority of the processes has restarted or is silent.
+ * Proof: before the earlier run voted, quorum − 1 other agents had answered it. In Paxos all of
+ * them are processes, so they know the run. The check misses the run only if each of them has
+ * restarted or is silent. Together with p, which has restarted too, they are a quorum.
  *
  * <p>Limit. Suppose that every agent that knew an earlier run has restarted too, or stays silent
  * for {@link #WAIT_NANOS}. If quorum − 1 other agents answer, the check misses that run, and p
- * votes. To p, this looks like a first start while a minority is down. In that case p must vote, or
- * there might be no quorum. In Aligned Paxos a single silent process can be enough to hide an
- * earlier run, because a memory knows only the runs that wrote to it.
+ * votes. This cannot be avoided: p cannot tell the situation from a real first start while a
+ * minority is down. At a real first start p must vote, or there might be no quorum. In Aligned
+ * Paxos a single silent process can be enough to hide an earlier run, because a memory knows only
+ * the runs that wrote to it.
  */
 final class RestartCheck {
   /** Longer than a process may need before it sends its first message. */
@@ -200,8 +207,9 @@ final class RestartCheck {
     overdue = true;
     if (!hasQuorum()) {
       LOG.warn(
-          "process {} does not vote in instance {} until a majority has answered"
-              + " whether it took part there before. There is no answer yet from {}",
+          "process {} does not vote in instance {} yet, because it may have voted before a"
+              + " restart. It needs answers from a majority to check that, and has no answer yet"
+              + " from {}",
           process.self(),
           instance.number(),
           silent());
@@ -219,8 +227,9 @@ final class RestartCheck {
     LOG.warn(
         "process {} assumes that it has not voted in instance {} before, but could not verify this"
             + " because {} did not answer. If the assumption is wrong, two values may be decided."
-            + " To rule that out, start the process with earlierRuns(StartFile.record(path)):"
-            + " it then detects a restart, and does not vote in the instance again",
+            + " To rule that out, call earlierRuns(StartFile.record(path)) on the backend's"
+            + " settings, for example SocketProcess.Settings. The process then detects a restart,"
+            + " and does not vote in the instance again",
         process.self(),
         instance.number(),
         silent());

@@ -26,12 +26,14 @@ import org.remora.memory.Value;
  * </pre>
  *
  * <p>A process that is not the leader sends the leader a request for the decision, at once and then
- * at growing intervals. The request carries the process's own proposal, and a leader without a
- * proposal adopts that value. So a decision is reached even if the leader's application proposes
- * nothing. The decision is also learned if the deciding process crashed before it told the others:
- * the next leader finds the accepted value. A leader that receives such a request makes attempts
- * even if it has nothing to propose. Such an attempt either finds an accepted value or ends without
- * a decision.
+ * at growing intervals. If the process has a proposal, the request carries it. A leader without a
+ * proposal of its own adopts that value. So a decision is reached even if the leader's application
+ * proposes nothing.
+ *
+ * <p>A process may also ask for the decision without proposing anything. The leader makes attempts
+ * even if neither it nor the request has a proposal. Such an attempt either finds an accepted value
+ * or ends without a decision. So if a process decides and crashes before it tells the others, they
+ * still learn the decision: the next leader finds the accepted value.
  *
  * <p>A process that may have restarted takes three precautions:
  *

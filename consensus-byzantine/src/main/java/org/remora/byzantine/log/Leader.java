@@ -12,10 +12,10 @@ import org.remora.byzantine.log.Message.Kind;
 import org.remora.memory.Value;
 
 /**
- * The work of the leader during its epoch (its period as leader). At the start of the epoch, f + 1
- * processes report what earlier epochs have left in the memories; see {@link Input}. From these
- * reports the leader computes the prefix of the log with which the epoch begins. It then appends
- * entries, each with one write to every memory.
+ * Runs the leader's side of the protocol for one epoch (a period with one leader). At the start of
+ * the epoch, f + 1 processes report what earlier epochs have left in the memories. Each report is
+ * an {@link Input}. From these reports the leader computes the prefix of the log with which the
+ * epoch begins. It then appends entries, each with one write to every memory.
  */
 final class Leader {
   /**

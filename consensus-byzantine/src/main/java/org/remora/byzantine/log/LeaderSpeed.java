@@ -22,17 +22,20 @@ import org.remora.memory.Outcome;
  *       memories. It therefore grows if the network or this process is slow. Memories do not lie,
  *       so a Byzantine process cannot fake this measure.
  *   <li>A Byzantine sender may give a request to the followers but not to the leader, so that the
- *       leader seems slow. So from a lower threshold of the counter, {@value #LEAD_TO_SPREAD}, the
- *       follower forwards every request to the leader at once.
- *   <li>Under overload every leader seems slow. The processes that sign the log change with each
- *       epoch (a period with one leader), in a fixed cycle; see {@link ActiveSets}. Suppose that a
- *       whole cycle has passed since the follower voted, and the current leader is too slow as
- *       well. The cycle contained an epoch whose signers, including its leader, were all correct.
- *       Even that leader was replaced, so the follower assumes that the cause is overload. It
- *       doubles the allowed delay and does not vote. A steady overload therefore causes a bounded
- *       number of votes. The allowed delay is halved again once the samples have stayed far below
- *       it for a long time.
+ *       leader seems slow. So the follower begins to forward every request to the leader
+ *       immediately when the counter reaches {@value #LEAD_TO_SPREAD}, which is before it votes.
+ *   <li>If replacing leaders has not helped, the follower assumes overload, under which every
+ *       leader seems slow. It then doubles the allowed delay instead of voting. A steady overload
+ *       therefore causes a bounded number of votes. The allowed delay is halved again once the
+ *       samples have stayed far below it for a long time.
  * </ul>
+ *
+ * <p>The last rule needs a test for whether replacing leaders has helped. In each epoch (a period
+ * with one leader), a fixed set of processes signs the log, and the leader is one of them. The
+ * epochs go through these sets in a cycle ({@link ActiveSets}). In at least one epoch of each
+ * cycle, all signers are correct. Suppose that a whole cycle has passed since the follower voted,
+ * and the current leader is too slow as well. Then even a correct leader with correct signers was
+ * replaced, so further votes are unlikely to help.
  */
 final class LeaderSpeed {
   private static final int SAMPLES = 8;

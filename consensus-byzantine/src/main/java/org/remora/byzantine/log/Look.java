@@ -9,14 +9,14 @@ import org.remora.memory.Value;
  * Finds the highest log index that may have been decided so far, by reading a majority of the
  * memories. Linearizable reads need this index. One such search is called a look.
  *
- * <p>A look belongs to one epoch (a period with one leader), and covers the decisions of all
- * epochs:
+ * <p>A look runs in one epoch (a period with one leader), but it misses no earlier decision,
+ * whichever epoch made it. There are three cases:
  *
  * <ul>
- *   <li>Later epochs have decided nothing. Each memory stores its current epoch number, and answers
- *       a look only while that number is the look's epoch. A later epoch can decide only after a
- *       majority of the memories has switched to it. So if a majority answers the look, no later
- *       epoch had decided before the look began.
+ *   <li>If the look succeeds, there is no decision of a later epoch to find. Each memory stores its
+ *       current epoch number, and answers a look only while that number is the look's epoch. A
+ *       later epoch can decide only after a majority of the memories has switched to it. So if a
+ *       majority answers the look, no later epoch had decided before the look began.
  *   <li>A decision of this epoch is stored at a majority of the memories, in one of two forms. It
  *       is either an entry in the leader's ring buffer, or a certificate: f + 1 signatures over a
  *       prefix of the log. Each process stores its latest certificate in a record called its {@link

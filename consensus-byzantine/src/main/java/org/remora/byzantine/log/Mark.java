@@ -14,10 +14,10 @@ import org.remora.memory.ValueWriter;
  * its highest certificate into this record, and writes the record to a register at every memory.
  * {@link OwnMark} writes these registers, and {@link Marks} reads them.
  *
- * @param certificate the highest certificate that the process has written
+ * @param certificate the process's highest certificate
  * @param point the prefix of the log that the certificate is for
- * @param stable the proof of the newest stable checkpoint that the process knew when it wrote the
- *     register, as returned by {@link Checkpoints#proof}
+ * @param stable the proof of the process's newest stable checkpoint at the time of the write, as
+ *     returned by {@link Checkpoints#proof}
  */
 record Mark(Certificate certificate, Point point, Value stable) {
   Value encode() {

@@ -12,20 +12,24 @@ import org.remora.memory.OwnSlot;
 import org.remora.memory.Value;
 
 /**
- * Writes this process's {@link Mark}, a small record at every memory. The mark holds the highest
- * certificate that the process has written there, and the proof of the newest stable checkpoint
- * (see {@link Checkpoints}).
+ * Writes this process's {@link Mark}, a small record at every memory. The mark holds the process's
+ * highest certificate, and the proof of its newest stable checkpoint.
  *
  * <p>A certificate has f + 1 signatures over a prefix of the log, all from one epoch (a period with
  * one leader). A prefix is decided once a majority of the memories hold certificates that cover it,
  * that is, for this prefix or a longer one. These certificates must all be from the same epoch.
  *
- * <p>A leader may append only a limited number of entries beyond a stable checkpoint. To move that
- * limit, it must first write the proof of a newer checkpoint into its mark at a majority of the
- * memories. At the start of the next epoch, the processes read the marks, and ignore entries beyond
- * the limit of the newest checkpoint that they know. If they missed the leader's proof, they could
- * ignore decided entries. So a process never replaces the checkpoint in its mark by an older one,
- * even after a restart.
+ * <p>A checkpoint identifies the state after one log entry. It is stable once enough processes
+ * have signed it, and their signatures are its proof (see {@link Checkpoints}). Each stable
+ * checkpoint sets a limit: a leader may append only a fixed number of entries after it. Before the
+ * leader goes beyond that limit, it must write the proof of a newer checkpoint into its mark at a
+ * majority of the memories.
+ *
+ * <p>A process never replaces the checkpoint in its mark by an older one, even after a restart. The
+ * reason is that the next epoch depends on the marks. At its start, the processes read the marks,
+ * take the newest checkpoint that they know, and discard all entries beyond its limit. If the
+ * leader had overwritten its checkpoint with an older one, they might compute too low a limit and
+ * discard decided entries.
  *
  * <p>At each memory at most one write is in flight, across all epochs. The mark has two registers,
  * which are written in turn: if a write leaves one register partly written, the other register

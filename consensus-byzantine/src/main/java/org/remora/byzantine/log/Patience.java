@@ -10,8 +10,8 @@ import org.remora.memory.Clock;
  * these conditions holds:
  *
  * <ul>
- *   <li>this process knows of something that is not decided here: a request, a proposal, or an
- *       entry that others have decided;
+ *   <li>this process knows of a request or a proposal that is still undecided, or it lags behind
+ *       the decisions of other processes;
  *   <li>this process leads, and the other signers of the epoch ({@link Active}) have not signed its
  *       entries;
  *   <li>this process has entered the epoch, but the leader has not started it yet. Leaving such an

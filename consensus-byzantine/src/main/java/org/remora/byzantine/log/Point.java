@@ -6,11 +6,11 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * Identifies a prefix of the log, in the form in which processes sign it. A point consists of the
- * prefix's last index, the prefix's hash, and the epoch (a period with one leader) in which it is
- * signed. The signatures of f + 1 processes over a point form a certificate. Points are ordered by
- * epoch, then by index. A process takes the highest point for which it has a certificate, and
- * publishes that certificate in a register at every memory ({@link Mark}).
+ * The value that processes sign to vouch for a prefix of the log. A point consists of the prefix's
+ * last index, the prefix's hash, and the epoch of signing. An epoch is a period with one leader.
+ * The signatures of f + 1 processes over a point form a certificate. Points are ordered by epoch,
+ * then by index. A process takes the highest point for which it has a certificate, and publishes
+ * that certificate in a register at every memory ({@link Mark}).
  */
 record Point(long epoch, long index, Value hash) {
   static final int BYTES = 2 * Long.BYTES + History.HASH_BYTES;

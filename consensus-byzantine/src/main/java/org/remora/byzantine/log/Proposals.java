@@ -6,9 +6,9 @@ import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.History.Node;
 
 /**
- * Handles the entries that the current leader proposes, at a process that is not the leader. One
- * proposal is accepted for each index. A proposal contains an entry, and names the prefix of the
- * log that the entry extends. If this process holds that prefix, it appends the entry to it.
+ * Handles the entries that the current leader proposes, at a process that is not the leader. At
+ * most one proposal is accepted for each index. A proposal contains an entry, and names the prefix
+ * of the log that the entry extends. If this process already has that prefix, it appends the entry.
  * Otherwise the proposal waits until the prefix arrives.
  */
 final class Proposals {

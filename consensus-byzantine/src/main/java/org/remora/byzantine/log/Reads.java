@@ -8,10 +8,11 @@ import org.remora.memory.Clock;
 import org.remora.memory.Value;
 
 /**
- * Serves linearizable reads. For each group of queries that arrive together, this process reads a
- * majority of the memories ({@link Look}), to find the highest log index that may have been
- * decided. It begins to read only after the queries have arrived. The queries are answered once
- * this process has applied all entries up to that index.
+ * Answers read-only queries linearizably. For each group of queries that arrive together, this
+ * process finds the highest log index that may have been decided. To find that index, it uses the
+ * class {@link Look}, which reads a majority of the memories. The search begins only after the
+ * queries have arrived. The queries are answered once this process has applied all entries up to
+ * that index.
  *
  * <p>A Byzantine leader can write entries that are never decided, and the queries would then wait
  * for ever. So if an answer takes too long, or a new period of leadership (an epoch) begins, the

@@ -21,9 +21,9 @@ import org.remora.memory.Value;
  * checks the requests of {@link ByzantineClient}s, applies each exactly once in the order that the
  * protocol decides, answers the clients, and makes and installs snapshots.
  *
- * <p>The protocol decides one batch of requests for each index, from 1 on. Its replicas stay equal
- * as long as they apply the same batches. Not thread-safe: use this class on the process's event
- * loop only.
+ * <p>The protocol decides one batch of requests for each index, from 1 on. The replicas have the
+ * same state as long as they apply the same batches. Not thread-safe: use this class on the
+ * process's event loop only.
  */
 public final class ReplicatedApplication {
   /** The batch without requests, for an index at which nothing is to be applied. */

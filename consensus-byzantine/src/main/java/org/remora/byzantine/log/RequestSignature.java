@@ -8,9 +8,9 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The signature of a request. A client signs several requests together, because a signature takes
- * much longer to make and to check than a few hashes. The client signs the root of a {@link
- * HashTree} of the requests, and each request carries the path to that root.
+ * The signature of a request. A client may sign several requests together, because a signature
+ * takes much longer to make and to check than a few hashes. The client then signs the root of a
+ * {@link HashTree} of the requests, and each request carries the path to that root.
  *
  * @param requests how many requests were signed together
  * @param place the position of this request among them, starting at 0

@@ -25,9 +25,10 @@ import org.remora.memory.Value;
  *
  * <p>Each other process and each client has a quota of {@link ByzantineLog#waitingBytes} bytes for
  * the pending requests that arrive from it. Once the quota is full, further requests from that
- * source are refused. A forwarded request is charged to the quota of the forwarding process. So the
- * original sender cannot make the leader refuse the request by filling its own quota. This process
- * limits its own outstanding requests to half a quota, and sends more as earlier ones are applied.
+ * source are refused. A forwarded request is charged to the quota of the forwarding process. So a
+ * Byzantine sender cannot fill its quota at the leader in order to have the forwarded request
+ * refused. This process limits its own outstanding requests to half a quota, and sends more as
+ * earlier ones are applied.
  */
 final class Requests {
   private static final int SPREADS_APART_MAX = 16;
@@ -131,7 +132,9 @@ final class Requests {
     if (!core.state.isOpen(new Place(core.self, 0, number))) {
       answer.completeExceptionally(
           new IllegalStateException(
-              "more than " + State.AHEAD_MAX + " commands of this replica are unanswered"));
+              "command rejected: this replica has reached its limit of "
+                  + State.AHEAD_MAX
+                  + " unanswered commands"));
       return;
     }
     last = number;

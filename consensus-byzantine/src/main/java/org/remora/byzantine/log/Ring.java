@@ -8,9 +8,9 @@ import java.util.TreeMap;
 import org.remora.memory.Value;
 
 /**
- * Writes the leader's log entries into its ring buffer at every memory. At most one write is in
- * flight for each position of a ring buffer, even across changes of leader. Entries may therefore
- * queue up for a slow memory.
+ * Writes log entries to the memories while this process is the leader. Every memory has a ring
+ * buffer for this process's entries. At most one write is in flight for each position of a ring
+ * buffer, even across changes of leader. Entries may therefore queue up for a slow memory.
  *
  * <p>A queued write is dropped if its entry is decided in the meantime. An entry counts as decided
  * here when f + 1 processes have signed a prefix of the log that includes the entry, and their

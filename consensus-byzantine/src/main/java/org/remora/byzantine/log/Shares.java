@@ -13,10 +13,12 @@ import org.remora.memory.Value;
  * them. The signatures are verified only when the certificate is made. For each log index, only the
  * first signature from each process counts.
  *
- * <p>To bound memory use, signatures are kept only for a range of indexes. An entry is
- * <em>settled</em> if it is decided, has a certificate, or was carried over from earlier epochs.
- * Let s be the index of the last settled entry ({@link Epoch#settled}), and R the capacity of the
- * leader's ring buffer. The range is from s − R to s + 3·R.
+ * <p>To bound memory use, signatures are kept only for indexes near the last <em>settled</em> entry
+ * ({@link Epoch#settled}). An entry is settled if it is decided, has a certificate, or was carried
+ * over from earlier epochs. With R as the capacity of the leader's ring buffer, the range is from R
+ * entries before the last settled entry to 3·R entries after it. Older signatures are not needed,
+ * because a correct leader is at most R entries ahead of the other signers. A process that lags by
+ * more than 3·R entries catches up faster by reading certificates from the memories.
  */
 final class Shares {
   private final Core core;

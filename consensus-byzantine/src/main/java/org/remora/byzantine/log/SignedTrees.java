@@ -11,14 +11,16 @@ import org.remora.memory.Forgettable;
 import org.remora.memory.Value;
 
 /**
- * Checks requests that a client has signed together, as leaves of one {@link HashTree}. The paths
- * from these requests to the signed root have most hashes in common, so the hashes of each
- * successful check are cached. Checking the next request of the same tree then computes one or two
- * hashes instead of the whole path.
+ * Verifies the signatures of requests that a client has signed as one batch. The requests are the
+ * leaves of a Merkle tree ({@link HashTree}), and the client signs only the root. The paths from
+ * these requests to the signed root have most hashes in common, so the hashes of each successful
+ * check are cached. Checking the next request of the same tree then computes one or two hashes
+ * instead of the whole path.
  *
- * <p>All processes must reach the same result, so the result must not depend on the cache. So on a
- * cache hit, the rest of the request's path must still equal the cached hashes. Otherwise a forged
- * path would pass here, but fail at a process that has not cached the tree.
+ * <p>All processes must reach the same result, so the result must not depend on the cache. When a
+ * check reaches a cached node, it stops computing hashes. But it still compares the request's path
+ * from that node up to the root with the cached hashes. Otherwise a forged path would pass here,
+ * but fail at a process that has not cached the tree.
  */
 final class SignedTrees {
   private static final int REMEMBERED_MAX = 64;

@@ -329,7 +329,8 @@ final class State {
     Successor next = Successor.decode(content);
     if (next == null || (client != log.administrator() && rules.endsForTheAdministrator())) {
       throw new MalformedValueException(
-          "only the administrator can close the log permanently, and it must name a successor log");
+          "a request to close the log permanently must come from the administrator client,"
+              + " and must name a successor log");
     }
     successor = next;
     end = index;

@@ -11,9 +11,9 @@ import org.remora.memory.Value;
 /**
  * Handles the votes to move to a later epoch, that is, to another leader. Such a vote is called a
  * wish, and is sent to the memories. Each memory stores a current epoch number, and refuses
- * operations of other epochs. Once a memory has wishes for a later epoch from f + 1 processes, it
- * raises its number to that epoch. This process stays in its current epoch until it sees a higher
- * number at some memory.
+ * operations of other epochs. A memory raises its number to e once f + 1 processes have wished for
+ * epoch e or a later one. At most f processes are Byzantine, so they cannot raise the number on
+ * their own. This process stays in its current epoch until it sees a higher number at some memory.
  */
 final class Wishes {
   private final Core core;

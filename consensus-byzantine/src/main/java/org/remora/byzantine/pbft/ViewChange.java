@@ -14,13 +14,13 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The message with which a process leaves all earlier views and reports its state to the leader of
- * a new view. A view is a period with one leader.
+ * The message in which a process reports its state to the leader of a new view. A view is a period
+ * with one leader. After sending this message, the process takes no further part in earlier views.
  *
  * @param proof the process's stable checkpoint, with the signatures that make it stable; empty if
  *     the process has no stable checkpoint
- * @param slots for each index after that checkpoint, the batches that the process has prepared and
- *     accepted
+ * @param slots for each index after that checkpoint, the batch that the process prepared last, and
+ *     the batches that it has accepted
  */
 record ViewChange(Value proof, SortedMap<Long, Known> slots) {
   /** In place of a digest: nothing was committed at this index. */

@@ -13,9 +13,9 @@ import org.remora.memory.Value;
  * One replica of a Byzantine log whose entries are ordered by a view-based protocol such as PBFT
  * ({@link ViewProtocol}).
  *
- * <p>All methods may be called from any thread. Futures complete on the process's event loop.
- * Callbacks on them must be short and must not block on another future of this replica: that
- * deadlocks.
+ * <p>All methods may be called from any thread. The futures that the methods return complete on the
+ * process's event loop. So a callback on such a future must be short. It must not block on another
+ * future of this replica: that deadlocks.
  */
 public final class ViewReplica {
   private final ProcessContext process;

@@ -7,14 +7,15 @@ import org.remora.memory.Run;
 /**
  * Decides when a starting replica may take part in the log. A replica with wrong settings could
  * diverge from the others. So it applies no entries, not even those on its own disk, until a
- * majority of all configured memories has accepted its settings.
+ * majority of all configured memories has accepted its settings. Each memory records the settings
+ * of the first replica that reaches it, and accepts only settings that match.
  *
  * <p>That majority may be out of reach. Not every configured memory is a member of the log: spare
- * memories and removed memories may be switched off. The replica must still count them when it
- * computes the majority, because only the log's entries say which memories are members. So after
- * {@link #WAIT_NANOS} a weaker condition is enough: the replica begins to apply entries if some
- * memories have accepted its settings and none has refused them. It leads only when a majority of
- * the member memories has accepted its settings.
+ * memories and removed memories may be switched off. The replica must still count these non-members
+ * when it computes the majority, because only the log's entries say which memories are members. So
+ * after {@link #WAIT_NANOS} a weaker condition is enough: the replica begins to apply entries if
+ * some memories have accepted its settings and none has refused them. It leads only when a majority
+ * of the member memories has accepted its settings.
  */
 final class Admission {
   /** The replica, as far as this part needs it. */

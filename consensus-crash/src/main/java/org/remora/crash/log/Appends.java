@@ -119,9 +119,10 @@ final class Appends {
     if (waitingForRoom.size() >= settings.queueCommands()) {
       core.overloaded(
           result,
-          "command rejected: the session has too many unanswered commands, and its queue of "
+          "command rejected: the session has reached its limit of unanswered commands, and the"
+              + " queue for further commands is also full (capacity "
               + settings.queueCommands()
-              + " waiting commands is full");
+              + ")");
       return;
     }
     Waiting waiting = new Waiting(payload, result);

@@ -7,10 +7,10 @@ package org.remora.crash.log;
  *
  * <p>Given such a claim, a stored entry with index i ≤ d holds the decided batch of commands if its
  * proposal number is at least b. Proof: let b0 be the proposal number under which i was decided. If
- * the claim's leader decided i itself, then b0 = b. Otherwise i was decided before that leader's
- * term. Then b0 is less than b, because a leader's proposal number is higher than that of every
- * decision it knew of. In both cases b0 ≤ b. Every proposal for i under b0 or a higher number
- * carries the batch decided under b0.
+ * the claim's leader decided i itself, then b0 = b. Otherwise the leader learned of that decision
+ * from an earlier term. A leader's proposal number is higher than the numbers of the earlier terms
+ * whose decisions it knows, so b0 is less than b. In both cases b0 ≤ b. Every proposal for i under
+ * b0 or a higher number carries the batch decided under b0.
  *
  * <p>A stored entry with a proposal number below b may hold a different batch: the leader may have
  * adopted a newer entry from another memory, and not yet have written it to this memory.

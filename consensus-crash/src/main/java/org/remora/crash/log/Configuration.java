@@ -26,11 +26,11 @@ import org.remora.memory.ValueWriter;
  * @param index the index of the entry that set this configuration; 0 for the initial configuration.
  *     The configuration applies to all entries after this index
  * @param replicas the processes that replicate the state machine and may lead
- * @param memories all memories of the log, including those of which no incarnation is a member yet.
- *     Only the members count towards a majority ({@link #deciding})
- * @param incarnations the incarnation of each memory that is a member, starting with memory 1; 0 if
- *     no incarnation of that memory is a member. Empty if memories never restart. Also empty before
- *     the log's first entry, which records the initial incarnations
+ * @param memories all memories of the log, whether they are members or not. Only the members count
+ *     towards a majority ({@link #deciding})
+ * @param incarnations for each memory, starting with memory 1, the incarnation that is a member, or
+ *     0 if none is. Empty if memories never restart. Also empty before the log's first entry, which
+ *     records the initial incarnations
  */
 public record Configuration(
     long index, ProcessSet replicas, ProcessSet memories, List<Long> incarnations) {

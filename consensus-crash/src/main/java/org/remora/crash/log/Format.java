@@ -13,7 +13,7 @@ import org.remora.memory.Value;
  *
  * <pre>
  *   entry      the first byte of its index
- *   promise    the first byte of the log index in it ({@link Promise#from})
+ *   promise    the first byte of its log index ({@link Promise#from})
  *   snapshot   the first byte of its configuration's index
  *   command    the high 3 bits of its kind. For the log's internal commands, such as a change of
  *              members, this is also the version of the payload
@@ -22,9 +22,9 @@ import org.remora.memory.Value;
  *
  * <p>If a replica reads a version or a kind that it does not know, it logs the problem. If that
  * version or kind is in a message, the replica ignores the message. If it is in an entry or a
- * promise, the replica stops, because it cannot obey what it cannot read. Release 0.1 does not know
- * the version bits, and misreads those of a newer entry or promise as a very high index. It then
- * writes nothing, so it does not damage the log.
+ * promise, the replica stops, because it cannot obey what it cannot read. The version bits were
+ * defined only after release 0.1. So release 0.1 misreads the version of a newer entry or promise
+ * as part of a very high index. It then writes nothing, so it does not damage the log.
  *
  * <p>So a release may write a newer version, or another kind of command, only when all members can
  * read it. Either one release learns to read the new format and the next release writes it, or an
@@ -43,7 +43,7 @@ final class Format {
     int version = 1 + (code >> KIND_BITS);
     return new MalformedValueException(
         version == VERSION
-            ? what + " of kind " + code + ", which only a newer release knows"
+            ? what + " of unknown kind " + code + "; it was probably written by a newer release"
             : newer(what, version));
   }
 

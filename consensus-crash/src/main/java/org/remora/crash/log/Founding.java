@@ -255,7 +255,7 @@ final class Founding {
     if (!joined) {
       joined = true;
       LOG.warn(
-          "replica {}: a majority of the memories {} have lost their contents. The log "
+          "replica {}: of the memories {}, a majority have lost their contents. The log "
               + "will continue from the state that the replicas hold, once replicas {} "
               + "are all running and have caught up with each other",
           core.process().self(),
@@ -318,8 +318,9 @@ final class Founding {
             });
     if (!silent.isEmpty()) {
       LOG.warn(
-          "replica {}: the log waits for replicas {}, which may hold the only copy of some"
-              + " commands. Start those replicas, each with its store on disk if it has one",
+          "replica {}: the log cannot continue until replicas {} answer, because they may hold the"
+              + " only copy of some commands. Start those replicas, and keep any data that they"
+              + " have stored on disk",
           core.process().self(),
           silent);
     } else if (!restarted.isEmpty()) {

@@ -12,9 +12,10 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 
 /**
- * Receives a snapshot that another replica sends with {@link Outgoing}. A snapshot consists of
- * parts, whose bytes arrive in chunks. This class puts the chunks in order and reassembles the
- * parts. The replica's archive (its local storage) keeps the parts until the snapshot is complete.
+ * Receives a snapshot from another replica; the sending side is {@link Outgoing}. A snapshot is a
+ * sequence of parts, and each part is sent in chunks. This class puts the chunks in order and
+ * reassembles the parts. The replica's archive (its local storage) keeps the parts until the
+ * snapshot is complete.
  */
 final class Incoming {
   /** The longest wait for a sender that has fallen silent, in timeouts. */

@@ -8,9 +8,9 @@ import org.remora.memory.Value;
 
 /**
  * The interface through which the parts of a replica access its settings, its progress, timers and
- * messages. A part that needs more declares the extra methods in a nested interface named {@code
- * Owner}. {@link LogCore} implements all these interfaces. No part depends on {@code LogCore}
- * itself, so each part can be tested without a replica. Used on the event loop.
+ * messages. If a part needs further methods, it declares them in its own nested interface named
+ * {@code Owner}. {@link LogCore} implements all these interfaces. No part depends on
+ * {@code LogCore} itself, so each part can be tested without a replica. Used on the event loop.
  */
 interface LogContext {
   /** The process of the replica. */

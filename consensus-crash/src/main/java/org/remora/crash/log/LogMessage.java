@@ -9,7 +9,8 @@ import org.remora.memory.ValueWriter;
 
 /**
  * The messages between replicas. Some of them report that entries are decided ({@link Claims}).
- * Safety depends on these reports, and on nothing else in the messages.
+ * These reports must be true for the log to be safe. Safety depends on nothing else in the
+ * messages.
  */
 sealed interface LogMessage {
   /**

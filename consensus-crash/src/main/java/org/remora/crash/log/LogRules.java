@@ -4,10 +4,10 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Quorum;
 
 /**
- * The safety rules of the log, each with the reason why it must hold. A few rules keep {@link
- * ReplicaStatus} accurate, because operators use it during a rolling restart to decide when to
- * restart the next replica or memory. Each {@link LogMutation} breaks exactly one rule, and the
- * checkers must detect the resulting violation.
+ * The safety rules of the log, each with the reason why it must hold. The class also has a few
+ * rules that keep {@link ReplicaStatus} accurate. During a rolling restart, operators rely on that
+ * status to decide when it is safe to restart the next replica or memory. Each {@link LogMutation}
+ * breaks exactly one rule, and the checkers must detect the resulting violation.
  */
 class LogRules {
   /** All rules kept. */

@@ -12,9 +12,10 @@ import java.util.Objects;
  *     replica that lags by more entries may need a snapshot
  * @param window W: the maximum number of entries that the leader has proposed but not yet decided;
  *     must not exceed R
- * @param partialEntries the number of undecided entries at which the leader stops proposing partly
- *     filled entries. An entry holds a batch of commands. Once this number is reached, commands
- *     wait until they fill an entry, or until fewer entries are undecided
+ * @param partialEntries limits when the leader may propose a partly filled entry. An entry holds a
+ *     batch of commands. While at least this many entries are undecided, the leader proposes only
+ *     full entries. Commands then wait until they fill an entry, or until fewer entries are
+ *     undecided
  * @param entryBytes the largest size of an entry, with its commands and their headers; a command
  *     has at most {@link #commandBytes}
  * @param queueCommands how many commands may wait at the leader for room in the window; if the
@@ -28,9 +29,9 @@ import java.util.Objects;
  *     snapshot are in flight at once
  * @param snapshotBytesMax the largest snapshot that a replica accepts
  * @param timing the intervals and timeouts
- * @param processes processes 1 to this number get space in the log's memory region from the start;
- *     0 means all processes. Any other process gets space when it becomes a replica ({@link
- *     Replica#change}). Adding a replica does not change this setting
+ * @param processes how many processes, counted from process 1, get space in the log's memory region
+ *     from the start; 0 means all processes. Any other process gets space when it becomes a replica
+ *     ({@link Replica#change}). Adding a replica does not change this setting
  */
 public record LogSettings(
     int number,

@@ -105,7 +105,7 @@ public final class LoggingListener implements ReplicaListener {
       LOG.info("replica {} can write to its store on disk again", self);
     } else {
       LOG.warn(
-          "replica {} cannot write to its store on disk, and yields leadership: {}", self, why);
+          "replica {} cannot write to its store on disk, and gives up leadership: {}", self, why);
     }
   }
 

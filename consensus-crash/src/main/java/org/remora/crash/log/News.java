@@ -4,11 +4,11 @@ import java.util.List;
 import org.remora.memory.Value;
 
 /**
- * Chooses which replicas the leader notifies of a decision at once. These are the replicas that
- * have sent it a command and wait for the result. They get the decided entries in a message, and so
- * can answer their clients without reading a memory. The other replicas are notified later, so that
- * they do not compete with the waiting replicas for CPU time. This class affects only speed: if a
- * notification is lost, the replica reads a memory instead.
+ * Chooses which replicas the leader notifies of a decision without delay. These are the replicas
+ * that have sent it a command and wait for the result. They get the decided entries in a message,
+ * and so can answer their clients without reading a memory. The other replicas are notified later,
+ * so that they do not compete with the waiting replicas for CPU time. This class affects only
+ * speed: if a notification is lost, the replica reads a memory instead.
  *
  * <p>To know which entry holds a replica's command, this class numbers the commands as they enter
  * the leader's queue. Commands are packed into log entries in that order. If the leader puts a

@@ -7,8 +7,8 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * A snapshot on its way to one replica. It is encoded while it is sent: at any time, only the
- * chunks that may be in flight are held here, whatever the size of the state.
+ * A snapshot on its way to one replica. It is encoded while it is sent: this class holds only a
+ * bounded window of unacknowledged chunks, whatever the size of the state.
  *
  * <p>The receiver says how many bytes it has, and gets the next chunks. If the receiver reports the
  * same number twice, a chunk or one of its reports was lost. All bytes after the reported position

@@ -12,7 +12,7 @@ class FormatTest {
   @ParameterizedTest
   @CsvSource({
     "33, a message in format 2; this release knows format 1",
-    "31, 'a message of kind 31, which only a newer release knows'"
+    "31, 'a message of unknown kind 31; it was probably written by a newer release'"
   })
   void aNewerMessageIsNamed(int firstByte, String named) {
     assertThatThrownBy(() -> LogMessage.decode(Value.of(new byte[] {(byte) firstByte, 0})))

@@ -62,7 +62,7 @@ class RestartWarningTest {
       assertThat(jvm.await("WARN"))
           .contains("process 1 has restarted and may already have voted in consensus instance 2,");
       assertThat(jvm.await("WARN"))
-          .contains("process 1 does not vote in instance 3", "from process 2, process 3");
+          .contains("process 1 does not vote in instance 3 yet", "from process 2, process 3");
       assertThat(jvm.await("WARN"))
           .contains(
               "in instance 4 before, but could not verify this because process 3 did not answer",

@@ -106,7 +106,7 @@ class LogFormatsTest {
   @CsvSource({
     "3, 1, an entry in format 3; this release knows format 1",
     "1, 33, a command in format 2; this release knows format 1",
-    "1, 31, 'a command of kind 31, which only a newer release knows'"
+    "1, 31, 'a command of unknown kind 31; it was probably written by a newer release'"
   })
   void aNewerEntryInAMemory(int version, int kind, String named) throws Exception {
     try (LocalMachine machine = machine()) {
