@@ -24,11 +24,12 @@ import org.jspecify.annotations.Nullable;
  * majority. A read instead copies the pair that it found into the process's own slot on a majority,
  * and then returns the value.
  *
- * <p>A restarted process continues with its slot. Before its first write to a memory, the process
- * reads its slot there, so that it never replaces the stored pair by a lower pair. The process may
- * reuse the stamp of a write that reached only a minority of the memories before the restart. Pairs
- * with equal stamps are therefore ordered by their values. A process that starts after a memory has
- * lost its contents cannot detect that, and must not use the register.
+ * <p>A restarted process reuses the slot of its previous run. Before its first write to a memory,
+ * the process reads its slot there, so that it never replaces the stored pair by a lower pair. The
+ * process may reuse the stamp of a write that reached only a minority of the memories before the
+ * restart. Pairs with equal stamps are therefore ordered by their values. If a memory has lost its
+ * contents, a process that starts afterwards cannot detect the loss. The application must ensure
+ * that no such process uses the register.
  *
  * <p>For crash faults only: a Byzantine process could use any stamp. Operations are queued and run
  * one after the other. Each takes two round trips (4 network delays), but a read takes only one if

@@ -3,8 +3,9 @@ package org.remora.memory;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Counts the operations of one process, for a backend. Only the process's event loop calls the
- * counting methods, so they need no lock. Any thread may call {@link #sum}.
+ * Counts the memory operations, messages and signatures of one process. Backends use it to report
+ * the process's {@link Costs}. Only the process's event loop calls the counting methods, so they
+ * need no lock. Any thread may call {@link #sum}.
  */
 public final class CostCounter {
   private static final int READS = 0;

@@ -8,9 +8,9 @@ import org.jspecify.annotations.Nullable;
  * Provides atomic registers on a memory whose reads and writes can be <em>torn</em>, that is, can
  * mix old and new bytes. Values are written in frames with length and checksum, and a read that
  * finds a torn frame is repeated a bounded number of times. A register that stays torn reads as ⊥,
- * the value of a register that was never written. In that case the writer is Byzantine and has torn
- * the register on purpose, or it has crashed or lost its permission in the middle of a write. Such
- * an interrupted write was never acknowledged.
+ * the value of a register that was never written. A register can stay torn for two reasons: a
+ * Byzantine writer has torn it on purpose, or the writer crashed or lost its permission in the
+ * middle of a write. An interrupted write was never acknowledged.
  *
  * <p>An overwrite can tear a register whose old value was acknowledged. That register may then read
  * as ⊥, and stays ⊥ forever if the write never finishes. If an algorithm's safety needs the old

@@ -3,10 +3,10 @@ package org.remora.memory;
 import java.util.Optional;
 
 /**
- * One running process of a group, over any transport. A node is a {@link ProcessContext}, so an
- * algorithm can run on it. A node also implements {@link Machine}, the interface through which the
- * algorithm's memory regions are defined. A machine normally gives access to all processes that run
- * in this JVM, but a node gives access only to itself. Thread-safe.
+ * One running process of a group, over any transport. An algorithm runs on a node through the
+ * methods of {@link ProcessContext}, and defines its memory regions through the methods of {@link
+ * Machine}. Other implementations of {@code Machine} can contain several processes; a node contains
+ * exactly one. Thread-safe.
  */
 public interface Node extends ProcessContext, Machine, AutoCloseable {
   /**

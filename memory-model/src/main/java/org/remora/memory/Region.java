@@ -18,7 +18,7 @@ import java.util.function.Function;
  * @param words true if every register is a 64-bit number that starts at 0 and supports
  *     compare-and-swap
  * @param initial the permission at the start
- * @param legalChange the policy that decides on changes of the permission
+ * @param legalChange the policy that says which changes of the permission are allowed
  * @param notation the text form of a register's content, for traces
  */
 public record Region(

@@ -13,9 +13,10 @@ import org.jspecify.annotations.Nullable;
  * host to copy the whole ring again and again.
  *
  * <p>A value must never change while a caller holds it. Callers obtain values in two ways: {@link
- * #get} hands a value out for good, and {@link #lend} hands values out until the caller gives them
- * back. So the storage of a value is reused only if three conditions hold: this class has allocated
- * the storage, {@code get} has never returned that value, and all lent values have been given back.
+ * #get} returns a value that the caller may keep for ever, and {@link #lend} returns values that
+ * the caller must give back. So the storage of a value is reused only if three conditions hold:
+ * this class has allocated the storage, {@code get} has never returned that value, and all lent
+ * values have been given back.
  */
 final class Registers {
   private static final int PAGE_SHIFT = 5;

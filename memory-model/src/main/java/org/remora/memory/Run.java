@@ -117,7 +117,10 @@ public record Run(long epoch, long session) implements Comparable<Run> {
     reader.end();
     if (run.epoch < 0 || run.epoch > EPOCH_MAX) {
       throw new MalformedValueException(
-          "the epoch number of a process's run must be in 0.." + EPOCH_MAX + ", not " + run.epoch);
+          "the epoch (the number that orders the starts of a process) must be in 0.."
+              + EPOCH_MAX
+              + ", not "
+              + run.epoch);
     }
     return run;
   }

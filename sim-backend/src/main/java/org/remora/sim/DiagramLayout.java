@@ -11,12 +11,12 @@ import org.remora.memory.Clock;
  * The horizontal positions of a trace's events and of their labels in a {@link SpaceTimeDiagram}.
  * Each process and each memory has a horizontal line there.
  *
- * <p>One delay (the time that a message takes) normally has a fixed width. The time axis is
- * stretched where the events need more room, so that events on one line stay apart, arrows always
- * point to the right, and labels do not overlap. A later event is never to the left of an earlier
- * one. All events with the same time start at the same position, so that processes that run in lock
- * step are drawn aligned. The arrows of all requests and messages that a process sends in one step
- * start at one point.
+ * <p>One message delay is normally drawn with a fixed width. The time axis is stretched where the
+ * events need more room, so that events on one line stay apart, arrows always point to the right,
+ * and labels do not overlap. A later event is never to the left of an earlier one. On all lines,
+ * the events of a given time are laid out to the right from one common position, so that processes
+ * that run in lock step are drawn aligned. The arrows of all requests and messages that a process
+ * sends in one step start at one point.
  */
 final class DiagramLayout {
   /** The height of one row of labels. */
@@ -98,7 +98,10 @@ final class DiagramLayout {
   private static int checked(int number, int line, int from, int to) {
     if (line < from || line >= to) {
       throw new IllegalArgumentException(
-          "an event names process or memory " + number + ", which is not in 1.." + (to - from));
+          "an event refers to a process or memory with the number "
+              + number
+              + ", which is not in 1.."
+              + (to - from));
     }
     return line;
   }

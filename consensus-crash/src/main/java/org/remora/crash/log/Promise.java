@@ -11,8 +11,8 @@ import org.remora.memory.ValueWriter;
  *
  * @param proposal the proposal number of the leader's term
  * @param from the first index that the leader writes to this memory in this term; all entries
- *     before it are decided. From this index up to the leader's highest entry, no gap in this
- *     memory is longer than {@link LogSettings#window} entries
+ *     before it are decided. Between this index and the leader's highest entry, this memory never
+ *     lacks more than {@link LogSettings#window} consecutive entries
  */
 record Promise(long proposal, long from) {
   static final int BYTES = 2 * Long.BYTES;

@@ -26,8 +26,8 @@ import java.util.Objects;
  * @param acknowledgedAt for each memory, starting with memory 1, the index up to which it has all
  *     entries that this leader wrote. The value is −1 if this replica does not lead, if it lacks
  *     the write permission at that memory, or if the memory does not answer now
- * @param ended a text that says why this replica has stopped, whether it was closed or stopped by
- *     itself; empty while it runs
+ * @param ended the reason why this replica has stopped, on its own or because it was closed; empty
+ *     while it runs
  * @param mayRestartNext whether a rolling restart may go on with the next memory or replica. It is
  *     true if this replica leads, and every member has confirmed, for this status request, that it
  *     has all decided entries. Restart one member, wait until this is true again at the leader,

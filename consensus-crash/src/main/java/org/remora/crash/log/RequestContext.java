@@ -4,9 +4,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The interface through which {@link Appends} and {@link Reads} access their replica. These two
- * classes handle commands and read requests. The replica decides whether a new command or read is
- * accepted, and names the leader to send it to.
+ * Gives the classes that handle requests access to their replica. The class {@link Appends} handles
+ * commands, and the class {@link Reads} handles read requests. The replica decides whether to
+ * accept a new request, and tells these classes which process is the leader.
  */
 interface RequestContext extends LogContext {
   /** Fails a request, and returns true, if this replica is closed or closing. */

@@ -30,8 +30,8 @@ import org.remora.memory.ValueWriter;
  * all memories at once. It is safe for the same reason as other changes of membership ({@link
  * Configuration}): the special entry is decided in the old region, and no later entry is proposed
  * before that decision. A leader that later takes over the old region finds the entry there, and
- * goes on in the new region. A leader that writes to the new region knows all entries up to the
- * change.
+ * goes on in the new region. So any leader that writes to the new region already knows all entries
+ * up to the change.
  *
  * <p>No more entries are written to the old region, but that region stays in the memories. So a
  * replica whose saved state ends before the change still finds the missing entries there.
@@ -192,7 +192,9 @@ final class Resizing {
     Shape next = wanted.as(shape.generation() + attempt);
     String refusal = next.refusalAfter(shape);
     if (next.generation() > Layout.GENERATION_MAX || first.region.id() >= Layout.GENERATION_IDS) {
-      refusal = "the log cannot be resized again: it has used all of its region ids";
+      refusal =
+          "the log cannot be resized again: each resize needs a new memory region,"
+              + " and this log has no region id left";
     }
     if (!refusal.isEmpty()) {
       changed.completeExceptionally(new IllegalArgumentException(refusal));

@@ -20,15 +20,18 @@ import org.remora.memory.RegionConflictException;
  * are the defaults. These limits decide whether a command is applied, so replicas with different
  * limits would diverge.
  *
- * <p>All these settings must share one region, because a log starts with only two region ids, and
- * the log's entries need one of them. The adjacent ids belong to other logs and consensus
- * instances.
+ * <p>All these settings must share one region. The reason is that only two consecutive region ids
+ * are reserved for each log, and the region with the log's entries takes one of them. The
+ * neighbouring ids belong to other logs and consensus instances.
  *
- * <p>Earlier builds stored the session limits in a third region. If a memory has that region, the
- * replica also checks its limits against it. The id of the third region may belong to another log.
- * So the replica creates that region only if the application asks for it with {@link
- * ReplicaStarter#addSessionLimits}. That option is for a log with non-default limits that was
- * created by a build that did not record them.
+ * <p>A log with non-default session limits may have been created by one of two kinds of older
+ * builds. Builds of the first kind stored the limits in a third region. If a memory has that
+ * region, the replica checks its own limits against it.
+ *
+ * <p>Builds of the second kind did not store the limits at all, so their logs appear to have the
+ * default limits. For such a log, the application can call {@link ReplicaStarter#addSessionLimits}.
+ * The replica then creates the third region, to record the limits. It does not do so by default,
+ * because another log may need the id of that region.
  */
 final class SettingsRegion {
   /** A size of a register that every host refuses. */
@@ -52,6 +55,7 @@ final class SettingsRegion {
     boolean defaults =
         settings.sessions() == usual.sessions()
             && settings.sessionCommands() == usual.sessionCommands();
+    // Memories store this name and compare it, so its wording must never change.
     String ring = "log with ring " + settings.ring() + " and window " + settings.window();
     String name = defaults ? ring : ring + ", and " + limits();
     return conflict(memory, named(settings.id() + 1, name, 1))
@@ -99,10 +103,10 @@ final class SettingsRegion {
 
   /** A definition that is too large tests whether a region exists, and never creates it. */
   private CompletableFuture<Boolean> mayCompare(int memory, int id) {
+    String name = "probe that checks whether the region with the session limits exists";
     return addsLimits
         ? CompletableFuture.completedFuture(true)
-        : conflict(memory, named(id, "test for limits on sessions", TOO_LARGE_BYTES))
-            .thenApply(Objects::nonNull);
+        : conflict(memory, named(id, name, TOO_LARGE_BYTES)).thenApply(Objects::nonNull);
   }
 
   private String limits() {

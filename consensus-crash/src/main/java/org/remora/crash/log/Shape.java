@@ -10,12 +10,13 @@ import org.remora.memory.ValueWriter;
  *
  * @param generation the number of the region: 0 for the log's first region. Each change moves the
  *     log to a region with a higher number; numbers may be skipped
- * @param ring the minimum number of recent entries that the ring buffer holds
+ * @param ring the size of the ring buffer: it keeps at least this many recent entries
  * @param window the maximum number of entries that are proposed but not yet decided
  * @param entryBytes the maximum size of an entry
  * @param processes the number of slots for Paxos promises, one per process
  * @param firstEnd the index of the last entry in the log's first region; 0 while the log still uses
- *     that region
+ *     that region. A process without saved state looks for the log in the first region. So leaders
+ *     record this index there, to show that the log exists
  */
 record Shape(int generation, int ring, int window, int entryBytes, int processes, long firstEnd) {
   static final int BYTES = 5 * Integer.BYTES + Long.BYTES;
@@ -65,7 +66,7 @@ record Shape(int generation, int ring, int window, int entryBytes, int processes
           + " bytes";
     }
     if (processes < before.processes) {
-      return "the number of processes cannot decrease: the log is already sized for "
+      return "the number of processes cannot decrease: the log's current setting is "
           + before.processes
           + " processes";
     }
@@ -106,7 +107,7 @@ record Shape(int generation, int ring, int window, int entryBytes, int processes
     if (shape.generation < 1 || shape.processes < 1 || shape.firstEnd < 0) {
       throw new MalformedValueException(
           "corrupt data: the encoded layout of the log is invalid. Its fields 'generation' and"
-              + " 'processes' must be at least 1, and 'firstEnd' at least 0, but it is "
+              + " 'processes' must be at least 1, and 'firstEnd' at least 0; found "
               + shape);
     }
     return shape;

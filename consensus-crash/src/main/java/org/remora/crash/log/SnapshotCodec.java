@@ -56,7 +56,8 @@ final class SnapshotCodec {
     Configuration configuration = Configuration.decodeFrom(reader);
     int holds = reader.takeByte();
     if (holds > 7) {
-      throw new MalformedValueException("the snapshot has parts that only a newer release knows");
+      throw new MalformedValueException(
+          "the snapshot was written by a newer release, and has parts that this one cannot read");
     }
     if ((holds & 1) != 0) {
       sessions.decodeFrom(reader);

@@ -7,13 +7,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps this replica's state in an archive on its own disk. The archive receives every entry that
- * the replica learns. From time to time, a snapshot replaces the entries that it covers.
+ * Keeps this replica's state in an archive on its own disk. The replica adds each log entry to the
+ * archive when it learns that the entry is decided. From time to time, a snapshot replaces the
+ * entries that it covers.
  *
  * <p>The memories hold only the most recent entries, in a ring buffer. Without archives, all
  * earlier entries would be lost if all replicas stopped at once. So a leader overwrites an entry in
- * the ring only when its own archive covers that entry ({@link LogRules#mayReuseRing}). When the
- * replicas start again, the last leader's archive and the memories together hold every entry.
+ * the ring only after that entry, or a snapshot that includes it, is in the leader's own archive
+ * ({@link LogRules#mayReuseRing}). When the replicas start again, the last leader's archive and the
+ * memories together hold every entry.
  */
 final class StateKeeper {
   /** The replica, as far as this part needs it. */

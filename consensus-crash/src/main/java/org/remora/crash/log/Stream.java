@@ -27,35 +27,39 @@ import org.remora.memory.Value;
  * writes to this memory; all earlier entries are decided.
  *
  * <p>At most W entries (the window) are in flight: a leader submits entry i only when the memory
- * has acknowledged all entries from the start index to i − W. Let D = S − W. So a leader begins to
- * overwrite entry i only when the memory has acknowledged entry i + D, or the start index is beyond
- * that entry.
+ * has acknowledged all entries from the start index to i − W. The ring has at least 2W positions.
  *
- * <p>Let c be the last entry that a new leader has learned. If the memory has got more than D
- * entries ahead of c, entries that the new leader still needs may be overwritten. The new leader is
- * then <em>behind</em>, and must give up. With the proposal number b, it takes over as follows:
+ * <p>To overwrite entry i, a leader must submit entry i + S. By the rule above, the memory must
+ * first have acknowledged entry i + S − W, unless the start index is above i + S − W. We write D
+ * for S − W. For example, with S = 8 and W = 2, D is 6. Entry 9 overwrites entry 1, and is
+ * submitted only after entry 1 + D = 7 was acknowledged.
+ *
+ * <p>Let c be the last entry that a new leader knows to be decided. The new leader needs the
+ * entries from c + 1 on. If the memory has advanced beyond entry c + D, some of them may be
+ * overwritten. The new leader is then <em>behind</em>, and must give up. A new leader with the
+ * proposal number b takes over as follows:
  *
  * <pre>
  * 1. wait until all operations of this process's earlier term have ended at this memory
  * 2. change the permission, so that this process is the sole writer
  * 3. read, in any order:
  *    a. the promises of all processes
- *         give up if one has the number b or above
+ *         give up if one has the proposal number b or above
  *         give up as behind if one has a start index above c + 1 + D
  *    b. the positions of the indices c + D to c + S
  *         give up as behind if one holds an index above c + D
  *    c. the ring from index c + 1 on, until W entries in a row are missing
- *         count missing entries only from the highest start index of step 3a on
- *         give up if an entry has the number b or above
- * 4. write the own promise (b, c + 1);  give up if the memory refuses the write
+ *         ignore missing entries below the highest start index found in step 3a
+ *         give up if an entry has the proposal number b or above
+ * 4. write its own promise (b, c + 1);  give up if the memory refuses the write
  * </pre>
  *
  * <p>The promise is written last, for two reasons. First, its acknowledgement shows that nobody
  * else had the permission meanwhile. So the content did not change while it was read, and no
  * half-done write can have hidden an entry that this memory had acknowledged to an earlier leader.
- * Second, the write settles the order of rivals. If a rival with a lower number acquires the
- * permission later, it finds this promise. If a rival with a higher number completed its takeover
- * earlier, either step 3a reads the rival's promise, or the memory refuses step 4.
+ * Second, the write settles the order of rivals. If a rival with a lower proposal number acquires
+ * the permission later, it finds this promise. If a rival with a higher number completed its
+ * takeover earlier, either step 3a reads the rival's promise, or the memory refuses step 4.
  *
  * <p><b>Claim 1:</b> the takeover finds every entry that is not overwritten. Suppose that an
  * earlier leader wrote entries to this memory. It had at most W entries in flight. So between its
@@ -66,20 +70,23 @@ import org.remora.memory.Value;
  * that it is behind. If the earlier leader's start index is above c + 1 + D, step 3a shows this.
  * Otherwise the memory acknowledged entry c + 1 + D before the overwriting began. Call that index
  * k. We show that step 3b, which reads the W + 1 positions of k − 1 to c + S, finds an index of at
- * least k.
+ * least k. In the example, with c = 0, k is 7, and step 3b reads the positions of the entries 6, 7
+ * and 8.
  *
  * <p>A position is <em>torn</em> if an interrupted write has left it half-written. At most W
  * positions in a row are torn, starting at the lowest unacknowledged index. There are three cases:
  *
  * <ul>
  *   <li>The position of k is not torn. Then it holds entry k or a later entry.
- *   <li>The position of k is torn, but one of the next positions up to that of c + S is not. The
- *       interrupted write was that of entry k + S or a later entry. So the earlier leader had
- *       already written all entries up to c + S. The position that is not torn therefore holds an
- *       index above k.
+ *   <li>The position of k is torn, but one of the next positions up to that of c + S is not. Entry
+ *       k itself was acknowledged, so the interrupted write was that of entry k + S or a later
+ *       entry. Before that write began, the memory had acknowledged all entries from k to k + D.
+ *       These include entry c + S, because D is at least W. The position that is not torn therefore
+ *       holds an index above k.
  *   <li>All W positions of k to c + S are torn. Then the position before them, that of k − 1, holds
- *       the entry that was acknowledged last. The first interrupted write was that of entry k + S
- *       or a later entry. So the entry acknowledged last has at least the index k + S − 1.
+ *       the entry that was acknowledged last. As in the second case, the first interrupted write
+ *       was that of entry k + S or a later entry. So the entry acknowledged last has at least the
+ *       index k + S − 1.
  * </ul>
  *
  * <p>In each case step 3b reads an index of at least k, which is above c + D. So the new leader

@@ -19,10 +19,11 @@ import org.remora.memory.Value;
  * b = the proposal number, c = the last entry that this process knows to be decided
  * the leader takes over all memories in parallel, and waits for a majority of them
  * for every index from c + 1 to the highest one found:
- *   it adopts the batch with the highest proposal number, or a no-op if it found none
+ *   the leader adopts the batch with the highest proposal number, or a no-op if it found none
  * then for each index i in order, with at most LogSettings.window entries undecided:
  *   entry i = the batch adopted for i, if there is one, else queued commands
- *   it writes (i, b, c, entry i) to every memory taken over;  if one refuses, it gives up
+ *   the leader writes (i, b, c, entry i) to every memory taken over
+ *   if a memory refuses the write, the leader ends the term
  *   when a majority of the memories has acknowledged the write, i is decided
  * </pre>
  *
@@ -34,19 +35,20 @@ import org.remora.memory.Value;
  *
  * <ul>
  *   <li>The new leader finds the old leader's write of v.
- *   <li>It finds an entry for i with a number between b and b'. By induction, that entry holds v
- *       too.
- *   <li>It sees that later entries may have overwritten entry i in the memory's ring buffer. Then
- *       it gives up, and proposes nothing.
+ *   <li>The new leader finds an entry for i with a number between b and b'. By induction, that
+ *       entry holds v too.
+ *   <li>The new leader sees that later entries may have overwritten entry i in the memory's ring
+ *       buffer. It then ends its term without proposing anything.
  * </ul>
  *
  * <p>So only v is ever proposed for i again, and never a no-op.
  *
  * <p>A slow memory joins the term when its takeover ends, even if a majority has finished earlier.
- * The leader can decide without that memory's content, but must still read the content before it
- * writes there. The reason is that an earlier leader may have written a copy of the same entry
- * there. An interrupted write must not destroy that copy. So a memory has two registers for each
- * entry, and the leader must write to the one that does not hold the newest copy.
+ * The leader must read that memory too before it writes there, for the following reason. The memory
+ * may hold an earlier leader's copy of an entry, and an interrupted write must not destroy that
+ * copy. So a memory has two registers for each entry, and the leader writes to the one that does
+ * not hold the newest copy. Only the read tells the leader which register that is; the leader does
+ * not need this read to decide entries.
  *
  * <p>In the steady state an entry costs one write at every memory, nothing else. A leader that
  * loses the permission of a memory gets a refusal there, and ends the term. Its pending entries may

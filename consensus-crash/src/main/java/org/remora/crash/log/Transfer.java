@@ -346,7 +346,7 @@ final class Transfer {
     if (!logged) {
       logged = true;
       LOG.warn(
-          "replica {} is behind, at entry {}, and cannot obtain a snapshot: {}",
+          "replica {} has only reached entry {} and cannot obtain a snapshot to catch up: {}",
           core.process().self(),
           core.decided(),
           why);

@@ -14,8 +14,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The sending end of a state {@link Transfer}. It sends a lagging replica the entries which that
- * replica lacks, or a snapshot if those entries are no longer kept. The entries that follow the
- * snapshot are kept until the receiver can ask for them.
+ * replica lacks, or a snapshot if those entries are no longer kept. After it has restored a
+ * snapshot, the receiver needs the entries that follow the snapshot. So the sender retains extra
+ * entries during the transfer, and for the time that the receiver is expected to need for
+ * restoring.
  */
 final class TransferSource {
   /** The replica, as far as this part needs it. */

@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
  * Calls the user's state machine and handles its failures. An exception is returned as the result
  * of the command or read that caused it. The replica stops if {@code apply} throws a {@link
  * LinkageError} or a {@link VirtualMachineError} other than a stack overflow. It also stops if
- * {@code restore} throws anything. After such a failure, the state machine's state is unknown. No
- * failure of the state machine ends the process or another replica.
+ * {@code restore} throws anything. In both cases, the state machine's state is unknown. Only this
+ * replica stops: the JVM and any other replicas in it keep running.
  */
 final class UserMachine {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
@@ -89,8 +89,8 @@ final class UserMachine {
       if (now - loggedAt >= LOG_NANOS) {
         loggedAt = now;
         LOG.warn(
-            "replica {}: {} {} failed in the state machine since the last such warning;"
-                + " the latest failure{}:",
+            "replica {}: the state machine threw an exception for {} {} since the last such"
+                + " warning; the latest exception{}:",
             core.process().self(),
             failed,
             kind,

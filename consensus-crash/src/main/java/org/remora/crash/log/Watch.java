@@ -11,10 +11,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Checks which memories do not answer, while this replica leads or tries to lead. If a majority of
  * the memories has been silent for a while, the replica is cut off, and asks the leader detector to
- * prefer another leader. Otherwise the detector could keep this replica as the leader for ever,
- * because its heartbeats may still reach one memory. This class also checks whether a memory has
- * restarted without its contents. The checks only speed up failover and inform operators; safety
- * never depends on them.
+ * prefer another leader. Otherwise the detector could keep this replica as the leader for ever: the
+ * replica writes its heartbeats to the memories, and one reachable memory can be enough to make it
+ * look alive. This class also checks whether a memory has restarted without its contents. The
+ * checks only speed up failover and inform operators; safety never depends on them.
  */
 final class Watch {
   /** The replica, as far as this part needs it. */
@@ -109,8 +109,8 @@ final class Watch {
       told = true;
       LOG.warn(
           "replica {}: memories {} have lost their contents, and memories {} do not answer."
-              + " The log can make progress only if some replica reaches the memories that do not"
-              + " answer this replica. If an unreachable memory is permanently lost,"
+              + " The log can make progress only if this replica or another one can reach the"
+              + " unresponsive memories. If one of them is permanently lost,"
               + " start an empty memory in its place",
           core.process().self(),
           emptied.stream().boxed().toList(),

@@ -43,7 +43,7 @@ public final class Turns {
   /** Takes a turn of five seconds; the argument names the servers. */
   public static void main(String[] args) throws Exception {
     try (CuratorFramework client = connect(args[0])) {
-      System.out.println("waiting for the lock");
+      System.out.println("waiting for the lock at /turns");
       Optional<String> done =
           new Turns(client)
               .take(

@@ -12,10 +12,10 @@ import java.util.Set;
 /**
  * An exclusive lock on a directory, against other processes and within this JVM.
  *
- * <p>A file lock of the operating system only keeps other processes out, because it belongs to the
- * whole process. It is also released as soon as the process closes any descriptor of the locked
- * file. So the locks of this JVM are also kept in a set. The set is checked before the file is
- * opened, and no other code opens the locked file.
+ * <p>A file lock of the operating system belongs to the whole process. It keeps other processes
+ * out, but not other threads of this JVM. It is also released as soon as the process closes any
+ * descriptor of the locked file. So the locks of this JVM are also kept in a set. The set is
+ * checked before the file is opened, and no other code opens the locked file.
  */
 final class DirectoryLock implements Closeable {
   static final String FILE = "lock";

@@ -62,7 +62,7 @@ public final class IncarnationFile {
       throw new IOException(
           file
               + " is not an incarnation file (the record of a memory's first start):"
-              + " check the path; for a new memory use an unused path or an empty file");
+              + " check the path; for a new memory, use an unused path or an empty file");
     }
     if (!line.group(1).equals(Integer.toString(VERSION))) {
       throw new IOException(
@@ -72,10 +72,10 @@ public final class IncarnationFile {
       throw new IOException(
           "memory "
               + memory
-              + " has lost its contents since its first start, which is recorded in "
+              + " has lost its contents: the file "
               + file
-              + ". The memory must stay stopped: processes that start later would mistake it"
-              + " for a memory that was never written");
+              + " shows that it ran before. The memory must stay stopped: processes that start"
+              + " later would mistake it for a memory that was never written");
     }
   }
 

@@ -15,10 +15,12 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * Helper methods for the handshakes that authenticate connections. They create nonces, and the ids
- * that distinguish the runs of a process ({@link Run}). They also compute HMACs, and read the
- * identities in certificates. When one end refuses a connection because it knows a newer run of the
- * process, they build the data that authenticates that refusal.
+ * Helper methods for the handshakes that authenticate connections. They create nonces, compute
+ * HMACs, and read the identities in certificates.
+ *
+ * <p>Each start of a process is called a {@link Run}, and gets an id from this class. One end of a
+ * connection refuses its peer if it already knows a newer run of that peer. The method {@link
+ * #refusal} builds the data with which the refusing end authenticates this refusal.
  */
 public final class Authentication {
   /** The length of a nonce. */

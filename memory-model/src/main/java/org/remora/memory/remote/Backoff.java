@@ -3,8 +3,8 @@ package org.remora.memory.remote;
 import java.util.function.LongUnaryOperator;
 
 /**
- * The waits between attempts to connect: exponential backoff with jitter. Each wait is between half
- * of a bound and that bound, which doubles from one attempt to the next. Not thread-safe.
+ * The waits between attempts to connect: exponential backoff with jitter. Each wait is a random
+ * time between b/2 and b. The bound b doubles after each attempt, up to a maximum. Not thread-safe.
  */
 public final class Backoff {
   private final long nanosMin;

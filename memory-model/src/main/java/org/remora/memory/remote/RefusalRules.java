@@ -1,11 +1,12 @@
 package org.remora.memory.remote;
 
 /**
- * The rules that keep a process from using a region after the server of a memory has refused to
- * create that region. The server may hold a different region under the same number, for example
- * that of a log with a larger ring buffer. Operations name a region only by its number, so they
- * would reach that other region. Each method returns whether one rule is enforced. Mutation tests
- * disable one rule at a time by overriding its method, and expect to find a violation.
+ * Switches that let mutation tests disable safety rules. The rules keep a process from using a
+ * region after the server of a memory has refused to create that region. The server may hold a
+ * different region under the same number, for example that of a log with a larger ring buffer.
+ * Operations name a region only by its number, so they would reach that other region. Each method
+ * returns whether one rule is enforced. A mutation test disables one rule by overriding its method,
+ * and expects to find a violation.
  */
 class RefusalRules {
   /** No rule is broken. */

@@ -13,10 +13,10 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * Encodes regions and permissions. Two regions count as identical if their encodings are equal. A
- * region's {@code notation}, the function that formats its values for traces, is not encoded.
- * Decoding is safe on any input: it throws nothing but {@link MalformedValueException}, and
- * reserves no more memory than a valid encoding needs.
+ * Encodes the definitions of memory regions ({@link Region}) and their permissions. Two regions
+ * count as identical if their encodings are equal. The function that formats a region's values for
+ * traces ({@code notation}) is not encoded. Decoding is safe on any input: it throws nothing but
+ * {@link MalformedValueException}, and reserves no more memory than a valid encoding needs.
  *
  * <p>There are two layouts with the same content: {@link #BITS} for sockets and journals, and
  * {@link #LISTS} for RDMA. Both are kept for compatibility with hosts of earlier releases. Sizes in
@@ -36,7 +36,7 @@ import org.remora.memory.ValueWriter;
  * only in a {@link LegalChange.Fenced} policy.
  *
  * <p>LISTS has a short form for the set of all processes 1 to n, if n is in 1024..{@value
- * #PROCESSES_MAX}: the single number -n. The full list of that many processes does not fit in a
+ * #PROCESSES_MAX}: the single number -n. A list of 1024 or more processes does not fit in a
  * message, so earlier releases could not send these sets at all. The short form therefore does not
  * break compatibility.
  */

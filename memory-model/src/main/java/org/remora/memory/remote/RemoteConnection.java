@@ -1,12 +1,12 @@
 package org.remora.memory.remote;
 
 /**
- * A connection to a memory's host, established or still connecting: the part of a {@link
- * RemoteMemory} that depends on the transport. The connection posts operations. It notifies the
- * {@code RemoteMemory} when the connection is established ({@link RemoteMemory#opened}), when an
- * operation has ended ({@link RemoteMemory#ended}), when more operations can be posted ({@link
- * RemoteMemory#send}), and when the connection is closed ({@link RemoteMemory#closed}). Used on the
- * event loop.
+ * The transport-specific part of a {@link RemoteMemory}: one connection to the memory's host. This
+ * object exists from the start of the attempt to connect. It sends operations to the host. It
+ * notifies the {@code RemoteMemory} when the connection is established ({@link
+ * RemoteMemory#opened}), when an operation has ended ({@link RemoteMemory#ended}), when more
+ * operations can be sent ({@link RemoteMemory#send}), and when the connection is closed ({@link
+ * RemoteMemory#closed}). Used on the event loop.
  */
 public interface RemoteConnection {
   /** Whether the host has admitted this run of the process, and the connection still stands. */

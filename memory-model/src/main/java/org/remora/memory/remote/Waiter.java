@@ -3,10 +3,10 @@ package org.remora.memory.remote;
 import java.io.IOException;
 
 /**
- * Lets an {@link EventLoop} poll a backend for I/O, and wait for I/O. In the method comments, the
- * <em>watcher</em> is the thread that polls, and the <em>owner</em> is the thread that runs the
- * loop's callbacks. These can be different threads, because application threads may poll or run
- * callbacks on the loop's behalf.
+ * Lets an {@link EventLoop} poll a backend for I/O without blocking, or block until there is I/O to
+ * handle. In the method comments, the <em>watcher</em> is the thread that polls, and the
+ * <em>owner</em> is the thread that runs the loop's callbacks. These can be different threads,
+ * because application threads may poll or run callbacks on the loop's behalf.
  */
 public interface Waiter {
   /** How often the watcher polls before it waits. */

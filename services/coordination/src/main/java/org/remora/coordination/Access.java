@@ -5,7 +5,8 @@ import java.util.List;
 /**
  * One entry of the access list (ZooKeeper's ACL) of a node in the coordination service's tree.
  *
- * @param permissions the bitwise OR of constants in this class
+ * @param permissions the bitwise OR of this class's permission constants, such as {@link #READ} and
+ *     {@link #WRITE}
  * @param who the identity that has these permissions
  */
 record Access(int permissions, Identity who) {

@@ -20,9 +20,10 @@ import org.remora.memory.ValueWriter;
  * clients. Each replica of the log needs its own instance, which it shares with its {@link
  * CoordinationServer}.
  *
- * <p>Commands carry requests, not their results. All checks are made here, against the state at the
- * command's position in the log. Nothing depends on a clock or on randomness: timestamps and the
- * random passwords of sessions come with the command.
+ * <p>A log command holds the clients' requests themselves, not the changes that result from them.
+ * All checks are made here, against the state at the command's position in the log. Nothing depends
+ * on a clock or on randomness: timestamps and the random passwords of sessions come with the
+ * command.
  */
 public final class CoordinationState implements StateMachine {
   /** If a batch is older than the current time by more than this, the current time was wrong. */

@@ -442,7 +442,9 @@ final class Door {
     doneBefore = doneNow;
     handedOverBefore = handedOver;
     if (stuckSweeps == STUCK_SWEEPS) {
-      LOG.warn("new clients must wait: the replica is busy with a long task");
+      LOG.warn(
+          "this server cannot serve new clients for now: one long task, such as loading a large"
+              + " snapshot, occupies the replica's event loop");
     }
   }
 

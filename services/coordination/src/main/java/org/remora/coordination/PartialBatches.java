@@ -8,7 +8,7 @@ import org.remora.memory.ValueReader;
 /**
  * Reassembles batches of client requests from the replicated log. A large batch is split over
  * several log commands ({@link Part}). This class holds the parts of a batch until the last part is
- * applied. Each replica has at most one incomplete batch.
+ * applied. It holds at most one incomplete batch for each replica that submits batches.
  */
 final class PartialBatches {
   /** A batch of which the first parts have arrived. */

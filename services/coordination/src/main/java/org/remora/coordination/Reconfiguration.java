@@ -97,8 +97,8 @@ final class Reconfiguration {
     } else if (leads && changing == 0 && rounds >= Keeper.ROUNDS_PER_TICK) {
       rounds = 0;
       LOG.warn(
-          "this leader is resuming a reconfig request that another server began "
-              + "but did not complete within one tick (--tick-millis)");
+          "another server began a reconfig request but did not complete it within one tick"
+              + " (--tick-millis); this leader now tries to complete it");
       var unused =
           complete(pending, members)
               .whenComplete(

@@ -18,11 +18,14 @@ import org.remora.memory.ValueWriter;
  * returns its value, and a query without a key ({@link Value#BOTTOM}) returns a {@link Summary}.
  *
  * <p>A store that has never been changed can be restored from a backup, piece by piece ({@link
- * RestoreCommand}). Like all commands, the pieces go through the log. So the replicas agree on
- * whether a client's command or a piece of a backup came first. If several backups compete, the
- * replicas also agree on which backup is restored. From the first piece to the last, the store
- * refuses everything else. So no client can read a half-restored store or write to it. Repeated
- * pieces have no effect, so any server that has the backup may start over at any time.
+ * RestoreCommand}). Like all commands, the pieces go through the log. All replicas therefore agree
+ * on whether a client's command or a piece of a backup came first. If several backups compete, the
+ * replicas also agree on which backup is restored.
+ *
+ * <p>While a restore is in progress, the store refuses all client commands and all queries for
+ * keys. So no client can read a half-restored store or write to it. A piece that is applied again
+ * has no effect, so any server that has the backup may send it again from the first piece, at any
+ * time.
  */
 public final class KeyValueStore implements StateMachine {
   /** A part of a captured state ends once it has this many bytes. */

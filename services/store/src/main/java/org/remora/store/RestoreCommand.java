@@ -7,8 +7,8 @@ import org.remora.memory.ValueWriter;
 
 /**
  * A log command that restores one piece of a backup into the key-value store. A restore can begin
- * only in a new store, which has never been changed. The command is encoded as these fields, in
- * this order:
+ * only in a store that has never been changed. The command is encoded as these fields, in this
+ * order:
  *
  * <pre>
  *   kind      1 byte, always 2
@@ -18,9 +18,9 @@ import org.remora.memory.ValueWriter;
  *   content   a 4-byte length, then that many bytes
  * </pre>
  *
- * @param series a random number that becomes part of the store's session numbers, so that they
- *     differ from those of the original store and of other restored stores. The store keeps the
- *     number from the first piece that it applies, and reports it in its {@link
+ * @param series a random number that becomes part of the ids of the store's client sessions, so
+ *     that these ids differ from those of the original store and of other restored stores. The
+ *     store keeps the number from the first piece that it applies, and reports it in its {@link
  *     KeyValueStore.Summary}
  * @param backup identifies the backup, so that pieces of different backups are never mixed
  * @param last whether this is the last piece, which is sent after all other pieces were applied

@@ -399,7 +399,7 @@ public final class StoreServer implements AutoCloseable {
   private static long number(HttpExchange exchange, String header) throws BadRequest {
     String value = exchange.getRequestHeaders().getFirst(header);
     if (value == null) {
-      throw new BadRequest(400, "a session needs the header " + header);
+      throw new BadRequest(400, "a request in a session must have the HTTP header " + header);
     }
     return Long.parseLong(value);
   }

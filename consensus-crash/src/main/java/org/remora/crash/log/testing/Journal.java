@@ -120,7 +120,7 @@ public final class Journal {
       report("a command was applied twice: command " + next);
     }
     if (!appended.contains(next.command)) {
-      report("a command was applied, but never appended: command " + next);
+      report("a command was applied, but no client appended it to the log: command " + next);
     }
   }
 

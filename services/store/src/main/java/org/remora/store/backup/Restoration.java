@@ -25,15 +25,20 @@ import org.remora.store.RestoreCommand;
 import org.remora.store.StoreServer;
 
 /**
- * Restores a backup into the empty store of a new group of replicas, by appending the backup to
- * their replicated log. Not thread-safe.
+ * Restores a backup into the empty store of a new group of replicas. One replica reads the backup
+ * file and appends it to the replicated log in pieces. All replicas apply these pieces. No client
+ * can use the store between the first piece and the last. Not thread-safe.
  *
- * <p>The replicas need no special start-up mode. If a client's write reaches the log before the
- * backup does, all replicas refuse the backup. If several backups compete, the order of the log
- * decides which backup is restored. Several replicas may restore the same file concurrently. A
- * replica that stops in the middle starts over after its restart, and no client can use the store
- * before the restoration is complete. The file is read part by part, and no replica needs a
- * snapshot from another replica. So only the replicas' heap limits the size of the backup.
+ * <p>The replicas need no special start-up mode, because the order of the log settles all races. If
+ * a client's write reaches the log before the first piece, all replicas refuse the backup. If
+ * replicas append different backups, the backup that reaches the log first is restored.
+ *
+ * <p>Appending a piece twice is harmless. So several replicas may append the same file
+ * concurrently. If a replica stops while it appends the file, it begins again with the first piece
+ * after its restart.
+ *
+ * <p>The file is read piece by piece, and no replica needs a snapshot from another replica. So only
+ * the replicas' heap limits the size of the backup.
  */
 public final class Restoration {
   /** The number of commands in flight. */

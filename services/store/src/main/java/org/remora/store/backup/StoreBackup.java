@@ -11,9 +11,9 @@ import org.remora.memory.disk.StateFile;
 import org.remora.store.KeyValueStore;
 
 /**
- * A backup file with a copy of a whole store, as {@code remora client backup} writes it. All
- * exceptions have a human-readable message. Thread-safe; the file must not change while this object
- * is in use.
+ * Reads and checks a backup file of the whole key-value store, as written by {@code remora client
+ * backup}. Every exception that this class throws has a human-readable message. Thread-safe; the
+ * file must not change while this object is in use.
  */
 public final class StoreBackup {
   private final StateFile file;

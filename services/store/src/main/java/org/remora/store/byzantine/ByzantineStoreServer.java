@@ -23,8 +23,8 @@ import org.remora.store.StoreSecurity;
  * ByzantineStoreClient}s.
  *
  * <pre>
- * POST /requests       200 and this replica's answer; the client posts a signed request
- * GET  /summary        200 and this replica's own {@link org.remora.store.KeyValueStore.Summary}
+ * POST /requests  takes a signed request; returns 200 with this replica's answer
+ * GET  /summary   returns 200 with this replica's {@link org.remora.store.KeyValueStore.Summary}
  * </pre>
  *
  * <p>Status 503 means that the replica had no answer in time; the client should send the request
