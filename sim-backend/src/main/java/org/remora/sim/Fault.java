@@ -14,10 +14,10 @@ import org.remora.memory.ProcessSet;
  *       of 7 memory operations and messages.
  *   <li>{@code m1@4000}, {@code m1#7}: memory 1 crashes at time 4000, or after it has executed or
  *       refused 7 operations.
- *   <li>{@code restart:p1@4000+500}: process 1 restarts at time 4000; its previous run stays active
- *       for 500 ns more.
- *   <li>{@code reborn:m1@4000:1.2}: memory 1 restarts empty at time 4000. Processes 1 and 2 (the
- *       list {@code 1.2}) stay connected to the old instance of the memory, which keeps its
+ *   <li>{@code restart:p1@4000+500}: a second instance of process 1 starts at time 4000, and the
+ *       old instance keeps running for another 500 ns.
+ *   <li>{@code reborn:m1@4000:1.2}: a new, empty instance replaces memory 1 at time 4000. Processes
+ *       1 and 2 (the list {@code 1.2}) do not notice: they still reach the old instance and its
  *       contents.
  *   <li>{@code slow:m1+900:0-5000}, {@code slow:p1>p2+900:0-5000}: a memory or a link is 900 ns
  *       slower from time 0 to 5000.

@@ -259,7 +259,7 @@ final class HostMemory {
       Region other = Wire.decodeRegionOrNull(known);
       throw new RegionConflictException(
           Wire.conflict(region.id())
-              + " with other settings; it was first defined as "
+              + ", and the new definition has other settings; the region was first defined as "
               + (other == null
                   ? "another region"
                   : other.name()

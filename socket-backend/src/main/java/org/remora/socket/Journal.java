@@ -196,8 +196,8 @@ final class Journal {
             rules);
     if (lost) {
       LOG.error(
-          "{}: the system went down before all writes were forced to the disk; memory {} starts"
-              + " empty",
+          "{}: the system went down before all writes were forced to the disk, so this journal"
+              + " may be incomplete and is discarded; memory {} starts empty",
           file,
           number);
     } else {

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A process's end of one connection to a memory host. The host answers operations in order. So this
- * end accepts only the answer to the oldest pending operation, and only up to the size that this
- * answer can have.
+ * end accepts only the answer to the oldest pending operation. It rejects an answer that is larger
+ * than that operation can produce.
  */
 final class MemoryConnection extends Connection implements RemoteConnection {
   private static final Logger LOG = LoggerFactory.getLogger(SocketProcess.class);

@@ -45,9 +45,11 @@ import org.slf4j.LoggerFactory;
  * established, nothing that it sent over the old connection takes effect any more. {@link
  * org.remora.memory.Outcome#UNKNOWN} relies on that.
  *
- * <p>A restarted host has lost its contents, unless it is {@link Settings#durable}. A host that has
- * lost its contents reports a new {@link #incarnation} number. Processes that knew the previous
- * incarnation treat that incarnation as a crashed memory.
+ * <p>A restarted host has lost its contents, unless {@link Settings#durable} is set. A host that
+ * has
+ * lost its contents reports a new {@link #incarnation} number. A client that knew the previous
+ * incarnation does not use the new one: it treats the memory as crashed. An algorithm that can cope
+ * with an emptied memory may ask for a new client, with {@link org.remora.memory.Memory#successor}.
  *
  * <p>Methods may be called from any thread.
  */
@@ -389,7 +391,7 @@ public final class MemoryHost implements Host {
   void warnOfFull(HostMemory.FullException full) {
     if (complaints.isDue("full")) {
       LOG.error(
-          "memory {} leaves operations unanswered while it cannot store them: {}",
+          "memory {} leaves operations unanswered until it can store data again: {}",
           number,
           full.getMessage());
     }

@@ -46,7 +46,8 @@ import org.slf4j.LoggerFactory;
  * be unreachable; algorithms are made to tolerate that.
  *
  * <p>This class also implements {@link Machine}, the interface through which an algorithm defines
- * its regions in the memories and gets the processes to run on. Here the {@code Machine} offers
+ * its regions in the memories and obtains the processes on which it runs. Here the {@code Machine}
+ * offers
  * only one process: this one. When the process defines a region, the definition is sent to the
  * memory's host. If the host allows this process to define regions, the region exists there before
  * any later operation on it is executed. All processes of a group may define the same regions.
@@ -572,7 +573,8 @@ public final class SocketProcess implements Node {
     public Settings looks(int times) {
       if (times < 0) {
         throw new IllegalArgumentException(
-            "looks(): the number of socket polls before blocking must not be negative: " + times);
+            "the number of socket polls given to Settings.looks() must not be negative, but is "
+                + times);
       }
       looks = times;
       return this;

@@ -13,7 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the sockets of one thread: holds their selector, and tracks the connections that have
+ * Manages the sockets of one thread: holds their selector, and tracks the connections that have
  * something to send. {@link #flush} sends the buffered frames, with one system call per connection.
  */
 final class Sockets {

@@ -3,11 +3,11 @@ package org.remora.socket;
 import java.util.function.LongSupplier;
 
 /**
- * Decides how often an event loop polls its sockets before it blocks. Polling saves a wake-up if
- * work arrives soon, and takes processor time from other threads if not. A memory's answer usually
- * arrives soon, so the loop polls while an answer is outstanding. Otherwise it keeps polling only
- * as long as polling finds work. After an attempt that finds no work, it blocks at once for the
- * next few waits, and then makes another attempt.
+ * Decides how long an idle event loop spins, polling its sockets, before it blocks. Spinning saves
+ * a wake-up if work arrives soon, and takes processor time from other threads if not. A memory's
+ * answer usually arrives soon, so the loop spins while an answer is outstanding. If no answer is
+ * outstanding, the loop spins only if that has recently paid off. After a spin that finds no work,
+ * the loop skips spinning the next few times that it is idle, and then tries again.
  *
  * <p>Between two polls the loop yields its processor. On a busy machine, another program may then
  * keep the processor for milliseconds, whereas a blocked thread would run soon after its wake-up.

@@ -392,7 +392,7 @@ final class MemoryHostTest {
       assertThat(
               define(
                   definer, Region.of(0, "slots", 4, 1_025, Permission.open(3), LegalChange.NEVER)))
-          .contains("with other settings");
+          .contains("the new definition has other settings");
       assertThat(define(other, SLOTS)).as("defined already, and alike").isEmpty();
       assertThat(define(other, Region.of(1, "new", 1, 1, Permission.open(3), LegalChange.NEVER)))
           .contains("not allowed to define");
@@ -421,13 +421,16 @@ final class MemoryHostTest {
     try (MemoryHost host = settings().regions(List.of(SLOTS)).definers(ProcessSet.none()).start();
         RawClient client = RawClient.ready(host, 1, KEYS)) {
       assertThat(define(client, other))
-          .contains("defined already with other settings; it was first defined as slots");
+          .contains(
+              "defined already, and the new definition has other settings;"
+                  + " the region was first defined as slots");
       assertThat(define(client, SLOTS)).isEmpty();
     }
     assertThatThrownBy(() -> settings().regions(List.of(SLOTS, other)).start())
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(
-            "region 0 is defined already with other settings; it was first defined as slots");
+            "region 0 is defined already, and the new definition has other settings;"
+                + " the region was first defined as slots");
   }
 
   /** A region larger than the memory is served while it is empty enough. */

@@ -399,7 +399,7 @@ final class SocketProcessTest {
     CompletableFuture<Void> refused = process.defineAt(1, other);
     assertThatThrownBy(() -> refused.get(30, TimeUnit.SECONDS))
         .isInstanceOf(ExecutionException.class)
-        .hasMessageContaining("with other settings");
+        .hasMessageContaining("the new definition has other settings");
   }
 
   /** Regions go by number on the wire: it must not write to the one that the host has. */

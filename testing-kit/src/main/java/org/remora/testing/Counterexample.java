@@ -95,8 +95,8 @@ public record Counterexample(
         + "\n  drawn  "
         + drawn
         + (minimal
-            ? "\n  this plan is minimal: every simplification of it passes the check"
-            : "\n  this plan may not be minimal: shrinking reached its limit")
+            ? "\n  this counterexample is minimal: each simplification removes the violation"
+            : "\n  this counterexample may not be minimal: shrinking reached its run limit")
         + " ("
         + runs
         + " runs)";

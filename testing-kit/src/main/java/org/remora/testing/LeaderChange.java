@@ -16,7 +16,7 @@ public record LeaderChange(long nanos, int leader) {
   public LeaderChange {
     if (nanos < 0 || leader < 0) {
       throw new IllegalArgumentException(
-          "a leader change must not have a negative time or a negative process number");
+          "the time of a leader change and the number of its new leader must not be negative");
     }
   }
 }

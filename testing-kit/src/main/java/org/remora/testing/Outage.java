@@ -66,9 +66,9 @@ public final class Outage {
     checkPeriod(since, until);
     if (since < 12 * DELAY) {
       throw new IllegalArgumentException(
-          "memoryEmptiedWhileOthersLag() must begin at 12000 ns or later, not at "
+          "the start time of memoryEmptiedWhileOthersLag() must be at least 12000 ns, not "
               + since
-              + " ns: a memory needs time to miss some writes first");
+              + " ns: before one memory is emptied, another needs time to fall behind");
     }
     return new Outage(
         Fault.MemoryRebirth.class,

@@ -110,7 +110,8 @@ public record Plan(
           throw new IllegalArgumentException(
               "invalid list of leader changes: "
                   + changes
-                  + "; times must not decrease, and a leader's process number must be at most "
+                  + "; the changes must be in chronological order, and each leader's process"
+                  + " number must be at most "
                   + n);
         }
         last = change.nanos();

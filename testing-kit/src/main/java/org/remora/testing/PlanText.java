@@ -188,7 +188,7 @@ final class PlanText {
                 + word
                 + "' must begin with a process id from 1 to "
                 + n
-                + ", and no two fields with the same name may have the same id");
+                + ", and each process may appear only once per field name");
       }
       all.set(process - 1, parse.apply(word.substring(word.indexOf(':') + 1)));
     }
@@ -234,7 +234,7 @@ final class PlanText {
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
-                    "invalid field 'flights': "
+                    "invalid field 'flights' (message latencies): "
                         + name
                         + " is not the name of a latency distribution"));
   }

@@ -315,7 +315,7 @@ public final class Worlds {
    * longer one.
    */
   public Worlds unstable(long nanos) {
-    require(nanos >= 6, "the duration passed to unstable() must be at least 6 ns");
+    require(nanos >= 6, "unstable() needs a duration of at least 6 ns");
     return with(other -> other.unstableNanos = nanos);
   }
 
@@ -552,7 +552,7 @@ public final class Worlds {
       List<Fault> failures = faults.stream().filter(Worlds::isFailure).toList();
       require(
           !failures.isEmpty(),
-          "the predicate passed to tolerating() must accept every plan that has no crashes"
+          "the predicate passed to tolerating() must accept every fault plan that has no crashes"
               + " or restarts, but it rejected one");
       faults.remove(failures.get(random.nextInt(failures.size())));
     }

@@ -128,6 +128,6 @@ class OutageTest {
     assertThatThrownBy(() -> Outage.someMemoriesEmptied(0))
         .hasMessageContaining("last at least 1000 ns");
     assertThatThrownBy(() -> Outage.memoryEmptiedWhileOthersLag(0, UNTIL))
-        .hasMessageContaining("must begin at 12000 ns or later");
+        .hasMessageContaining("must be at least 12000 ns");
   }
 }

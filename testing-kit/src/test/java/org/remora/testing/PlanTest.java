@@ -175,7 +175,7 @@ class PlanTest {
     }
     assertThat(counts).containsExactly(0, 1, 2);
     assertThatThrownBy(() -> worlds.tolerating(plan -> false).draw(1))
-        .hasMessageContaining("must accept every plan that has no crashes");
+        .hasMessageContaining("must accept every fault plan that has no crashes");
   }
 
   @Test
@@ -223,7 +223,8 @@ class PlanTest {
         "n=3; a plan needs all of the fields",
         "n=3 n=3; unknown or repeated field of a plan: n=3",
         "rubbish; unknown or repeated field of a plan: rubbish",
-        "n=3 m=1 seed=1 flights=none order=in-time faults=- byzantine=-; invalid field 'flights': none",
+        "n=3 m=1 seed=1 flights=none order=in-time faults=- byzantine=-;"
+            + " invalid field 'flights' (message latencies): none",
         "n=3 m=1 seed=1 flights=uneven order=x faults=- byzantine=-;"
             + " cannot parse the scheduling choice: x",
         "n=3 m=1 seed=1 flights=uneven order=in-time faults=x byzantine=-; cannot parse the fault: x",
@@ -233,7 +234,8 @@ class PlanTest {
         "n=3 m=1 seed=1 flights=uneven order=in-time faults=- byzantine=p4:stale; from 1 to n",
         "n=3 m=1 seed=1 flights=uneven order=in-time faults=m2@0 byzantine=-; does not exist: m2@0",
         "n=3 m=1 seed=1 flights=uneven order=in-time faults=- byzantine=- lead=1:9>4; at most 3",
-        "n=3 m=1 seed=1 flights=uneven order=in-time faults=- byzantine=- lead=1:9>1,5>2; times must not decrease",
+        "n=3 m=1 seed=1 flights=uneven order=in-time faults=- byzantine=- lead=1:9>1,5>2;"
+            + " the changes must be in chronological order",
         "n=3 m=1 seed=1 flights=uneven order=in-time faults=- byzantine=- lead=4:9>1;"
             + " must begin with a process id from 1 to 3",
         "n=3 m=1 seed=1 flights=uneven order=in-time faults=- byzantine=- propose=1:a; cannot parse this part",

@@ -64,7 +64,7 @@ class ReportingTest {
         .contains(
             "\n  under  n=2 m=0 seed=",
             "\n  drawn  ",
-            "this plan is minimal: every simplification of it passes the check");
+            "this counterexample is minimal: each simplification removes the violation");
     assertThat(failures.get(0)).contains("\n  picture: " + diagram.toAbsolutePath());
     assertThat(Files.readString(diagram)).startsWith("<svg").contains("termination is broken");
   }
@@ -78,7 +78,7 @@ class ReportingTest {
         .contains(
             "\n  under  n=2 m=0 seed=",
             "order=in-time",
-            "this plan is minimal: every simplification of it passes the check");
+            "this counterexample is minimal: each simplification removes the violation");
   }
 
   @Test

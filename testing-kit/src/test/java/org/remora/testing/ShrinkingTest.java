@@ -136,7 +136,7 @@ class ShrinkingTest {
     assertThat(found.report())
         .contains(
             "agreement is broken",
-            "this plan is minimal: every simplification of it passes the check",
+            "this counterexample is minimal: each simplification removes the violation",
             "rerun  -Dremora.plan=");
   }
 
@@ -150,7 +150,7 @@ class ShrinkingTest {
                 .shrinkRunsMax(2));
     assertThat(found.minimal()).isFalse();
     assertThat(found.report())
-        .contains("this plan may not be minimal: shrinking reached its limit (");
+        .contains("this counterexample may not be minimal: shrinking reached its run limit (");
   }
 
   @Test

@@ -11,10 +11,11 @@ import java.util.Arrays;
  *
  * <p>The search uses simulated annealing to minimise |N[S]|. Each step replaces one member of S by
  * another node. In half of the steps the new node is chosen uniformly; in the others it is at most
- * two edges away from a member. The Metropolis rule accepts or rejects the step. Whenever S is a
- * witness, the search adds a node that enlarges N[S] only a little, so that the next witness is
- * larger. A bug in the search cannot produce a false result, because {@link Witness#refutes} checks
- * the witness against the edges.
+ * two edges away from a member. The Metropolis rule accepts or rejects the step.
+ *
+ * <p>Once S is a witness, the search records it. It then adds to S a node that enlarges N[S] only a
+ * little, and continues with this larger set. A bug in the search cannot produce a false result,
+ * because the witness is checked against the graph's edges ({@link Witness#refutes}).
  */
 final class AdversarySearch {
   private static final double HOT = 2;

@@ -13,8 +13,10 @@ import java.util.concurrent.CompletionException;
  *
  * @param tolerance the tightest known lower and upper bounds
  * @param certificates the lower bound from each proof method that was tried
- * @param witness a set of surviving nodes that, together with their neighbours, are not a majority
- * @param split a pair of groups of nodes that share no memory. Such a pair gives an upper bound
+ * @param witness a set of surviving nodes that, together with their neighbours, are not a majority.
+ *     Consensus stops if only these nodes survive
+ * @param split two groups of nodes such that no memory is accessible to both groups. Such a pair
+ *     gives an upper bound
  *     that holds for every consensus algorithm
  * @param spectrum bounds on the eigenvalues of the graph's Laplacian
  */

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The devices and cables that a graph file lists. Unlike a plain graph, this record keeps ports,
  * device roles, racks and parallel cables, if the file has them. {@link #read} returns these
- * details in the same form for every file format except JSON plans, so callers need not know the
- * format.
+ * details in the same form for every file format, so callers need not know the format. It also
+ * accepts a plan that the planner has saved as JSON. From such a file it takes only the nodes,
+ * their zones and the links.
  *
  * <p>A cable joins two different devices and has no direction. Its two ends are stored in the order
  * in which the file names them. This record is immutable; its memory use grows with the size of the
@@ -152,9 +153,7 @@ public record Cabling(List<Node> nodes, List<Cable> cables, List<String> notes) 
     long merged = count - graph.edges();
     if (merged > 0) {
       all.add(
-          merged
-              + (merged == 1 ? " cable duplicates" : " cables duplicate")
-              + " another cable: cables between the same two nodes count as one link");
+          "cables between the same two nodes count as one link (duplicate cables: " + merged + ")");
     }
     List<String> labels = new ArrayList<>(nodes.size());
     List<String> zones = new ArrayList<>();
@@ -169,7 +168,8 @@ public record Cabling(List<Node> nodes, List<Cable> cables, List<String> notes) 
       }
     }
     if (without != null && !zones.isEmpty()) {
-      throw new BadGraphException("node " + without + " has no zone, but other nodes have one");
+      throw new BadGraphException(
+          "node " + without + " has no zone, but others do: give a zone to every node or to none");
     }
     return new GraphFiles.GraphFile(
         labels, graph, zones.isEmpty() ? null : Zones.of(zones), null, all);

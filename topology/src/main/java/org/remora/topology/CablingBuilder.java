@@ -205,9 +205,9 @@ final class CablingBuilder {
     }
     if (loops > 0) {
       notes.add(
-          loops
-              + (loops == 1 ? " cable leads" : " cables lead")
-              + " from a node to itself: such cables are ignored");
+          loops == 1
+              ? "ignored 1 cable that connects a node to itself"
+              : "ignored " + loops + " cables that connect a node to itself");
     }
     if (cleaned > 0) {
       notes.add(
@@ -217,11 +217,11 @@ final class CablingBuilder {
     }
     if (alike > 0) {
       notes.add(
-          alike
-              + (alike == 1 ? " name differs" : " names differ")
-              + " from another name only in letter case or dashes, such as "
+          "names that differ only in letter case or dashes are treated as different names (found "
+              + alike
+              + ", such as "
               + alikeExample
-              + ": they are treated as different names");
+              + ")");
     }
     List<Cabling.Node> nodes = new ArrayList<>(labels.size());
     for (String name : labels) {

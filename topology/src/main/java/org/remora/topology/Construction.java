@@ -62,8 +62,11 @@ public sealed interface Construction {
       }
       if (!choices.isEmpty() && choices.size() != permutations + matchings) {
         throw new BadGraphException(
-            "in the construction of a random graph, the list 'choices' must either be empty or"
-                + " have one entry for each permutation and each matching");
+            "the list 'choices' in the plan's 'construction' has "
+                + choices.size()
+                + " entries, but must be empty or have "
+                + (permutations + matchings)
+                + ", the sum of the fields 'permutations' and 'matchings'");
       }
     }
 
@@ -71,9 +74,9 @@ public sealed interface Construction {
     public String name() {
       return "random graph (links from "
           + permutations
-          + " permutations, "
+          + " permutations and "
           + matchings
-          + " matchings, seed "
+          + " matchings; seed "
           + seed.hex()
           + ")";
     }

@@ -14,7 +14,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Reads and writes graphs as CSV: a table with a row for each cable. A row with only one node name
+ * Reads and writes graphs as CSV: a table with a row for each link (cable). A row with only one
+ * node name
  * declares a node without links.
  */
 final class CsvGraph {
@@ -81,10 +82,9 @@ final class CsvGraph {
     }
     if (!alone.isEmpty()) {
       cabling.note(
-          alone.size()
-              + (alone.size() == 1
-                  ? " node has no cable: "
-                  : " nodes have no cable; one of them is ")
+          (alone.size() == 1
+                  ? "1 node has no cable: "
+                  : "found " + alone.size() + " nodes without a cable, for example node ")
               + cabling.name(alone.iterator().next()));
     }
     Cabling read = cabling.build();

@@ -75,7 +75,7 @@ final class DotGraph {
     }
     statements(new Scope(null));
     if (token.kind() != Kind.END) {
-      throw error("a second graph begins: each graph needs a file of its own");
+      throw error("the file has more than one graph: put each graph in its own file");
     }
     if (besideLine > 0) {
       cabling.note(

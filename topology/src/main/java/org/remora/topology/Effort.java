@@ -11,9 +11,9 @@ import java.util.function.Consumer;
  *     the computation
  * @param attackSteps the number of steps in the heuristic search for crashes that stop consensus; 0
  *     derives the number from the graph's size
- * @param weightsNodesMax one proof of crash tolerance gives each edge a weight, and proves more if
- *     the weights are well chosen. The planner optimises the weights for graphs of up to this many
- *     nodes
+ * @param weightsNodesMax the planner optimises edge weights for graphs of up to this many nodes.
+ *     One of the proof methods uses these weights; good weights let it prove a higher crash
+ *     tolerance
  * @param listener gets one line for each stage of the work; may be called from two threads
  */
 public record Effort(

@@ -144,10 +144,7 @@ final class GmlGraph {
     }
     if (!groups.isEmpty()) {
       cabling.note(
-          groups.size()
-              + (groups.size() == 1
-                  ? " node is ignored because it only groups other nodes"
-                  : " nodes are ignored because they only group other nodes"));
+          "group nodes, which only contain other nodes, are ignored (found " + groups.size() + ")");
     }
     for (Entry edge : graph.all("edge")) {
       int[] ends = new int[2];

@@ -143,7 +143,7 @@ final class GraphMlGraph {
 
   private void graph() {
     if (open.isEmpty() && ++graphs > 1) {
-      throw error("a second graph begins: each graph needs a file of its own");
+      throw error("the file has more than one graph: put each graph in its own file");
     }
     if (!open.isEmpty()) {
       open.element().isGroup = true;
@@ -236,10 +236,7 @@ final class GraphMlGraph {
     }
     if (groups > 0) {
       cabling.note(
-          groups
-              + (groups == 1
-                  ? " node is ignored because it only groups other nodes"
-                  : " nodes are ignored because they only group other nodes"));
+          "group nodes, which only contain other nodes, are ignored (found " + groups + ")");
     }
     for (Open edge : edges) {
       int a = end(cabling, names, edge, edge.source);

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * Draws the graph of a {@link Plan} as SVG, and marks the smallest known set of crashes that stops
  * consensus. The nodes are placed on a circle, grouped by zone (such as a rack).
  *
- * <p>The surviving nodes are drawn as squares; all other nodes crash. Consensus stops because the
+ * <p>Nodes that survive these crashes are drawn as squares; crashed nodes have other shapes.
+ * Consensus stops because the
  * survivors and their neighbours together are not a majority. If the plan has no zones, the nodes
  * are grouped by kind: survivors, crashed neighbours of survivors, and other crashed nodes. These
  * kinds of nodes differ in shape as well as in colour. The colours (Okabe and Ito's palette) stay
@@ -326,7 +327,7 @@ public final class GraphPicture {
     double y = 2 * center + font;
     text("text", title(), "x", font, "y", y, "font-size", 1.3 * font, "font-weight", "bold");
     if (stuck > 0) {
-      entry(1, true, true, "surviving nodes, which cannot reach consensus: " + stuck);
+      entry(1, true, true, "surviving nodes: " + stuck + " (they cannot reach consensus)");
       entry(2, false, true, "crashed nodes with a surviving neighbour: " + (read - stuck));
       entry(
           3,
@@ -335,7 +336,7 @@ public final class GraphPicture {
           "crashed nodes with no surviving neighbour: "
               + (n - read)
               + " (at least half of all nodes)");
-      line(4, SURVIVOR, "", "link of a surviving node");
+      line(4, SURVIVOR, "", "link from a surviving node to a neighbour");
     }
     int hidden = 0;
     EdgeList edges = plan.graph().edgeList();
@@ -344,7 +345,7 @@ public final class GraphPicture {
     }
     line(5, LINK, "", drawsAll() ? "other link" : "other links (not drawn): " + hidden);
     if (reinforcement != null) {
-      String more = "add these links, and any " + reinforcement.tolerance() + " nodes may crash";
+      String more = "add these links to tolerate any " + reinforcement.tolerance() + " crashes";
       line(6, ADDED, "9 5", more);
     }
   }

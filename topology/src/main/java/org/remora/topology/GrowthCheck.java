@@ -1,27 +1,36 @@
 package org.remora.topology;
 
 /**
- * Bounds the eigenvalues of a large n×n Laplacian L. The method repeatedly multiplies three random
- * vectors by a matrix derived from L, and checks that their norms stay small. The idea: if an
- * eigenvalue lay outside the estimated bounds, the norms would almost certainly grow exponentially.
+ * Finds an interval that contains the eigenvalues of a large n×n graph Laplacian L, with a tiny
+ * probability of error. The eigenvalue 0 of the constant vector is left out.
  *
- * <p>Let c be the centre and w the half-width of an estimated interval of the eigenvalues. Let I be
- * the identity, J the matrix of ones, and M = L + (c/n)·J. M has the same eigenvalues as L, except
- * that the constant vector has the eigenvalue c instead of 0. Let B = (M − c·I)/w. From a Gaussian
- * random vector x_0, the method computes x_j = T_j(B)·x_0 for j = 1..k, using the recurrence of the
- * Chebyshev polynomials T_j.
+ * <p>The method first estimates the interval. It then repeatedly multiplies three random vectors by
+ * a matrix derived from L. If an eigenvalue lay well outside the estimate, the norms of these
+ * vectors would almost certainly grow exponentially. So the observed norms show by how much the
+ * estimate must be widened.
  *
- * <p>Suppose that an eigenvalue of M is at least w·cosh φ away from c, for some φ &gt; 0. Let v be
- * its unit eigenvector. Then |v·x_k| ≥ cosh(kφ)·|v·x_0|. For a small threshold s, the probability
- * of |v·x_0| &lt; s is below p = s·√(2/π). The three start vectors are independent, so the
- * probability that |v·x_0| &lt; s for all three is below p³. So if all three |x_k| are below
- * cosh(kφ)·(s − E), where E allows for rounding, the method concludes that no such eigenvalue
- * exists. It errs with a probability below p³.
+ * <p><b>The computation.</b> Let c be the centre and w the half-width of the estimated interval.
+ * Let I be the identity, J the matrix of ones, and M = L + (c/n)·J. M has the same eigenvalues as
+ * L, except that the constant vector has the eigenvalue c instead of 0. Let B = (M − c·I)/w, which
+ * maps the estimated interval to [−1, 1]. From a Gaussian random vector x_0, the method computes
+ * x_j = T_j(B)·x_0 for j = 1..k, using the recurrence of the Chebyshev polynomials T_j.
  *
- * <p>E is computed as follows. Let η_j bound the norm of the rounding error in step j. Later steps
- * multiply this error by U_{k−j}(B), a Chebyshev polynomial of the second kind. Along v, this
- * factor divided by cosh(kφ) is at most e^{−(j−1)φ}/sinh φ. So E is the sum of η_j·e^{−(j−1)φ}/sinh
- * φ over all steps. Unlike the usual bound for Lanczos' method (Kuczyński and Woźniakowski 1992),
+ * <p><b>The test.</b> Let s be a small threshold, and let E be a bound on the effect of rounding,
+ * as computed below. For some φ &gt; 0, the test passes if the norm ‖x_k‖ is below cosh(kφ)·(s − E)
+ * for all three start vectors. The method then concludes that every eigenvalue of M is less than
+ * w·cosh φ away from c.
+ *
+ * <p>Claim: the method errs with a probability below p³, where p = s·√(2/π). For the proof, suppose
+ * that an eigenvalue is at least w·cosh φ away from c. Let v be its unit eigenvector. Without
+ * rounding, ‖x_k‖ ≥ |v·x_k| ≥ cosh(kφ)·|v·x_0|. So the test can pass only if |v·x_0| &lt; s for all
+ * three start vectors. For one vector, this has a probability below p. The vectors are independent,
+ * so for all three it has a probability below p³.
+ *
+ * <p><b>Rounding.</b> Let η_j bound the norm of the rounding error in step j. Later steps multiply
+ * this error by the matrix U_{k−j}(B), where U is a Chebyshev polynomial of the second kind. That
+ * matrix scales the error's component along v by at most cosh(kφ)·e^{−(j−1)φ}/sinh φ. So E is the
+ * sum of η_j·e^{−(j−1)φ}/sinh φ over all steps. Unlike the usual bound for Lanczos' method
+ * (Kuczyński and Woźniakowski 1992),
  * this bound holds in floating-point arithmetic. Proof: docs/TOPOLOGY.md.
  *
  * <p>The random numbers must be independent of the graph.

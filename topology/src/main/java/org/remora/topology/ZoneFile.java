@@ -73,7 +73,8 @@ public final class ZoneFile {
       }
     }
     if (without != null && !zones.isEmpty()) {
-      throw new BadGraphException("node " + without + " has no zone, but other nodes have one");
+      throw new BadGraphException(
+          "node " + without + " has no zone, but others do: give a zone to every node or to none");
     }
   }
 

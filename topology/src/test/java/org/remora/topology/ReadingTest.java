@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Graph files as people, spreadsheets and other tools write them. */
 class ReadingTest {
   private static final String PARALLEL =
-      "1 cable duplicates another cable: cables between the same two nodes count as one link";
+      "cables between the same two nodes count as one link (duplicate cables: 1)";
 
   @TempDir private Path folder;
 
@@ -122,7 +122,8 @@ class ReadingTest {
         ;;;
         Total:;2;;
         """;
-    assertThat(refusal("a.csv", table)).isEqualTo("node b has no zone, but other nodes have one");
+    assertThat(refusal("a.csv", table))
+        .isEqualTo("node b has no zone, but others do: give a zone to every node or to none");
     table = table.replace("Rack A", "Length").replace("Total:;2;;", ";;Total:;2");
     assertThat(links("a.csv", table)).isEqualTo("a-b a-c");
     assertThat(notes("a.csv", table))
@@ -187,7 +188,7 @@ class ReadingTest {
   void aCableFromANodeToItselfIsNoLink() throws IOException {
     assertThat(links("a.dot", "graph { a -- b; b -- b }")).isEqualTo("a-b");
     assertThat(notes("a.dot", "graph { a -- b; b -- b }"))
-        .containsExactly("1 cable leads from a node to itself: such cables are ignored");
+        .containsExactly("ignored 1 cable that connects a node to itself");
     assertThat(refusal("a.dot", "graph { b -- b }"))
         .isEqualTo("line 1: node b is linked to itself");
     assertThat(refusal("a.csv", "node_a,node_b\na,b\nb,b\n"))
@@ -211,7 +212,7 @@ class ReadingTest {
     assertThat(ZoneFile.read(file("z.csv", "node,zone\na,\nb,\n")).notes())
         .containsExactly("the column for zones is empty");
     assertThat(zoneRefusal("node,zone\na,1\nb,\n"))
-        .endsWith("node b has no zone, but other nodes have one");
+        .endsWith("node b has no zone, but others do: give a zone to every node or to none");
     assertThat(zoneRefusal("node,zone\na,Rack 1\nb,rack 1\n")).contains("line 3: zone 'rack 1'");
     assertThat(zoneRefusal("node,degree\na,some\n"))
         .endsWith("line 2: a degree must be a whole number, not 'some'");
@@ -245,8 +246,8 @@ class ReadingTest {
     assertThat(refusal("a.csv", racks.replace("\u00a0A", " a"))).contains("zone 'rack a'");
     assertThat(notes("a.dot", "graph { A -- a }"))
         .containsExactly(
-            "1 name differs from another name only in letter case or dashes, such as A and a:"
-                + " they are treated as different names");
+            "names that differ only in letter case or dashes are treated as different names"
+                + " (found 1, such as A and a)");
     assertThat(refusal("a.dot", "graph { \"r A\" -- b; \"r\u00a0A\" -- c }"))
         .contains("differ only in spaces or invisible characters");
   }
@@ -291,7 +292,7 @@ class ReadingTest {
           digraph { a -- b }              | line 1: a digraph must use -> for edges, not --
           graph { a -- b = c }            | line 1: expected a name, not =
           graph { a -- b                  | line 1: expected a name, not the end of the file
-          graph { a -- b } graph { }      | line 1: a second graph begins
+          graph { a -- b } graph { }      | line 1: the file has more than one graph
           graph { a -- "b }               | line 1: a quote is not closed
           a -- b                          | line 1: expected graph or digraph, not a
           """)
@@ -341,7 +342,7 @@ class ReadingTest {
     assertThat(trunk.portB()).isEqualTo("swp9");
     assertThat(trunk.gigabits()).hasValue(100);
     assertThat(cabling.toGraph().notes())
-        .anyMatch(note -> note.startsWith("3 cables duplicate another cable"));
+        .anyMatch(note -> note.endsWith("count as one link (duplicate cables: 3)"));
   }
 
   /** Written by networkx 3.6, {@code dot -Tdot}, and in the way of yEd. */
@@ -415,7 +416,7 @@ class ReadingTest {
     GraphFiles.GraphFile read = GraphFiles.read(file);
     assertThat(read.zones()).isEqualTo(Zones.of(List.of("r1", "r2", "r1")));
     assertThat(read.notes())
-        .containsExactly("1 node is ignored because it only groups other nodes");
+        .containsExactly("group nodes, which only contain other nodes, are ignored (found 1)");
     assertThat(Cabling.read(file).cables().get(1).portB()).isEqualTo("p");
   }
 
@@ -442,7 +443,7 @@ class ReadingTest {
     assertThat(refusal("a.graphml", graphml(nodes + "<edge source='a' target='g'/></graph>")))
         .isEqualTo("line 1: an edge must not end at g, which is a group of nodes");
     assertThat(refusal("a.graphml", graphml("<graph/><graph/>")))
-        .startsWith("line 1: a second graph begins");
+        .startsWith("line 1: the file has more than one graph");
     assertThat(refusal("a.graphml", graphml(""))).isEqualTo("the file has no <graph>");
   }
 

@@ -88,7 +88,9 @@ final class MemoryCommandTest {
             .failsWithin(30, TimeUnit.SECONDS)
             .withThrowableThat()
             .withMessageContaining(
-                "defined already with other settings; it was first defined as " + region.name());
+                "defined already, and the new definition has other settings;"
+                    + " the region was first defined as "
+                    + region.name());
         assertThat(process.defineAt(1, region)).succeedsWithin(30, TimeUnit.SECONDS);
       }
     }

@@ -89,14 +89,19 @@ class PlanCommandTest {
     Files.writeString(folder.resolve("cables.csv"), "Source;Target;Remark\na;b;x\nb;a;\nb;c;\n");
     Files.writeString(folder.resolve("racks.csv"), "Rack;Host\nr1;a\nr2;b\nr3;c\nTotal;3\n");
     String[] notes = {
-      "cables.csv: columns not used: remark", "cables.csv: 1 cable duplicates another cable"
+      "cables.csv: columns not used: remark",
+      "cables.csv: cables between the same two nodes count as one link (duplicate cables: 1)"
     };
     assertThat(
             remora("plan", "--graph", file("cables.csv"), "--zones", file("racks.csv"), "--json"))
         .isZero();
     assertThat(err)
         .hasLineCount(2)
-        .contains("note: " + notes[0] + "; 1 cable duplicates", "racks.csv: ");
+        .contains(
+            "note: "
+                + notes[0]
+                + "; cables between the same two nodes count as one link (duplicate cables: 1)",
+            "racks.csv: ");
     assertThat(out).contains("\"edges\":2,", "\"notes\":[\"" + notes[0] + "\",\"" + notes[1]);
     assertThat(remora("plan", "diff", file("cables.csv"), file("cables.csv"), "--json")).isZero();
     assertThat(out).contains("\"notes\":[\"" + notes[0]);

@@ -10,11 +10,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks liveness properties for the explorer (the model checker) by continuing an execution under
  * a fair schedule. In each round everything in flight arrives and every timer expires. No process
- * or memory crashes. Byzantine processes are silent, so all their registers read as ⊥ (no value).
- * There is one exception: they keep writing if the property was created with the method {@link
- * Property#leadsToWhatever}, and so must hold whatever they write. If a state repeats before the
- * property's goal is reached, the execution can repeat the same rounds for ever, so the property is
- * violated.
+ * or memory crashes. If a state repeats before the property's goal is reached, the execution can
+ * repeat the same rounds for ever, so the property is violated.
+ *
+ * <p>During these rounds, Byzantine processes are normally silent, so all their registers read as ⊥
+ * (no value). But a property that was created with {@link Property#leadsToWhatever} must be true no
+ * matter what the Byzantine processes write. For such a property they keep writing.
  */
 final class Continuation {
   private static final int ROUNDS_MAX = 10_000;

@@ -5,16 +5,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Caches what a process can receive next, so that the explorer (the model checker) computes that
- * only once. Each cache belongs to one local state of one process. The cached value is either the
- * possible sequences of answers and messages, or the possible results of a read from a majority of
- * the memories.
+ * only once. A process receives messages from other processes, and answers to the requests that it
+ * has sent to memories.
+ *
+ * <p>Each local state of a process has two of these caches. One holds the sequences in which
+ * answers and messages can arrive. The other holds the possible results of a read that waits for
+ * the answers of a majority of the memories.
  *
  * <p>The key is an {@code int} array that describes what is in flight. It has two numbers for each
  * pending request of the process, and for each answer or message on its way to the process. The
  * first number identifies that item. For a request, the second number identifies the answers that
  * the addressed memory could give now. For an answer or a message, the second number is a constant.
  *
- * <p>Look-ups take no lock, as in {@link Memo}.
+ * <p>Thread-safe. Look-ups take no lock.
  */
 final class Deliveries<T> {
   private volatile AtomicReferenceArray<@Nullable Entry<T>> table = new AtomicReferenceArray<>(4);

@@ -10,15 +10,18 @@ import org.remora.memory.RegionTable;
 
 /**
  * A model checker that explores every execution of a small system of processes and memories (a
- * world). It tries all orders in which requests take effect at memories, answers and messages
- * arrive, timers expire, processes crash in the middle of a step, and memories crash. The world is
- * asynchronous: every event may be delayed for ever.
+ * world). It tries all orders of these events: a request takes effect at a memory, an answer or a
+ * message arrives, or a timer expires. The world is asynchronous: every event may be delayed for
+ * ever.
  *
  * <p>The processes run the production code. If several executions differ only in the order of
  * events that commute, only one of these executions is explored. The comment of {@link World} says
- * which one, and proves that no outcome is missed. Crash events are optional, and off by default.
- * The search still covers the outcomes of all crashes, because others cannot tell a crash from an
- * endless delay. {@code World} and {@code LazyOrders} give the full argument. An {@link Adversary}
+ * which one, and proves that no outcome is missed.
+ *
+ * <p>Optionally, crashes are events too: a memory crashes, or a process crashes in the middle of a
+ * step. Without this option the search still covers the outcomes of all crashes, because the
+ * surviving processes cannot tell a crash from an endless delay. {@code World} and {@code
+ * LazyOrders} give the full argument. An {@link Adversary}
  * describes what Byzantine processes may do.
  *
  * <p>If the search visits all states, its verdict does not depend on the number of worker threads.
@@ -383,8 +386,8 @@ public final class Explorer {
             || processCrashesMax + memoryCrashesMax > 0
             || readsMajorities)) {
       throw new IllegalStateException(
-          "the model checker cannot explore a restart if any of these is also set:"
-              + " an adversary, crash events, readsMajorities()");
+          "the model checker cannot combine restarts() or replaces() with adversary(),"
+              + " crashesMax() or readsMajorities()");
     }
     Interner<InFlight> inFlight = new Interner<>();
     Runs runs = staysActive ? new Runs(restarting, processes + 1, fenced) : new Runs(0, 0, fenced);

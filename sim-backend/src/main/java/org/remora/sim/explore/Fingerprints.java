@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /**
  * The set of states that the explorer (the model checker) has seen so far, each as a fingerprint of
  * 64 bits. Two states with the same fingerprint count as one. For n states, the expected number of
- * such collisions is n²/2⁶⁵. That is one collision in 4,000 explorations of 10⁸ states each.
+ * such collisions is n²/2⁶⁵. With 10⁸ states, about one exploration in 4,000 has a collision.
  *
  * <p>Thread-safe: the table is split into parts by the first bits of the fingerprint, and each part
  * has its own lock.

@@ -105,11 +105,11 @@ final class Heedless {
       ProcessAutomaton.Node node = automaton.node(next.node);
       if (!holds(next.process, node, next.read)) {
         throw new IllegalStateException(
-            "the search is invalid: the model checker assumed that process "
+            "the result of the search is invalid: process "
                 + next.process
-                + " would never use the answer to a read, but the process uses it later; the"
-                + " checker assumes this only if a process's timers may expire without limit,"
-                + " so set a limit with Explorer.expiriesMax()");
+                + " uses the answer to a read that an optimisation had treated as unused."
+                + " To turn that optimisation off, limit the number of timer expiries with"
+                + " Explorer.expiriesMax()");
       }
       for (int input : node.steps().keys()) {
         ProcessAutomaton.Step step = automaton.step(node, input);

@@ -14,18 +14,19 @@ import java.util.List;
  * The first answer alone causes nothing that others can see. So the search creates no state for it.
  * One step contains two reads, the arrivals of their answers, and the sending of the message.
  *
- * <p><b>Terms.</b> An <em>effect</em> is the execution of a request at a memory. An
- * <em>arrival</em> is the receipt of an answer or message by a process. So a memory operation has
- * two events: first its effect, and later the arrival of its answer. An arrival is <em>silent</em>
+ * <p><b>Kinds of events.</b> A memory operation consists of two events. First the memory executes
+ * the request: this is the operation's <em>effect</em>. Later the process receives the answer: this
+ * is an <em>arrival</em>. The receipt of a message is an arrival too. An arrival is <em>silent</em>
  * if the process sends nothing and decides nothing in response. In the example, the arrival of the
  * first answer is silent.
  *
- * <p>The significant events are called <em>anchors</em>. There are three kinds: an effect that may
- * change a memory, an arrival that is not silent, and the expiry of a timer. Every other event is a
- * silent arrival or the effect of a read.
+ * <p>Silent arrivals and the effects of reads are not significant. All other events are
+ * significant: an effect that may change a memory, an arrival that is not silent, and the expiry of
+ * a timer.
  *
- * <p><b>Why nothing is missed.</b> Take any execution. Move each of the following events towards
- * the end, as long as it commutes with the next event:
+ * <p><b>Why nothing is missed.</b> The claim is that every execution can be reordered into steps of
+ * the search, without a change in its decisions. Take any execution. Postpone each of the following
+ * events, by swapping it with the next event for as long as the two commute:
  *
  * <ul>
  *   <li>A silent arrival commutes with all events outside its own process. It stops before an event
@@ -33,26 +34,29 @@ import java.util.List;
  *       if the two events do not commute, or if the arrival would not be silent after the swap.
  *   <li>The effect of a read moves until the next event is the arrival of its answer, or an effect
  *       at its memory that it does not commute with. The read itself changes nothing.
- *   <li>An effect that may change a memory moves in the same way, although it is an anchor. It
- *       stops directly before the arrival of its answer, or at a point where another pending
- *       request at its memory does not commute with it.
- *   <li>An event that moves to the end is noticed by nobody and may be left out.
- *   <li>If consecutive silent arrivals commute, it is enough to try them in one order.
+ *   <li>An effect that may change a memory, such as a write, is postponed too. It stops directly
+ *       before the arrival of its answer, or at a point where another pending request at its memory
+ *       does not commute with it.
  * </ul>
  *
- * <p>{@link Traits#areIndependent} tells which effects commute whatever the memory contains: for
- * example effects at different registers, unless one of them changes a permission.
+ * <p>If an event reaches the end of the execution, nobody notices it, so it may be left out. If
+ * consecutive silent arrivals commute, it is enough to try them in one order. The method {@link
+ * Traits#areIndependent} tells which effects commute whatever the memory contains: for example
+ * effects at different registers, unless one of them changes a permission.
  *
- * <p>After these moves, consider the execution up to and including its first anchor. That prefix
+ * <p>After these moves, consider the execution up to and including its first significant event.
+ * That prefix
  * has one of two forms:
  *
  * <ul>
- *   <li>The anchor is an effect. Only effects of reads precede it. These reads are at the same
- *       memory and do not commute with the anchor. The answers to these reads arrive later. Such a
+ *   <li>The significant event is an effect. Only effects of reads precede it. These reads are at
+ *       the same memory and do not commute with that effect. The answers to these reads arrive
+ *       later. Such a
  *       prefix is called an <em>early effect</em>, because the effect cannot be postponed to just
  *       before the arrival of its answer. See {@link #early}.
- *   <li>The anchor is an event of a process. Only silent arrivals at that process precede it, none
- *       of which can be moved after the anchor. The arrival of an answer includes the effect that
+ *   <li>The significant event is an arrival or a timer expiry at some process. Only silent arrivals
+ *       at that process precede it, and none of them can be postponed past it. The arrival of an
+ *       answer includes the effect that
  *       produces the answer, unless that effect has already happened. Such a prefix is called a
  *       <em>delivery</em>. See {@link Delivery}.
  * </ul>
@@ -62,13 +66,16 @@ import java.util.List;
  * execution with another order of effects is found too, as an early effect followed by a delivery.
  *
  * <p>The same argument applies to the rest of the execution after this step. So, by induction, the
- * search finds every decision of every execution. It also reaches every content of a memory that
- * has a visible consequence. A consequence is visible if it is a decision, an answer whose arrival
- * is not silent, or a request to that memory whose result would have been different with the
- * previous content.
+ * search finds every decision of every execution.
  *
- * <p><b>Further savings.</b> With majority reads ({@link Explorer#readsMajorities}), the search
- * need not try the effect of a read as a separate, earlier event. It chooses the read's result when
+ * <p>The search also reaches every memory state that matters. A memory state matters if it leads to
+ * a decision, or to an answer whose arrival is not silent. It also matters if a request to that
+ * memory would have had a different result in the previous state.
+ *
+ * <p><b>Further savings.</b> In a <em>majority read</em>, a process sends a read to several
+ * memories and waits until a majority of the memories has answered. If {@link
+ * Explorer#readsMajorities} is set, the search need not try the effect of such a read as a
+ * separate, earlier event. It chooses the read's result when
  * the answer arrives. To allow that, {@link PastAnswers} remembers the results that the read would
  * have had at earlier times. {@link MajorityReads} leaves out most of the orders in which the
  * answers to such reads can arrive.

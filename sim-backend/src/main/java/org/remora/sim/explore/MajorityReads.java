@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Such a majority read consists of the read requests that are in flight to the individual
  * memories for the same range of registers. The code refers to these requests as <em>parts</em>.
  *
+ * <p>The reduction is valid for three reasons:
+ *
  * <ul>
  *   <li>Until the process has enough answers to continue, it merely stores them, and they influence
  *       nothing. The explorer can therefore postpone these answers past all unrelated answers,
@@ -34,8 +36,9 @@ import org.jspecify.annotations.Nullable;
  *       x).
  * </ul>
  *
- * <p>As a result, the explorer needs only the process states that a majority read can lead to.
- * These states are computed once for each starting state and each combination of possible answers.
+ * <p>As a result, the explorer needs only the possible states of the process after the whole read,
+ * and not those between two answers. These final states are computed once for each starting state
+ * and each combination of possible answers.
  */
 final class MajorityReads {
   private final World world;

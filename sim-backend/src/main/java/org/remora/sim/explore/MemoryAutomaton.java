@@ -27,8 +27,9 @@ import org.remora.memory.Value;
  * <p><b>The adversary's writes.</b> The adversary stands for all Byzantine processes. A register is
  * <em>wild</em> while the adversary may write it. A write of the adversary commutes with every
  * event except a read of the register and a change of the region's permission at this memory. So
- * each such write can be moved to just before the next such event. Then only the last write to each
- * register matters. If no such event follows a write, nobody sees that write.
+ * each write of the adversary can be delayed until just before the next read or permission change.
+ * Then only the last write to each register matters. If neither a read nor a permission change
+ * follows a write, nobody sees that write.
  *
  * <p>So the adversary writes at two moments only. Just before a read, it writes the values that
  * this read sees. Just before it loses its write permission for the region, it writes the values

@@ -13,11 +13,12 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
 /**
- * Models a process as an automaton for the explorer (the model checker). In each state (a node), an
- * input leads to the next node and emits requests and messages.
+ * Models a process as an automaton for the explorer (the model checker). In each state, an input
+ * leads to the next state and emits requests and messages. The class {@code Node} represents a
+ * state.
  *
  * <p>Each step is computed once. To compute a step, a fresh copy of the process replays all inputs
- * that led to the node, and then receives the new input.
+ * that led to the current state, and then receives the new input.
  */
 final class ProcessAutomaton {
   /** The input that starts the process. Inputs from 0 on are numbers of things in flight. */

@@ -238,7 +238,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
     }
     if (decisionsMax == 1 && run > 0 && decision != null && !decision.equals(value)) {
       throw new IllegalStateException(
-          "the process decided " + decision + ", was started again, and decided " + value);
+          "the process decided " + decision + " before its restart, but " + value + " after it");
     }
     decision =
         earlier == null ? value : Value.of(earlier.asText() + Explorer.NEXT_RUN + value.asText());

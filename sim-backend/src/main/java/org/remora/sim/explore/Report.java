@@ -17,14 +17,14 @@ import java.util.Optional;
  *     all possible events led to states seen before. With several workers this number varies from
  *     run to run
  * @param depth the largest number of events on the path to a state
- * @param exhausted whether every state was seen: no bound on depth, states or memory cut anything
+ * @param exhausted whether every state was seen: no limit on depth, states or heap cut anything
  *     off, and no violation ended the search
  * @param violation the first violation found
  * @param neverSeen the properties that should hold in some state, but hold in none that was seen
  * @param processStates the number of different states of single processes, summed over the
  *     processes
  * @param processSteps the number of steps of processes that were computed
- * @param contents the number of different contents of a memory
+ * @param contents the number of different contents that a modelled shared memory had
  * @param nanos the duration
  * @param peakBytes the largest memory use of the JVM that was observed
  * @param tableBytes the size of the table of states

@@ -26,9 +26,9 @@ package org.remora.sim.explore;
  * @param newer the number that the explorer uses for the new run, higher than all process numbers;
  *     0 if {@code earlier} is 0
  * @param fenced whether memories and processes refuse an earlier run as described above. This
- *     setting also applies to an ordinary restart ({@link Explorer#restarts}), for which {@code
- *     earlier} and {@code newer} are 0. There it decides whether memories refuse the requests that
- *     the crashed run left in flight
+ *     setting also applies to a restart after a crash, where the two runs do not overlap ({@link
+ *     Explorer#restarts}). In that case {@code earlier} and {@code newer} are 0, and the setting
+ *     says whether memories refuse the requests that the crashed run left in flight
  */
 record Runs(int earlier, int newer, boolean fenced) {
   /** The number that programs and memories see for a run. */

@@ -15,7 +15,7 @@ import java.util.regex.Pattern;
  *   p1        process 1 starts
  *   p1>m2     a request of process 1 takes effect at memory 2
  *   m2>p1     an answer of memory 2 arrives at process 1
- *   m2~p1     like m2>p1, but the answer to a read shows an older content of memory 2
+ *   m2~p1     like m2>p1, but for a read that returns what memory 2 held at an earlier time
  *   p1>p2     a message of process 1 arrives at process 2
  *   t1        timer 0 of process 1 expires
  *   t1.1      timer 1 of process 1 expires
@@ -24,7 +24,7 @@ import java.util.regex.Pattern;
  *   p1!3      process 1 crashes in its next step, after sending 3 requests or messages
  * </pre>
  *
- * <p>If several requests, answers or messages in flight have the same token, they are sorted by
+ * <p>If a token matches several requests, answers or messages in flight, they are sorted by
  * content and numbered from 0. A suffix gives that number: {@code p1>m2.1} selects, from the
  * pending requests of process 1 to memory 2, the second in that sort order.
  */

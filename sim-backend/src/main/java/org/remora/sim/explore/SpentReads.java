@@ -12,16 +12,17 @@ import org.remora.memory.Value;
  * Reduces the work of the explorer (the model checker) by completing a read at once when the
  * process no longer needs its answer.
  *
- * <p>A process that reads at a majority of memories continues when a majority has answered. The
- * other reads are then <em>spent</em>. A spent read can still matter, because a process has only
+ * <p>A process sends a read to all memories, and continues when a majority has answered. The reads
+ * at the remaining memories are then <em>spent</em>. A spent read can still matter, because a
+ * process has only
  * one read of the same registers in flight per memory. A later read of those registers waits until
  * the spent read completes. If a third read starts meanwhile, it replaces the waiting read. By the
  * rules of {@link Explorer#readsMajorities}, which the program must obey, a spent read delays
  * nothing else.
  *
- * <p>Claim: the explorer need not try different times at which a spent read completes. For the
- * proof, take an execution in which a spent read A completes later, or never. Let B be the read
- * that waits for A. Change the execution so that A completes at once.
+ * <p>Claim: the explorer misses no outcome if every spent read completes at once. For the proof,
+ * take an execution in which a spent read A completes later, or never. Let B be the read that waits
+ * for A. Change the execution so that A completes at once. The outcome stays the same:
  *
  * <ul>
  *   <li>B is the only operation that A delayed. B is now submitted sooner, but can still take
@@ -34,6 +35,9 @@ import org.remora.memory.Value;
  *   <li>In everything else the process continues as before. So do the other processes, because a
  *       read changes nothing.
  * </ul>
+ *
+ * <p>After this change, B may be a spent read that completes late. If so, apply the same argument
+ * to B, and so on, until every spent read completes at once.
  *
  * <p>The explorer tests whether a read is spent. It gives the process an instrumented answer, and
  * detects whether the process inspects or stores that answer.

@@ -142,7 +142,7 @@ final class Traits {
   private static int place(int process, int memory) {
     if (process > PLACE || memory > PLACE) {
       throw new IllegalStateException(
-          "the explorer does not support more than " + PLACE + " processes or memories");
+          "the model checker supports at most " + PLACE + " processes or memories");
     }
     return (process << PROCESS_SHIFT) | (memory << MEMORY_SHIFT);
   }

@@ -42,9 +42,10 @@ import org.remora.memory.Value;
  *       commute. Move the effect later until an event of one of these two kinds follows it. If
  *       there is no such event, no process learns of the effect. Then drop it: the execution
  *       reaches the same decisions without it. Neither change makes another effect break the rule,
- *       so repeating this procedure ends. The memory goes through the same contents as before. If
- *       an effect was dropped, the content that it produces still occurs in other executions, in
- *       which its answer arrives.
+ *       so repeating this procedure ends. The search also still reaches every content that a memory
+ *       can have. Moving an effect does not change the sequence of its memory's contents. Dropping
+ *       an effect can remove a content from this one execution. But the search reaches that content
+ *       in another execution, in which the answer to the effect arrives.
  *   <li><b>An effect is not separated from its answer by an effect that commutes with it.</b> This
  *       rule applies only if exactly two requests, A and B, are pending at a memory, and they
  *       commute given its present content ({@link MemoryAutomaton#commute} tests this). The search
@@ -58,7 +59,8 @@ import org.remora.memory.Value;
  * sends all requests and messages of its last step, and takes no further step. The requests and
  * answers of a crashed memory stay in flight for ever. All other processes receive the same inputs
  * as before, and every decision is still made. Such an execution exists in a world without crash
- * events, because nothing there ever has to arrive. So that world contains every decision that is
+ * events, because in that world any request, answer or message may be delayed for ever. So that
+ * world contains every decision that is
  * possible with crashes of any number of processes and memories at any point. The same holds for
  * the contents of memories.
  *
@@ -67,12 +69,14 @@ import org.remora.memory.Value;
  * steps commutes with all events of other owners, so it may as well directly follow the previous
  * step. A memory may crash at any time.
  *
- * <p><b>Restarts.</b> A <em>run</em> of a process lasts from one start of that process to the next.
+ * <p><b>Restarts.</b> The arguments above also hold if a process restarts. A <em>run</em> of a
+ * process lasts from one start of that process to the next.
  * Until its restart, a process behaves like any process that may crash, so the argument above holds
  * for the old run. After the restart, operations of the old run may still be in flight, but nobody
  * waits for their answers. Once the first operation of the new run has taken effect at a memory,
  * that memory refuses the operations of the old run. So whether an old operation is refused depends
- * only on the effects at its memory. A refused operation may as well not have been submitted. The
+ * only on the effects at its memory. A refused operation changes nothing, so the outcome is the
+ * same as if the old run had never sent it. The
  * rest of the argument about the order of effects is unchanged.
  *
  * <p>The old run may also have been merely paused, and wake up after the new run has started. The
