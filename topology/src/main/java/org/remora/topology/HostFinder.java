@@ -77,8 +77,8 @@ final class HostFinder {
       finder.byPattern(pattern);
     } else if (!finder.byWords() && !finder.byNeighbours()) {
       throw new BadGraphException(
-          "cannot tell hosts from switches by their roles or names: name"
-              + " the hosts, like --hosts 'web*'");
+          "cannot tell hosts from switches by their roles or names: select the hosts"
+              + " with --hosts, for example --hosts 'web*'");
     }
     return new Found(finder.host, finder.reason);
   }
@@ -155,7 +155,8 @@ final class HostFinder {
         throw new BadGraphException(
             "cannot tell whether "
                 + doubtful
-                + " is a host or a switch: name the hosts, like --hosts 'web*'");
+                + " is a host or a switch: select the hosts with --hosts,"
+                + " for example --hosts 'web*'");
       }
       return false;
     }
@@ -166,7 +167,7 @@ final class HostFinder {
     }
     reason =
         others
-            ? "all devices except those identified as switches by name or role"
+            ? "every device is taken to be a host unless its name or role marks it as a switch"
             : byRole ? "by role" : "by name";
     return true;
   }
@@ -177,7 +178,7 @@ final class HostFinder {
     cabling.cables().forEach(cable -> edges.add(cable.a(), cable.b()));
     CompactGraph graph = CompactGraph.of(n, edges);
     int count = mark(v -> graph.degree(v) == 1);
-    reason = "the devices with only one neighbour";
+    reason = "every device with only one neighbour is taken to be a host";
     for (int v = 0; v < n; v++) {
       boolean namedHost = Boolean.TRUE.equals(kind(cabling.nodes().get(v).name()));
       if (host[v] ? host[graph.neighbour(v, 0)] : namedHost) {

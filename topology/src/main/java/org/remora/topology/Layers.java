@@ -5,17 +5,18 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The random permutations and matchings from which a planned graph is built. Each of them is called
- * a layer. A permutation π links each node i to node π(i), and a matching links each node to its
- * partner. The graph consists of the links of all layers. This class updates the layers when nodes
- * are added or removed.
+ * The random permutations and matchings from which the planner builds a random graph of
+ * shared-memory links. Each of them is called a layer. A permutation π links each node i to node
+ * π(i), and a matching links each node to its partner. The graph consists of the links of all
+ * layers. This class updates the layers when nodes are added or removed.
  *
- * <p>Changes keep the layers uniformly distributed. A new node is inserted into a permutation's
- * cycle after a uniformly random node, or forms a cycle of its own (as in the Chinese restaurant
- * process). A node is removed by joining its two neighbours in the cycle. The steps for matchings
- * are in {@link #growMatching} and {@link #shrinkMatching}. Because the distribution stays uniform,
- * the crash tolerance that {@link SeedCertificate} proves for newly generated layers also holds for
- * changed layers with the same number of nodes. Proof: docs/TOPOLOGY.md.
+ * <p>After nodes are added or removed, each layer is still a uniformly random permutation or
+ * matching. A new node is inserted into a permutation's cycle after a uniformly random node, or
+ * forms a cycle of its own (as in the Chinese restaurant process). A node is removed by joining its
+ * two neighbours in the cycle. The steps for matchings are in {@link #growMatching} and {@link
+ * #shrinkMatching}. Because the distribution stays uniform, the crash tolerance that {@link
+ * SeedCertificate} proves for newly generated layers also holds for changed layers with the same
+ * number of nodes. Proof: docs/TOPOLOGY.md.
  */
 final class Layers {
   private static final int NOBODY = -1;
@@ -231,7 +232,7 @@ final class Layers {
       }
     }
     throw new IllegalStateException(
-        "internal error: a matching of the random graph pairs up all nodes,"
-            + " although the number of nodes is odd");
+        "internal error: the number of nodes is odd, but a random matching"
+            + " leaves no node without a partner");
   }
 }

@@ -72,11 +72,9 @@ public final class Network {
     List<String> all = new ArrayList<>(cabling.notes());
     if (direct > 0) {
       all.add(
-          "ignored "
-              + direct
-              + (direct == 1
-                  ? " cable that connects two hosts directly"
-                  : " cables that connect two hosts directly"));
+          direct == 1
+              ? "ignored 1 cable that connects two hosts directly"
+              : "ignored " + direct + " cables that connect two hosts directly");
     }
     notes = List.copyOf(all);
     for (int h = 0; h < hosts.length; h++) {

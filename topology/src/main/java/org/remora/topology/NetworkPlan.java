@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param network the network
  * @param plan the links of shared memory between its hosts
- * @param outages how many devices may be lost before Hybrid Ben-Or stops
+ * @param outages how many devices (hosts or switches) may fail without stopping the consensus
+ *     algorithm, Hybrid Ben-Or
  * @param connections the plan's links, listed by host and port
  */
 public record NetworkPlan(
@@ -46,7 +47,7 @@ public record NetworkPlan(
   public static NetworkPlan of(Network network, PlanRequest request, int portMax) {
     if (!request.labels().equals(network.hosts())) {
       throw new BadGraphException(
-          "the nodes of the request must be the network's hosts, in the same order");
+          "the PlanRequest must list the network's hosts as its nodes, in the same order");
     }
     Zones zones = network.zones();
     PlanRequest zoned = zones == null ? request : request.withZones(zones);
@@ -69,8 +70,8 @@ public record NetworkPlan(
                 d,
                 new Construction.Other(
                     less.construction().name()
-                        + ", chosen because the search found no device whose failure alone"
-                        + " stops consensus"),
+                        + "; this graph was chosen because consensus survived every"
+                        + " single-device failure that was checked"),
                 zones,
                 request.queuePairs(),
                 request.seed().derive("coins"),

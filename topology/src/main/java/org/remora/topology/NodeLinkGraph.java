@@ -95,7 +95,7 @@ final class NodeLinkGraph {
     Integer node = name == null ? null : index.get(name);
     if (node == null) {
       throw new BadGraphException(
-          "link " + number + " of the list: " + which + " is an unknown node: " + name);
+          "the " + which + " of link " + number + " is not in the list of nodes: " + name);
     }
     return node;
   }

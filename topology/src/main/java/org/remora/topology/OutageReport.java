@@ -56,9 +56,10 @@ public record OutageReport(
   public String text() {
     if (!isExact) {
       return (survived == 0 ? "" : "survives the loss of any 1 of " + devices + " devices; ")
-          + tried
-          + (survived == 0 ? " single failures were checked" : " pairs of failures were checked")
-          + ", and none stops the service; the rest were not checked";
+          + (survived == 0
+              ? "the loss of a single device was checked for only " + tried + " of the devices"
+              : "the loss of two devices at once was checked for only " + tried + " of the pairs")
+          + "; the service survives each loss that was checked";
     }
     if (survived == 0) {
       return "the loss of " + fatal.get(0) + " alone stops the service";

@@ -79,19 +79,21 @@ public record Plan(
               + degree
               + " links"
               + (fewer == 1 && graph.nodes() % 2 * (degree % 2) == 1 && !isGiven()
-                  ? " (unavoidable: the number of nodes and the degree are both odd)"
+                  ? " (one node must lack a link, because the number of nodes and the degree"
+                      + " are both odd)"
                   : ""));
     } else if (graph.maxDegree() < degree) {
-      notes.add("no node needs more than " + graph.maxDegree() + " links");
+      notes.add(
+          "the plan uses at most " + graph.maxDegree() + " links per node, fewer than allowed");
     }
     if (construction instanceof Construction.RandomLayers layers) {
       notes.add(
           layers.seed().carriesCertificate()
-              ? "the proof of crash tolerance for random graphs (certificate 'seed') holds only if"
-                  + " you chose the seed at random, once: do not try several seeds and keep"
+              ? "the proof of crash tolerance for random graphs (named 'seed' in the plan) holds"
+                  + " only if the seed was chosen at random: do not try several seeds and keep"
                   + " the best"
-              : "the proof of crash tolerance for random graphs does not apply: the seed has fewer"
-                  + " than 128 bits, so it counts as picked by hand and not as random");
+              : "the proof of crash tolerance for random graphs does not apply: it needs a random"
+                  + " seed of at least 128 bits, and this seed is shorter");
     }
     if (!graph.isConnected()) {
       notes.add("the graph is not connected");
@@ -100,8 +102,8 @@ public record Plan(
       notes.add(
           "eigenvalues were not computed: computing them takes minutes for more than "
               + Assessment.SPECTRUM_NODES
-              + " nodes, and they would prove a lower crash tolerance than the proof for random"
-              + " graphs (certificate 'seed')");
+              + " nodes, and they would give a weaker bound on the crash tolerance than the proof"
+              + " for random graphs (named 'seed' in the plan)");
     }
     return notes;
   }

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Adds nodes to a {@link Plan} or removes nodes from it, while keeping most of the existing links.
  * A plan is a graph whose links say which nodes share memory, with proofs of how many crashes the
- * graph tolerates. The procedure depends on how the graph was built.
+ * graph tolerates. This class has two procedures, and chooses between them by how the graph was
+ * built.
  *
  * <p>The first procedure is for a graph that was built from random permutations and matchings of
  * the nodes. A permutation links each node to its successor in a cycle, and a matching links the
@@ -56,7 +57,7 @@ public final class PlanChange {
     Zones after = null;
     if (before != null) {
       if (zones == null || zones.size() != labels.size()) {
-        throw new BadGraphException("the plan uses zones, so each new node needs one");
+        throw new BadGraphException("the plan uses zones, so each new node must be given a zone");
       }
       List<String> each = new ArrayList<>(before.perNode());
       each.addAll(zones);

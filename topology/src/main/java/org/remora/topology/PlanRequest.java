@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * methods such as {@code withSeed} return a modified copy.
  *
  * @param labels the nodes' names, in order, all different
- * @param degree the maximum number of links, common to all nodes
+ * @param degree the maximum number of links per node; this limit applies to every node
  * @param budgets an individual maximum for each node, at most {@code degree}; empty if every node
  *     may have {@code degree} links
  * @param zones the zone (such as the rack) of each node, or null
@@ -74,7 +74,8 @@ public record PlanRequest(
     }
     if (evenSpread && (zones == null || !RackLift.fits(zones))) {
       throw new BadGraphException(
-          "to spread links evenly, there must be at least three zones, all of the same size");
+          "to spread each node's links evenly over the zones, there must be at least three"
+              + " zones, all of the same size");
     }
     if ((long) n * degree > 2L * LINKS_MAX) {
       throw new BadGraphException(

@@ -55,19 +55,19 @@ public final class PlanVerifier {
     check(
         "no node has more than " + plan.degree() + " links",
         graph.maxDegree() <= plan.degree(),
-        "the largest degree is " + graph.maxDegree());
+        "recomputed: the node with the most links has " + graph.maxDegree());
     Witness witness = plan.assessment().witness();
     check(
         tolerance.refuted() + " crashes can stop consensus",
         witness.refutes(graph) && witness.crashes(n) == tolerance.refuted(),
-        "the plan's example of crashes that stop consensus leaves "
+        "as an example of what stops consensus, the plan gives a set of crashes after which "
             + witness.size()
-            + " nodes alive");
+            + " nodes are still alive");
     Split split = plan.assessment().split();
     check(
-        "no consensus algorithm can tolerate " + tolerance.impossible() + " crashes",
+        "on this graph, no consensus algorithm can tolerate " + tolerance.impossible() + " crashes",
         split.separates(graph) && split.crashes(n) == tolerance.impossible(),
-        "the plan's evidence is two groups of "
+        "to show that so many crashes can stop every algorithm, the plan gives two groups of "
             + split.size()
             + " nodes each, with no memory accessible to both");
     int universal = UniversalBound.tolerance(n, graph.maxDegree());
@@ -122,7 +122,7 @@ public final class PlanVerifier {
     if (tolerance.exact().isPresent()
         && claimed.stream().noneMatch(c -> c.kind() == Certificate.Kind.EXACT)) {
       check(
-          "the tolerance is known exactly",
+          "the crash tolerance is exact, not only a lower bound",
           false,
           "the plan claims an exact tolerance, but has no certificate of the kind 'exact'");
     }
@@ -131,7 +131,7 @@ public final class PlanVerifier {
             .anyMatch(
                 c -> c.kind() == tolerance.certifiedBy() && c.tolerance() >= tolerance.certified());
     check(
-        "any " + tolerance.certified() + " crashes are survived",
+        "consensus survives any " + tolerance.certified() + " crashes",
         held,
         "by the certificate '" + tolerance.certifiedBy().text() + "'");
   }
@@ -145,7 +145,7 @@ public final class PlanVerifier {
     }
     if (claim.kind() == Certificate.Kind.WEIGHTED
         && plan.graph().nodes() <= DefiniteCheck.NODES_MAX) {
-      effort.listener().accept("rechecking the proof that uses edge weights");
+      effort.listener().accept("rechecking the crash tolerance that was proved with edge weights");
       recomputed = Assessment.weighted(plan.graph()).tolerance();
     }
     for (Certificate other : found) {

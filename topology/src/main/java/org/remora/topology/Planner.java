@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * tolerates. The caller limits the degree, which is the number of links per node.
  *
  * <p>If the degree is at least ⌊n/2⌋ for n nodes, the planner builds a dense graph. Depending on n
- * and the degree, that is a complete bipartite graph, or a ring with additional links, so that each
- * node has up to ⌊n/2⌋ links. This graph tolerates the crash of all nodes but one. The exception is
- * a degree of exactly ⌊n/2⌋ where n·⌊n/2⌋ is odd: one node then lacks a link, and the tolerance is
- * lower.
+ * and the degree, that is a complete bipartite graph, or a ring with additional links. In both
+ * graphs, a node has about n/2 links. The dense graph tolerates the crash of all nodes but one. The
+ * exception is a degree of exactly ⌊n/2⌋ where n·⌊n/2⌋ is odd: one node then lacks a link, and the
+ * tolerance is lower.
  *
  * <p>If the degree is smaller and there are at most 64 nodes, the planner compares candidates by
  * their exact tolerance: circulant graphs, graphs from the literature, and random graphs. For more
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * second connects pairs of zones by random matchings of their nodes.
  *
  * <p>All methods give the same result for the same arguments, and may be called from any thread.
- * They use one extra thread to search for crashes that stop consensus.
+ * They use one extra thread to search for a set of nodes whose crash would stop consensus.
  */
 public final class Planner {
   private static final int CIRCULANTS = 120;
@@ -198,7 +198,7 @@ public final class Planner {
       return new Built(
           SmallGraphs.ring(n, h / 2),
           new Construction.Other(
-              "ring in which each node is linked to the " + h + " nearest nodes"));
+              "ring in which each node is linked to the " + h / 2 + " nearest nodes on each side"));
     }
     CompactGraph ring = SmallGraphs.ring(n, (h - 1) / 2);
     // Node v and its near-antipode v + h: a matching of all but one.
@@ -322,7 +322,8 @@ public final class Planner {
     CompactGraph lifted = RackLift.of(zones, bases, new SeedStream(request.seed(), "lift"));
     return new Built(
         fill(request, lifted),
-        new Construction.Other("random node-to-node matchings between " + racks + " racks"));
+        new Construction.Other(
+            "graph that links " + racks + " racks by pairing their nodes at random"));
   }
 
   private static CompactGraph complete(int n) {

@@ -8,9 +8,9 @@ package org.remora.topology;
  * <p>The graph has q² + q + 1 nodes. The q + 1 points that are orthogonal to themselves have degree
  * q; all others have degree q + 1. If each self-orthogonal point is given a self-loop, the square
  * of the adjacency matrix is q·I + J, where I is the identity and J is the matrix of ones. So the
- * adjacency matrix has the eigenvalues q + 1 and ±√q. {@link HaemersBound} proves a crash tolerance
- * from the ratio ρ of the second largest absolute eigenvalue to the largest. Here ρ is exactly
- * √q/(q + 1).
+ * adjacency matrix has the eigenvalues q + 1 and ±√q. The ratio ρ of the second largest absolute
+ * eigenvalue to the largest is therefore exactly √q/(q + 1). {@link HaemersBound} uses ρ to prove
+ * how many crashes consensus survives when nodes share memory along the edges of this graph.
  */
 final class PolarityGraph {
   private PolarityGraph() {}

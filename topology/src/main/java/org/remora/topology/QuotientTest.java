@@ -1,9 +1,10 @@
 package org.remora.topology;
 
 /**
- * Proves that consensus survives a given number of crashes on a graph whose edges join nodes that
- * share memory. The test starts from bounds [low, high] on the graph's Laplacian eigenvalues. It
- * uses eigenvalue interlacing, and is stronger than {@link HaemersBound}.
+ * A mathematical criterion for proving that consensus survives a given number of crashes on a graph
+ * whose edges join nodes that share memory. The criterion starts from bounds [low, high] on the
+ * graph's Laplacian eigenvalues. It uses eigenvalue interlacing, and is stronger than {@link
+ * HaemersBound}.
  *
  * <p>Let S be the set of surviving nodes. Crashes stop consensus only if there is a set T of at
  * least half of the n nodes, none of which is in S or has an edge to S. Suppose that such sets
@@ -14,9 +15,9 @@ package org.remora.topology;
  * edges also gives x ≤ Δ, y ≤ Δ and xt + ys ≤ Δb, where Δ is the largest degree. If no pair (x, y)
  * satisfies all these conditions, S and T cannot exist.
  *
- * <p>For a fixed x, every condition is linear in y. The test bisects the range of x until every
+ * <p>For a fixed x, every condition is linear in y. This class bisects the range of x until every
  * interval is ruled out. An interval is ruled out if no y satisfies the conditions, even with the
- * most permissive coefficients in that interval. The test was derived for this library, and is
+ * most permissive coefficients in that interval. The criterion was derived for this library, and is
  * proved in docs/TOPOLOGY.md.
  */
 final class QuotientTest {

@@ -5,14 +5,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shared-memory links to add to a graph, so that consensus survives more crashes on it.
+ * Shared-memory links to add to a graph, so that consensus survives more crashes.
  *
  * @param links the links to add
  * @param tolerance how many crashes the graph with these links is proved to survive, no matter
  *     which nodes crash
  * @param certifiedBy the method of that proof
- * @param fewest true if the number of links is proved minimal: with fewer added links, the graph
- *     survives no more crashes than before. False if fewer links might be enough
+ * @param fewest true if it is proved that no smaller set of links raises the original graph's crash
+ *     tolerance. False if fewer links might be enough
  */
 public record Reinforcement(
     List<PlanDiff.Link> links, int tolerance, Certificate.Kind certifiedBy, boolean fewest) {

@@ -53,8 +53,8 @@ public record Seed(String hex) {
     byte[] bytes = trimmed.getBytes(StandardCharsets.UTF_8);
     if (bytes.length == 0 || bytes.length * 8 >= BITS_MIN) {
       throw new BadGraphException(
-          "a seed must be either a short text (1 to 15 bytes) or a hexadecimal number"
-              + " (an even number of digits, at least 32)");
+          "a seed must be either a short text (1 to 15 bytes) or at least 32 hexadecimal digits;"
+              + " the number of digits must be even");
     }
     return new Seed(HexFormat.of().formatHex(bytes));
   }

@@ -150,10 +150,9 @@ final class Table<H extends Table.Header> {
     List<String> notes = new ArrayList<>();
     if (above > 0) {
       notes.add(
-          above
-              + (above == 1
-                  ? " line above the header is ignored"
-                  : " lines above the header are ignored"));
+          above == 1
+              ? "1 line above the header is ignored"
+              : above + " lines above the header are ignored");
     }
     if (repeated > 0) {
       notes.add("the header is repeated " + (repeated == 1 ? "once" : repeated + " times"));

@@ -23,13 +23,15 @@ public final class TextFile {
 
   /** Kinds of files that are not text, with their first bytes and advice for the user. */
   private enum Binary {
-    ZIP("PK\u0003\u0004", "a workbook or an archive: save the table as CSV, or unpack the archive"),
-    OLD_WORKBOOK("\u00D0\u00CF\u0011\u00E0", "a workbook: save the table as CSV"),
-    GZIP("\u001F\u008B", "compressed: unpack it first"),
-    ZSTD("(\u00B5/\u00FD", "compressed: unpack it first"),
-    XZ("\u00FD7zXZ", "compressed: unpack it first"),
-    BZIP2("BZh", "compressed: unpack it first"),
-    PDF("%PDF", "a PDF: export the data as text");
+    ZIP(
+        "PK\u0003\u0004",
+        "the file is a workbook or an archive: save the table as CSV, or unpack the archive"),
+    OLD_WORKBOOK("\u00D0\u00CF\u0011\u00E0", "the file is a workbook: save the table as CSV"),
+    GZIP("\u001F\u008B", "the file is compressed: unpack it first"),
+    ZSTD("(\u00B5/\u00FD", "the file is compressed: unpack it first"),
+    XZ("\u00FD7zXZ", "the file is compressed: unpack it first"),
+    BZIP2("BZh", "the file is compressed: unpack it first"),
+    PDF("%PDF", "the file is a PDF: export the data as text");
 
     private final String start;
     private final String what;
@@ -85,7 +87,7 @@ public final class TextFile {
   private static void refuseBinary(String start) {
     for (Binary binary : Binary.values()) {
       if (start.startsWith(binary.start)) {
-        throw new BadGraphException("the file is " + binary.what);
+        throw new BadGraphException(binary.what);
       }
     }
   }
@@ -97,33 +99,36 @@ public final class TextFile {
           bytes,
           3,
           StandardCharsets.UTF_8,
-          "not valid UTF-8, although it starts with a UTF-8 byte order mark");
+          "the file is not valid UTF-8, although it starts with a UTF-8 byte order mark");
     }
     if (start.startsWith("\u00FF\u00FE")) {
       return text(
           bytes,
           2,
           StandardCharsets.UTF_16LE,
-          "not valid UTF-16, although it starts with a UTF-16 byte order mark");
+          "the file is not valid UTF-16, although it starts with a UTF-16 byte order mark");
     }
     if (start.startsWith("\u00FE\u00FF")) {
       return text(
           bytes,
           2,
           StandardCharsets.UTF_16BE,
-          "not valid UTF-16, although it starts with a UTF-16 byte order mark");
+          "the file is not valid UTF-16, although it starts with a UTF-16 byte order mark");
     }
     if (start.length() > 3 && start.charAt(0) != 0 && start.charAt(1) == 0) {
-      return text(bytes, 0, StandardCharsets.UTF_16LE, "not text");
+      return text(bytes, 0, StandardCharsets.UTF_16LE, "the file is not text");
     }
     if (start.length() > 3 && start.charAt(0) == 0 && start.charAt(1) != 0) {
-      return text(bytes, 0, StandardCharsets.UTF_16BE, "not text");
+      return text(bytes, 0, StandardCharsets.UTF_16BE, "the file is not text");
     }
     Matcher declared = DECLARED.matcher(start);
     if (declared.find()) {
       String name = declared.group(1);
       return text(
-          bytes, 0, charset(name), "not valid " + name + ", although it declares that encoding");
+          bytes,
+          0,
+          charset(name),
+          "the file declares the encoding " + name + ", but is not valid " + name);
     }
     String text = textOrNull(bytes, 0, StandardCharsets.UTF_8);
     if (text == null && isWesternEuropean(bytes)) {
@@ -147,7 +152,7 @@ public final class TextFile {
   private static String text(byte[] bytes, int from, Charset charset, String what) {
     String text = textOrNull(bytes, from, charset);
     if (text == null) {
-      throw new BadGraphException("the file is " + what);
+      throw new BadGraphException(what);
     }
     return text;
   }

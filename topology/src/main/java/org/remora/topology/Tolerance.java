@@ -3,8 +3,9 @@ package org.remora.topology;
 import java.util.OptionalInt;
 
 /**
- * The known bounds on the number of crashes that consensus survives on a graph of shared-memory
- * links. Most of them are for the algorithm Hybrid Ben-Or.
+ * The known bounds on a graph's crash tolerance. That is the number of crashes that consensus
+ * survives when processes share memory along the edges of the graph. Most of the bounds are for one
+ * consensus algorithm, Hybrid Ben-Or.
  *
  * @param certified the number of crashes that Hybrid Ben-Or is proved to survive, no matter which
  *     processes crash

@@ -46,9 +46,9 @@ class NetworkTest {
   @ParameterizedTest
   @CsvSource({
     "server1/leaf1 server2/leaf1 leaf1/spine1, server1;server2, by name",
-    "web-1/leaf1 db/leaf1 leaf1/spine1, web-1;db, all devices except those identified as"
-        + " switches by name or role",
-    "a/x b/x c/y x/y, a;b;c, the devices with only one neighbour"
+    "web-1/leaf1 db/leaf1 leaf1/spine1, web-1;db, every device is taken to be a host unless"
+        + " its name or role marks it as a switch",
+    "a/x b/x c/y x/y, a;b;c, every device with only one neighbour is taken to be a host"
   })
   void hostsAreRecognised(String cables, String hosts, String reason) {
     Network network = network(cables, null);

@@ -100,7 +100,7 @@ class PlannerTest {
   void aHandPickedSeedCertifiesNothing() {
     Plan plan = Planner.plan(PlanRequest.of(300, 8).withSeed(Seed.parse("7")));
     assertThat(plan.assessment().certificates()).noneMatch(c -> c.kind() == Certificate.Kind.SEED);
-    assertThat(plan.notes()).anyMatch(note -> note.contains("picked by hand"));
+    assertThat(plan.notes()).anyMatch(note -> note.contains("this seed is shorter"));
     assertSound(plan);
   }
 
@@ -267,7 +267,7 @@ class PlannerTest {
     assertThatThrownBy(() -> PlanRequest.of(50_000, 20_000))
         .hasMessageContaining("with 50000 nodes the degree can be at most 800");
     assertThatThrownBy(() -> PlanRequest.of(10, 4).withEvenSpread())
-        .hasMessageContaining("to spread links evenly");
+        .hasMessageContaining("to spread each node's links evenly over the zones");
   }
 
   /** A verifier must notice every lie. */

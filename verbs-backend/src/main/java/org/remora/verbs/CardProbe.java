@@ -261,7 +261,7 @@ public final class CardProbe {
                           });
                 })));
     return seen(
-        "an acknowledged write is read by other processes",
+        "an acknowledged write is visible to other processes",
         reads,
         violations,
         "a write takes " + median(took));
@@ -305,7 +305,7 @@ public final class CardProbe {
                       });
             }));
     await(all);
-    return seen("a word of 8 bytes is read as it was written", words, violations, "");
+    return seen("reads and writes of an 8-byte word are atomic", words, violations, "");
   }
 
   private void pattern(int process, Region region, int register, Runnable next) {
@@ -415,7 +415,7 @@ public final class CardProbe {
       }
     }
     return seen(
-        "no write lands after its permission was revoked",
+        "a write has no effect once the write permission is revoked",
         rounds,
         violations,
         refused

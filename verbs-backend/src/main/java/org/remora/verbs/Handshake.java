@@ -26,12 +26,13 @@ import org.remora.memory.remote.Authentication;
  * messages (its "private data"). The others are messages on the new connection.
  *
  * <p>A {@link Run} lasts from one start of a process to its end; a newer run has a larger epoch
- * number. After PROVEN, the process sends {@link Wire#OPEN}, and only then gets RDMA keys. The
- * layouts follow, with the size of each field in bytes in parentheses:
+ * number. After PROVEN, the process sends {@link Wire#OPEN}, and only then gets the remote access
+ * keys (rkeys) that it needs to read and write the memory. The layouts follow, with the size of
+ * each field in bytes in parentheses:
  *
  * <pre>
- *   HELLO      | magic (4) | process (4) | memory (4) | nonce (32) |
- *   REFUSED    | magic (4) | the host's memory (4) | number of processes that it serves (4) |
+ *   HELLO      | magic (4) | process number (4) | memory number (4) | nonce (32) |
+ *   REFUSED    | magic (4) | number of the host's memory (4) | how many processes it serves (4) |
  *   CHALLENGE  | magic (4) | incarnation: identifies this start of the memory (8) | nonce (32) |
  *   PROVE      | tag = 7 (1) | length (4) | proof |
  *   PROVEN     | tag = 8 (1) | length (4) | proof |

@@ -12,9 +12,9 @@ import org.remora.verbs.nic.SendList;
 
 /**
  * Sends and receives the control messages between a process and a memory's host, through registered
- * buffers. Each end has one mailbox, with a fixed number of receive buffers. While none of them is
- * free, further messages wait in the sender's RDMA card. So a sender cannot make a mailbox hold
- * more messages than fit into those buffers.
+ * buffers. Each end has one mailbox, with a fixed number of receive buffers. While no receive
+ * buffer is free, further messages wait in the sender's RDMA card. So a sender cannot make a
+ * mailbox hold more messages than fit into those buffers.
  *
  * <p>While a host cannot send its answers to a process, the host stops receiving from that process.
  * A process never stops receiving: if it did, both ends could wait for each other for ever.

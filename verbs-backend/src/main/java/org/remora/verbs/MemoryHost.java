@@ -51,9 +51,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A connecting process sends its process number. It must prove that identity ({@link
  * PeerAuthentication}) before anything is registered for it. The host proves its own identity too.
- * With n processes, the identities 1 to n are the processes, and n + m is the host of memory m. At
- * most {@value #STRANGERS_MAX} connections may be unauthenticated at once, each for a bounded time.
- * Until a process's proof is verified, an existing connection of the same process stays untouched.
+ * Identities are numbers. If the host was started for n processes, process p has the identity p,
+ * and the host of memory k has the identity n + k. At most {@value #STRANGERS_MAX} connections may
+ * be unauthenticated at once, each for a bounded time. Until a process's proof is verified, an
+ * existing connection of the same process stays untouched.
  *
  * <p>Each start of a process begins a new {@link Run}, and the host serves only the newest one. The
  * host closes the queue pairs of the earlier run before it answers the newer run, and refuses the
@@ -241,7 +242,7 @@ public final class MemoryHost implements Host {
       PeerAuthentication known = authentication;
       if (known == null) {
         throw new IllegalStateException(
-            "a memory host needs authentication of its processes:"
+            "no authentication is configured for the processes that connect to this memory host:"
                 + " call Settings.authentication");
       }
       return known;
@@ -312,9 +313,9 @@ public final class MemoryHost implements Host {
       MemoryHost host = new MemoryHost(this, spins);
       if (host.lockable >= 0) {
         LOG.info(
-            "memory {} is limited to {} MiB of locked RAM (ulimit -l); each region counts"
-                + " against this limit once per process, and there are {} processes."
-                + " To raise the limit: {}",
+            "the host of memory {} may lock at most {} MiB of RAM (ulimit -l). Large regions may"
+                + " exceed this limit, because a region counts once for each of the up to {}"
+                + " processes that access it. To raise the limit: {}",
             number,
             host.lockable >> 20,
             processes,
@@ -611,7 +612,7 @@ public final class MemoryHost implements Host {
    */
   private void prove(HostPeer peer, ByteBuffer in) throws IOException {
     if (peer.isRefused()) {
-      throw new IOException("the peer sent a message after the connection was refused");
+      throw new IOException("the peer kept sending after its handshake was rejected");
     }
     Value proof = Handshake.take(in, Handshake.PROVE);
     if (!authentication.verify(peer.process, peer.transcript(true), proof)) {
@@ -781,9 +782,15 @@ public final class MemoryHost implements Host {
     public void failed(Throwable bug) {
       failure = bug;
       if (bug instanceof CardFailedException) {
-        LOG.error("memory {} stops as if crashed: {}", number, bug.getMessage());
+        LOG.error(
+            "memory {} stops after a fatal error, and processes will see it as crashed: {}",
+            number,
+            bug.getMessage());
       } else {
-        LOG.error("memory {} stops as if crashed: an unexpected exception was thrown", number, bug);
+        LOG.error(
+            "memory {} stops after an unexpected exception, and processes will see it as crashed",
+            number,
+            bug);
       }
     }
 

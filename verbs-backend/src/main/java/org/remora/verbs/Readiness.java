@@ -30,8 +30,8 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
 
   /** Raises the limit on locked memory. */
   static final String LOCK_MORE =
-      "ulimit -l unlimited; permanently: memlock in /etc/security/limits.conf, or"
-          + " LimitMEMLOCK=infinity in a systemd unit";
+      "run 'ulimit -l unlimited'; to make that permanent, set memlock to unlimited in"
+          + " /etc/security/limits.conf, or LimitMEMLOCK=infinity in a systemd unit";
 
   private static final Path DEVICES = Path.of("/sys/class/infiniband");
 
@@ -192,8 +192,8 @@ public record Readiness(List<Device> devices, long lockableBytes, List<Problem> 
             new Problem(
                 "the firmware of "
                     + device.name()
-                    + " may reorder writes, and this check cannot read its settings",
-                "check by hand: (1) 'mlxconfig -d PCI-ADDRESS query PCI_WR_ORDERING' must not show"
+                    + " may reorder writes, and Remora cannot read the firmware's settings.",
+                "Check by hand: (1) 'mlxconfig -d PCI-ADDRESS query PCI_WR_ORDERING' must not show"
                     + " force_relax; (2) 'mlxreg -d"
                     + " PCI-ADDRESS --reg_name ROCE_ACCL --get' must show"
                     + " adaptive_routing_forced_en 0; (3) run 'remora devices --probe'"));

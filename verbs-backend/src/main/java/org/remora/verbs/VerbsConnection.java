@@ -29,20 +29,22 @@ import org.slf4j.LoggerFactory;
  * {@link org.remora.memory.Frame}, and is read again if the checksum is wrong.
  *
  * <p>When the host's card refuses an access, the queue pair that carries reads and writes breaks.
- * The completion identifies the refused operation. Both ends then reconnect the queue pair, and:
+ * The completion identifies the refused operation. Both ends then reconnect the queue pair.
  *
- * <ul>
- *   <li>the refused operation is posted again if only its RDMA key was stale. That is the case if
- *       the host has since registered the region again, and the process has the necessary rights.
- *       Otherwise the operation ends with the outcome NAK (no permission);
- *   <li>operations posted after the refused operation are posted again. Normally the memory has
- *       executed none of them. But if the refused operation was a read, a later non-atomic write
- *       may have been executed already, and then writes its value a second time. A compare-and-swap
- *       is never executed twice, because it waits for earlier reads ({@link PostedWork});
- *   <li>if the queue pair broke because no answer came, all operations in flight end as UNKNOWN.
- *       The host's end has been reset by then, so each of these operations has already taken effect
- *       or never will.
- * </ul>
+ * <p>The refused operation is posted again if the sole cause was a stale RDMA key. A key is stale
+ * if the host has registered the region again after it issued the key. The process must also still
+ * have the necessary rights. In all other cases, the operation ends with the outcome NAK (no
+ * permission).
+ *
+ * <p>Operations that were posted after the refused operation are posted again. Normally the memory
+ * has executed none of them. But if the refused operation was a read, a later non-atomic write may
+ * have been executed already, and then writes its value a second time. A compare-and-swap is never
+ * executed twice, because it waits for earlier reads ({@link PostedWork}).
+ *
+ * <p>The queue pair also breaks if the host's card does not answer. Then both ends reconnect it,
+ * too, and all operations in flight end with the outcome UNKNOWN. That outcome is reported only
+ * after the host has reset its end of the queue pair. So each of these operations has already taken
+ * effect or never will.
  *
  * <p>When the whole connection is gone, the process connects again. The host closes the queue pairs
  * of the old connection before it serves the new one ({@link MemoryHost}).

@@ -33,20 +33,21 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One process of a group that communicates over RDMA. The group's other processes and the hosts of
- * its memories run in other JVMs, on this machine or others. Reads and writes are one-sided;
- * messages go over channels ({@link ChannelLinks}). The process connects to all members and
- * reconnects whenever a connection breaks. An unreachable member is no error: the algorithms
- * tolerate it.
+ * its memories run in other JVMs, on this machine or others. Reads and writes are one-sided RDMA
+ * operations. Messages to other processes go over one connection per pair of processes ({@link
+ * ChannelLinks}). The process connects to all members and reconnects whenever a connection breaks.
+ * An unreachable member is no error: the algorithms tolerate it.
  *
  * <p>A process that is started again with the same number replaces its earlier run, even if the
  * earlier run was only paused. From then on, memory hosts and other processes refuse the earlier
  * run. If that run resumes, it stops with a {@link #failure}.
  *
- * <p>This class implements the {@link Machine} interface for this one process. {@link #define} asks
- * a memory's host to define a region, which is an array of registers. The host must be configured
- * to accept definitions from this process ({@link MemoryHost.Settings#definers}). If an operation
- * on the region is submitted after that call, it runs after the region is defined. All processes of
- * a group may define the same region.
+ * <p>Algorithms get their processes and memories from the interface {@link Machine}. This class
+ * implements that interface, and offers only this one process. {@link #define} asks a memory's host
+ * to create a region, which is an array of registers. The host must be configured to accept
+ * definitions from this process ({@link MemoryHost.Settings#definers}). If an operation on the
+ * region is submitted after that call, it runs after the region is created. All processes of a
+ * group may define the same region.
  *
  * <p>The methods may be called from any thread.
  */
@@ -154,9 +155,9 @@ public final class VerbsNode implements Node {
     public Settings hostsAfter(int processes) {
       if (processes < 1) {
         throw new IllegalArgumentException(
-            "hostsAfter (the number of processes in the memory hosts' initial settings)"
-                + " must be positive, not "
-                + processes);
+            "the argument of hostsAfter() must be positive, not "
+                + processes
+                + "; pass the number of processes that the memory hosts were first configured for");
       }
       hostsAfter = processes;
       return this;
@@ -191,7 +192,8 @@ public final class VerbsNode implements Node {
       PeerAuthentication known = authentication;
       if (known == null) {
         throw new IllegalStateException(
-            "a group needs authentication of its members: call Settings.authentication");
+            "no authentication is configured for the group's members:"
+                + " call Settings.authentication");
       }
       return known;
     }

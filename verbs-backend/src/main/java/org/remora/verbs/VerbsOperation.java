@@ -13,7 +13,8 @@ import org.remora.memory.Value;
 import org.remora.memory.remote.Operation;
 
 /**
- * An operation of one process at one memory, with the extra state needed to execute it over RDMA.
+ * A read, write or other request from a process to a remote memory. This class adds to {@link
+ * Operation} the state that is needed to execute the request over RDMA.
  */
 final class VerbsOperation extends Operation {
   /** Reads of a register that is being written, before it counts as torn. */

@@ -49,10 +49,12 @@ import org.slf4j.LoggerFactory;
  * reconnects whenever a connection breaks.
  *
  * <p>Each start of a process is a {@link Run}, with an epoch number that orders it after the
- * earlier runs. At start-up, the process raises that number if a memory host reports a larger one.
- * The number is final once a majority of the hosts have admitted the run, or after a time limit.
- * Only then does the process send operations and messages. If a host later admits a newer run of
- * the same process, this run stops.
+ * earlier runs. The process presents this number to each memory's host when it connects. A host
+ * admits the run unless it has already admitted a run of this process with a larger number. In that
+ * case the host reports the larger number, and a process that is still starting up raises its own
+ * number above it. The number is final once a majority of the hosts have admitted the run, or after
+ * a time limit. Only then does the process send operations and messages. If a host later admits a
+ * newer run of the same process, this run stops.
  */
 final class VerbsProcess implements ProcessContext {
   private static final Logger LOG = LoggerFactory.getLogger(VerbsProcess.class);
@@ -239,7 +241,8 @@ final class VerbsProcess implements ProcessContext {
     String why = "process " + self + " was replaced by a newer run";
     failure = new IllegalStateException(why);
     LOG.error(
-        "{}: another process was started with the same number, so the one in this JVM stops", why);
+        "{}: another instance was started with the same process number, so this instance stops",
+        why);
     loop.stop();
   }
 

@@ -65,7 +65,7 @@ final class WayConnection {
     final long epoch;
 
     private ReplacedException(long epoch) {
-      super("the memory host refuses this process: a newer instance of it has connected");
+      super("the memory host refuses this process: a newer instance of this process has connected");
       this.epoch = epoch;
     }
   }

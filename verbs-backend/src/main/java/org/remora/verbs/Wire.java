@@ -15,7 +15,8 @@ import org.remora.memory.remote.RegionCodec;
  * no messages.
  *
  * <p>The table shows each request and its answer, with their fields. A ticket is a number that
- * matches an answer to its request.
+ * matches an answer to its request. A {@link Geometry} describes a region, which is an array of
+ * registers. It holds the region's address and size, its RDMA keys, and the process's rights to it.
  *
  * <pre>
  *   process to host                       host to process
@@ -36,9 +37,8 @@ import org.remora.memory.remote.RegionCodec;
  * sequence number of its queue pair ("sequence" in the table). The host also echoes the sequence
  * number from OPEN, so that the process can ignore the answer to an earlier OPEN.
  *
- * <p>ASK requests a region's {@link Geometry}: the region's location and the process's rights. TELL
- * delivers it. When a geometry is new or has changed, the host also sends TELL unasked, with ticket
- * 0.
+ * <p>ASK requests a region's geometry, and TELL delivers it. When a geometry is new or has changed,
+ * the host also sends TELL unasked, with ticket 0.
  *
  * <p>CHANGE asks the host to change a region's permission, which says who may read and write the
  * region. DEFINE asks the host to create a region.

@@ -119,11 +119,11 @@ class CommandTest {
               Integer.getInteger("remora.soft-roce.probe", 2),
               "--json")) {
         List<String> checks = List.of(prober.await("{").split("(?=\\{\"property\")", -1));
-        assertThat(checks).hasSize(6).anyMatch(check -> check.contains("permission was revoked"));
+        assertThat(checks).hasSize(6).anyMatch(check -> check.contains("permission is revoked"));
         // The emulated processor may copy a word byte by byte.
         checks.stream()
             .skip(1)
-            .filter(check -> !check.contains("a word of 8 bytes"))
+            .filter(check -> !check.contains("an 8-byte word"))
             .forEach(check -> assertThat(check).contains("\"violations\":0,"));
         assertThat(prober.awaitEnd()).isEqualTo(checks.get(0).contains("true") ? 0 : 1);
       }

@@ -104,8 +104,8 @@ class PlayedCardTest {
   @CsvSource({
     "inline=101 keys=1 reads=1, ''",
     "atomics=0, ''",
-    "relaxed=1, an acknowledged write is read by other processes",
-    "torn=1, a word of 8 bytes is read as it was written",
+    "relaxed=1, an acknowledged write is visible to other processes",
+    "torn=1, reads and writes of an 8-byte word are atomic",
     "races=1, compare-and-swap loses no update"
   })
   void theProbeFindsWhatIsWrong(String provider, String broken) throws Exception {

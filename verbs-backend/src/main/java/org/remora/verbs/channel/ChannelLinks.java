@@ -32,18 +32,18 @@ import org.slf4j.LoggerFactory;
  * Carries messages between one process and processes in other JVMs, and so implements its {@link
  * Links}. Each pair of processes has one connection, which is a message channel over any {@link
  * Transport}. The process with the higher number connects, and reconnects when the connection
- * breaks. The process with the lower number connects only if it has had no connection for {@link
- * Settings#greetingMillis}. That is needed when the lower-numbered process has restarted: the other
- * process may still be trying the address from before the restart. One thread serves all
- * connections.
+ * breaks. As a fallback, the process with the lower number also connects, once it has had no
+ * connection for {@link Settings#greetingMillis}. The fallback is needed after a restart of the
+ * lower-numbered process, because the other process may still be trying the address from before the
+ * restart. One thread serves all connections.
  *
  * <p>Guarantees: between processes that do not crash, each message arrives exactly once, even if a
  * connection breaks in between, and messages of one sender arrive in order. The sender named with a
  * message is the process that {@link PeerAuthentication} verified when the connection was set up.
  *
- * <p>Unacknowledged messages to a peer take at most {@link Settings#bytesMax}. Beyond that limit,
- * messages to the peer are dropped, as in the socket backend. The limit is meant for peers that are
- * down. Set it high enough that a slow but live peer never reaches it.
+ * <p>Unacknowledged messages to a peer may occupy at most {@link Settings#bytesMax} bytes. Beyond
+ * that limit, messages to the peer are dropped, as in the socket backend. The limit is meant for
+ * peers that are down. Set it high enough that a slow but live peer never reaches it.
  *
  * <p>A restarted process counts as a new peer. Each start of a process is called a {@link Run}. The
  * new run receives the messages that the earlier run had not acknowledged. Once a peer has accepted

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
  * that a receiver is never overrun, and that no sender waits for ever.
  *
  * <p><b>No overrun.</b> Every frame needs a buffer posted at the other end. A sender needs one
- * credit for each DATA frame. The receiver issues one credit for each buffer that it has posted for
- * data, when it next sends a frame. The total number of credits issued since the start is called
- * the grant. Every frame carries the current grant. A CREDIT frame has no data, and is sent only to
- * deliver the grant. So, at the receiver,
+ * credit for each DATA frame. Each buffer that the receiver posts for data is worth one credit. The
+ * receiver issues these credits with the next frame that it sends. The total number of credits
+ * issued since the start is called the grant. Every frame carries the current grant. A CREDIT frame
+ * has no data, and is sent only to deliver the grant. So, at the receiver,
  *
  * <pre>buffers posted >= grant - DATA frames received + buffers set aside,</pre>
  *

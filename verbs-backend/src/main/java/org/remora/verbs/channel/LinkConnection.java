@@ -28,9 +28,10 @@ import org.remora.memory.remote.LinkOutbox;
  *
  * <p>A HELLO names its sender. A PROOF authenticates its sender, and is computed from both HELLOs.
  *
- * <p>Each start of a process is a {@link Run}. Suppose that a process has restarted, and its new
- * run has already connected to this end. On a connection with the old run, this end then sends
- * REPLACED in place of its PROOF, and waits for the old run to close the connection.
+ * <p>Each start of a process is a {@link Run}. Two runs of the peer can be alive at once, for
+ * example if the older run was only paused. Suppose that the newer run has already connected to
+ * this process. In a handshake with the older run, this end then sends REPLACED in place of its
+ * PROOF, and waits for the older run to close the connection.
  */
 final class LinkConnection {
   final RdmaChannel channel;
@@ -143,7 +144,7 @@ final class LinkConnection {
    */
   @Nullable String greeting(LinkMessage message) throws IOException {
     if (refused) {
-      return "the peer sent a message after the connection was refused";
+      return "the peer kept sending after its handshake was rejected";
     }
     if (message instanceof LinkMessage.Hello hello && theirs == null) {
       boolean mine = hello.to() == links.self() && hello.from() != links.self();
@@ -166,7 +167,7 @@ final class LinkConnection {
         return "the peer failed to authenticate as process " + peer;
       }
       links.refusedBy(peer);
-      return "the peer refuses this process: a newer instance of it has connected";
+      return "the peer refuses this process: a newer instance of this process has connected";
     }
     if (message instanceof LinkMessage.Proof proof && theirs != null) {
       if (!links.verify(peer, transcript(!connecting), proof.proof())) {

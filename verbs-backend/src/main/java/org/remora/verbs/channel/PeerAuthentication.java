@@ -13,9 +13,12 @@ import org.remora.memory.remote.Authentication;
  * reflected or used towards another member. Later messages are only as safe as the network: they
  * are not signed one by one.
  *
- * <p>The members of a group are numbered: its n processes are 1 to n, and the host of memory m is n
- * + m. Here n is the number of processes that the hosts were started with. So the hosts keep their
- * member numbers if processes are added later.
+ * <p>The members of a group are its processes and the hosts of its memories. Each member has a
+ * number. Let n be the number of processes that the hosts were configured for at their start.
+ * Process p is member p, and the host of memory k is member n + k. These numbers do not change if
+ * processes are added later. So an added process n + 1 has the same member number as the host of
+ * memory 1. If each member has its own key, avoid this by choosing n as the most processes that the
+ * group may ever have.
  *
  * <p>The methods are called by the thread that serves the connection. For connections to memories,
  * that thread is the process's event loop. Connections to other processes ({@link ChannelLinks})

@@ -14,9 +14,10 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements {@link RdmaServerChannel} for every transport. It holds at most {@link
+ * Implements {@link RdmaServerChannel} for both TCP and RDMA. It holds at most {@link
  * ChannelOptions#backlog} connections that were not accepted yet, including those that never
- * complete the handshake. Further connections wait in the transport.
+ * complete the handshake. Further connections wait in a queue of the underlying TCP or RDMA
+ * listener.
  */
 final class ServerCore implements RdmaServerChannel, SelectorCore.Starving {
   private final SelectorCore selector;

@@ -58,8 +58,8 @@ public final class RegisteredMemory extends Handle {
           e.getMessage()
               + "; this process may lock "
               + (limit >> 10)
-              + " KiB of RAM, and each registration counts against that limit;"
-              + " raise it with ulimit -l unlimited",
+              + " KiB of RAM, and memory counts against that limit each time it is registered"
+              + " for RDMA; raise the limit with ulimit -l unlimited",
           e);
     }
     return new RegisteredMemory(nic, buffer, pointer, address, keys.getInt(0), keys.getInt(4));
