@@ -24,9 +24,9 @@ import org.remora.memory.Value;
  * message from before the restart cannot be mistaken for a new answer.
  *
  * <p>Once an acceptor has received a message of the restarted process, the backend no longer
- * delivers to that acceptor any message that the process sent before the restart
- * ({@link ProcessContext#earlierRuns}). So the acceptor's answer covers every proposal number from
- * before the restart that the acceptor will ever see.
+ * delivers to that acceptor any message that the process sent before the restart ({@link
+ * ProcessContext#earlierRuns}). So the acceptor's answer covers every proposal number from before
+ * the restart that the acceptor will ever see.
  */
 final class Acceptors {
   private final Links links;

@@ -5,8 +5,8 @@ package org.remora.memory;
  * always find the last acknowledged value or a newer one. A single register cannot guarantee that
  * on a memory whose writes are not atomic ({@link FramedMemory}). There, a register can read as
  * unwritten (⊥) during a write, and forever if the write is interrupted. So the owner writes its
- * two registers alternately, and a reader takes the newer content. Process p owns the registers
- * 2(p − 1) and 2(p − 1) + 1.
+ * two registers alternately, and a reader takes the newer content. Process p owns the registers 2(p
+ * − 1) and 2(p − 1) + 1.
  *
  * <p>Used on the event loop only.
  */

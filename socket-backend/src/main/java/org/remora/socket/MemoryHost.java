@@ -46,8 +46,7 @@ import org.slf4j.LoggerFactory;
  * org.remora.memory.Outcome#UNKNOWN} relies on that.
  *
  * <p>A restarted host has lost its contents, unless {@link Settings#durable} is set. A host that
- * has
- * lost its contents reports a new {@link #incarnation} number. A client that knew the previous
+ * has lost its contents reports a new {@link #incarnation} number. A client that knew the previous
  * incarnation does not use the new one: it treats the memory as crashed. An algorithm that can cope
  * with an emptied memory may ask for a new client, with {@link org.remora.memory.Memory#successor}.
  *

@@ -47,10 +47,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>This class also implements {@link Machine}, the interface through which an algorithm defines
  * its regions in the memories and obtains the processes on which it runs. Here the {@code Machine}
- * offers
- * only one process: this one. When the process defines a region, the definition is sent to the
- * memory's host. If the host allows this process to define regions, the region exists there before
- * any later operation on it is executed. All processes of a group may define the same regions.
+ * offers only one process: this one. When the process defines a region, the definition is sent to
+ * the memory's host. If the host allows this process to define regions, the region exists there
+ * before any later operation on it is executed. All processes of a group may define the same
+ * regions.
  *
  * <p>The process's event loop waits in the selector of its sockets and reads them itself, so no
  * other thread stands between network and algorithm. Methods may be called from any thread.

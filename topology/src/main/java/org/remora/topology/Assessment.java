@@ -16,8 +16,7 @@ import java.util.concurrent.CompletionException;
  * @param witness a set of surviving nodes that, together with their neighbours, are not a majority.
  *     Consensus stops if only these nodes survive
  * @param split two groups of nodes such that no memory is accessible to both groups. Such a pair
- *     gives an upper bound
- *     that holds for every consensus algorithm
+ *     gives an upper bound that holds for every consensus algorithm
  * @param spectrum bounds on the eigenvalues of the graph's Laplacian
  */
 public record Assessment(

@@ -15,8 +15,7 @@ import java.util.stream.Collectors;
 
 /**
  * Reads and writes graphs as CSV: a table with a row for each link (cable). A row with only one
- * node name
- * declares a node without links.
+ * node name declares a node without links.
  */
 final class CsvGraph {
   /** A row that may be a total or a link; the other rows decide. */

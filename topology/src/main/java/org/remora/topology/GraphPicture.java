@@ -15,11 +15,10 @@ import org.jspecify.annotations.Nullable;
  * consensus. The nodes are placed on a circle, grouped by zone (such as a rack).
  *
  * <p>Nodes that survive these crashes are drawn as squares; crashed nodes have other shapes.
- * Consensus stops because the
- * survivors and their neighbours together are not a majority. If the plan has no zones, the nodes
- * are grouped by kind: survivors, crashed neighbours of survivors, and other crashed nodes. These
- * kinds of nodes differ in shape as well as in colour. The colours (Okabe and Ito's palette) stay
- * distinct for colour-blind readers and in greyscale.
+ * Consensus stops because the survivors and their neighbours together are not a majority. If the
+ * plan has no zones, the nodes are grouped by kind: survivors, crashed neighbours of survivors, and
+ * other crashed nodes. These kinds of nodes differ in shape as well as in colour. The colours
+ * (Okabe and Ito's palette) stay distinct for colour-blind readers and in greyscale.
  */
 public final class GraphPicture {
   /** The largest plan that makes a picture. */

@@ -30,8 +30,8 @@ package org.remora.topology;
  * this error by the matrix U_{k−j}(B), where U is a Chebyshev polynomial of the second kind. That
  * matrix scales the error's component along v by at most cosh(kφ)·e^{−(j−1)φ}/sinh φ. So E is the
  * sum of η_j·e^{−(j−1)φ}/sinh φ over all steps. Unlike the usual bound for Lanczos' method
- * (Kuczyński and Woźniakowski 1992),
- * this bound holds in floating-point arithmetic. Proof: docs/TOPOLOGY.md.
+ * (Kuczyński and Woźniakowski 1992), this bound holds in floating-point arithmetic. Proof:
+ * docs/TOPOLOGY.md.
  *
  * <p>The random numbers must be independent of the graph.
  */

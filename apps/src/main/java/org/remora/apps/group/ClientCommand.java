@@ -350,8 +350,9 @@ public final class ClientCommand implements Runnable {
       @Option(
               names = "--window",
               paramLabel = "N",
-              description = "The largest number of log entries in flight (proposed but not yet"
-                  + " decided).")
+              description =
+                  "The largest number of log entries in flight (proposed but not yet"
+                      + " decided).")
           @Nullable Integer window,
       @Option(
               names = "--entry-bytes",

@@ -81,8 +81,7 @@ public final class GroupFile {
           throw replicaEntries
               .get(begun)
               .mistake(
-                  "added",
-                  "in the list 'replicas', the entries marked 'added' must come last");
+                  "added", "in the list 'replicas', the entries marked 'added' must come last");
         }
         begun++;
         if (!is("spare", replica)) {

@@ -22,9 +22,9 @@ final class LossText {
         report.emptiedMemories().forEach(m -> text.append("  memory " + m + ": lost contents\n"));
         silentMemories(report, text);
         text.append(
-                "Start the memories that do not answer. If one of them is lost for good, start an"
-                    + " empty memory in its place:\nthe log is then restored from the replicas'"
-                    + " state.\n");
+            "Start the memories that do not answer. If one of them is lost for good, start an"
+                + " empty memory in its place:\nthe log is then restored from the replicas'"
+                + " state.\n");
       }
       case LOG -> {
         text.append(
@@ -50,8 +50,9 @@ final class LossText {
         text.append("The log can be restored from replica " + report.source())
             .append(
                 ", which has all acknowledged changes up to" + " entry " + report.newest() + ".\n")
-            .append("A change after that entry may be lost if only replicas marked * applied"
-                + " it.\n");
+            .append(
+                "A change after that entry may be lost if only replicas marked * applied"
+                    + " it.\n");
         if (!report.silentReplicas().isEmpty()) {
           text.append(
                   "The log is blocked, waiting for an answer from "

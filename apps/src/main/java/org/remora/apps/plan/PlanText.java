@@ -125,8 +125,10 @@ final class PlanText {
     boolean[] stuck = stuck(plan);
     List<String> survivors = names(plan, stuck, true);
     if (survivors.isEmpty()) {
-      line(out, "no set of crashes is known that stops consensus, other than the crash of all"
-          + " nodes");
+      line(
+          out,
+          "no set of crashes is known that stops consensus, other than the crash of all"
+              + " nodes");
       return;
     }
     line(

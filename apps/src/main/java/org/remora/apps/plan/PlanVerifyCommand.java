@@ -59,7 +59,8 @@ final class PlanVerifyCommand extends PlanTask {
     Plan plan = GraphFiles.read(file).plan();
     if (plan == null) {
       throw new BadGraphException(
-          file.getFileName() + " contains no claim about crash tolerance: only JSON plans can be"
+          file.getFileName()
+              + " contains no claim about crash tolerance: only JSON plans can be"
               + " verified");
     }
     PrintWriter err = spec.commandLine().getErr();

@@ -78,8 +78,7 @@ class GroupFileTest {
 
     assertThat(ran.code()).isEqualTo(2);
     assertThat(ran.err())
-        .contains(
-            ":11: added: in the list 'replicas', the entries marked 'added' must come last");
+        .contains(":11: added: in the list 'replicas', the entries marked 'added' must come last");
   }
 
   @ParameterizedTest
@@ -250,9 +249,7 @@ class GroupFileTest {
     assertThat(unknown.err()).contains("unknown change fly; known: add-replica").hasLineCount(1);
     Ran nobody = Ran.remora("client --group", file, "members", "add-replica", "2");
     assertThat(nobody.code()).isEqualTo(2);
-    assertThat(nobody.err())
-        .contains("NUMBER is 2, but ", " allows only 1..1")
-        .hasLineCount(1);
+    assertThat(nobody.err()).contains("NUMBER is 2, but ", " allows only 1..1").hasLineCount(1);
   }
 
   @Test

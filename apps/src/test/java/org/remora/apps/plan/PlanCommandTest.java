@@ -77,8 +77,8 @@ class PlanCommandTest {
                 "--picture",
                 file("a.svg")))
         .isZero();
-    assertThat(out).contains("links between nodes of the same zone: 0", "the most links at one"
-        + " node: 6");
+    assertThat(out)
+        .contains("links between nodes of the same zone: 0", "the most links at one" + " node: 6");
     assertThat(Files.readString(folder.resolve("a.svg"))).startsWith("<svg");
     assertThat(remora("plan", "--graph", file("a.dot"))).isZero();
     assertThat(out).contains("links between nodes of the same zone: 0");

@@ -101,8 +101,7 @@ public record Membership(List<PublicKey> keys) {
       Integer owner = owners.put(key, process);
       if (owner != null) {
         throw new IOException(
-            where + "duplicate public key: it is already listed for process "
-                + owner);
+            where + "duplicate public key: it is already listed for process " + owner);
       }
     }
     List<PublicKey> inOrder = new ArrayList<>();

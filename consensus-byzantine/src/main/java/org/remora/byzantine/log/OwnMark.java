@@ -19,11 +19,11 @@ import org.remora.memory.Value;
  * one leader). A prefix is decided once a majority of the memories hold certificates that cover it,
  * that is, for this prefix or a longer one. These certificates must all be from the same epoch.
  *
- * <p>A checkpoint identifies the state after one log entry. It is stable once enough processes
- * have signed it, and their signatures are its proof (see {@link Checkpoints}). Each stable
- * checkpoint sets a limit: a leader may append only a fixed number of entries after it. Before the
- * leader goes beyond that limit, it must write the proof of a newer checkpoint into its mark at a
- * majority of the memories.
+ * <p>A checkpoint identifies the state after one log entry. It is stable once enough processes have
+ * signed it, and their signatures are its proof (see {@link Checkpoints}). Each stable checkpoint
+ * sets a limit: a leader may append only a fixed number of entries after it. Before the leader goes
+ * beyond that limit, it must write the proof of a newer checkpoint into its mark at a majority of
+ * the memories.
  *
  * <p>A process never replaces the checkpoint in its mark by an older one, even after a restart. The
  * reason is that the next epoch depends on the marks. At its start, the processes read the marks,

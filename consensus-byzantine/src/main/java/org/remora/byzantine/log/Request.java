@@ -14,8 +14,8 @@ import org.remora.memory.ValueWriter;
  *     reuse request numbers after a restart
  * @param number the request's number among the requests of the replica or session, starting at 1; 0
  *     for a client's query that is not ordered in the log
- * @param answered the request number up to which the sender has received all answers in this
- *     {@code run}. The replicas may discard those answers
+ * @param answered the request number up to which the sender has received all answers in this {@code
+ *     run}. The replicas may discard those answers
  * @param command the payload. A client sends an {@link Operation}. A replica sends a command for
  *     the state machine, or ⊥ (no value) for a request that takes a place in the log but does
  *     nothing

@@ -14,8 +14,8 @@ import org.remora.memory.ValueWriter;
  * Detects replicas that diverge because a command failed at some replicas only. A command fails if
  * the state machine's {@code apply} throws. Every replica keeps a digest ({@code total}) of all
  * failed commands. The digest combines their count and a hash of their positions in the log. The
- * replica reports each change of its digest to the others, and remembers the last
- * {@value #CHANGES_MAX} changes.
+ * replica reports each change of its digest to the others, and remembers the last {@value
+ * #CHANGES_MAX} changes.
  *
  * <p>Suppose two replicas had equal digests before a command, and have different digests after it.
  * Then the command failed at only one of them. The replica at which it failed stops, because it

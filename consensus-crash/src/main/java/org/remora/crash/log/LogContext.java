@@ -9,8 +9,8 @@ import org.remora.memory.Value;
 /**
  * The interface through which the parts of a replica access its settings, its progress, timers and
  * messages. If a part needs further methods, it declares them in its own nested interface named
- * {@code Owner}. {@link LogCore} implements all these interfaces. No part depends on
- * {@code LogCore} itself, so each part can be tested without a replica. Used on the event loop.
+ * {@code Owner}. {@link LogCore} implements all these interfaces. No part depends on {@code
+ * LogCore} itself, so each part can be tested without a replica. Used on the event loop.
  */
 interface LogContext {
   /** The process of the replica. */

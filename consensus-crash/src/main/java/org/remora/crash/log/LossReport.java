@@ -15,8 +15,8 @@ import java.util.Objects;
  * @param incomplete the replicas that have restarted and may have lost their most recent entries.
  *     They may have acknowledged commands that no other replica has
  * @param emptiedMemories the memories that have lost their contents
- * @param silentMemories the member memories that did not answer, except those in
- *     {@code emptiedMemories}
+ * @param silentMemories the member memories that did not answer, except those in {@code
+ *     emptiedMemories}
  */
 public record LossReport(
     Loss loss,

@@ -21,8 +21,8 @@ import org.remora.memory.RegionTable;
  * <p>Optionally, crashes are events too: a memory crashes, or a process crashes in the middle of a
  * step. Without this option the search still covers the outcomes of all crashes, because the
  * surviving processes cannot tell a crash from an endless delay. {@code World} and {@code
- * LazyOrders} give the full argument. An {@link Adversary}
- * describes what Byzantine processes may do.
+ * LazyOrders} give the full argument. An {@link Adversary} describes what Byzantine processes may
+ * do.
  *
  * <p>If the search visits all states, its verdict does not depend on the number of worker threads.
  * With several workers, however, the reported numbers of states and transitions may vary from run

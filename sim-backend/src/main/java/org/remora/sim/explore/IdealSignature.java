@@ -14,8 +14,7 @@ import org.remora.memory.Value;
  * The signatures that the explorer (the model checker) uses. A signature is computed from the
  * signer and the message by a fixed function. The explored programs do not know that function, so
  * they cannot forge a signature. The class {@link Adversary} defines which signatures a Byzantine
- * process may
- * use, and when.
+ * process may use, and when.
  */
 public final class IdealSignature {
   private static final Map<Signed, Value> KNOWN = new ConcurrentHashMap<>();

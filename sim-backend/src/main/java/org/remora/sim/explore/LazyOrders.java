@@ -45,20 +45,17 @@ import java.util.List;
  * effects at different registers, unless one of them changes a permission.
  *
  * <p>After these moves, consider the execution up to and including its first significant event.
- * That prefix
- * has one of two forms:
+ * That prefix has one of two forms:
  *
  * <ul>
  *   <li>The significant event is an effect. Only effects of reads precede it. These reads are at
  *       the same memory and do not commute with that effect. The answers to these reads arrive
- *       later. Such a
- *       prefix is called an <em>early effect</em>, because the effect cannot be postponed to just
- *       before the arrival of its answer. See {@link #early}.
+ *       later. Such a prefix is called an <em>early effect</em>, because the effect cannot be
+ *       postponed to just before the arrival of its answer. See {@link #early}.
  *   <li>The significant event is an arrival or a timer expiry at some process. Only silent arrivals
  *       at that process precede it, and none of them can be postponed past it. The arrival of an
- *       answer includes the effect that
- *       produces the answer, unless that effect has already happened. Such a prefix is called a
- *       <em>delivery</em>. See {@link Delivery}.
+ *       answer includes the effect that produces the answer, unless that effect has already
+ *       happened. Such a prefix is called a <em>delivery</em>. See {@link Delivery}.
  * </ul>
  *
  * <p>Each step of the search is one such prefix: an early effect or a delivery. In a delivery all
@@ -75,10 +72,9 @@ import java.util.List;
  * <p><b>Further savings.</b> In a <em>majority read</em>, a process sends a read to several
  * memories and waits until a majority of the memories has answered. If {@link
  * Explorer#readsMajorities} is set, the search need not try the effect of such a read as a
- * separate, earlier event. It chooses the read's result when
- * the answer arrives. To allow that, {@link PastAnswers} remembers the results that the read would
- * have had at earlier times. {@link MajorityReads} leaves out most of the orders in which the
- * answers to such reads can arrive.
+ * separate, earlier event. It chooses the read's result when the answer arrives. To allow that,
+ * {@link PastAnswers} remembers the results that the read would have had at earlier times. {@link
+ * MajorityReads} leaves out most of the orders in which the answers to such reads can arrive.
  *
  * <p>If a process ignores the result of a read ({@link Heedless}), the search need not try that
  * read's effect ahead of other events.

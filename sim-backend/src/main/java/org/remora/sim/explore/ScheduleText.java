@@ -24,9 +24,9 @@ import java.util.regex.Pattern;
  *   p1!3      process 1 crashes in its next step, after sending 3 requests or messages
  * </pre>
  *
- * <p>If a token matches several requests, answers or messages in flight, they are sorted by
- * content and numbered from 0. A suffix gives that number: {@code p1>m2.1} selects, from the
- * pending requests of process 1 to memory 2, the second in that sort order.
+ * <p>If a token matches several requests, answers or messages in flight, they are sorted by content
+ * and numbered from 0. A suffix gives that number: {@code p1>m2.1} selects, from the pending
+ * requests of process 1 to memory 2, the second in that sort order.
  */
 final class ScheduleText {
   private static final Pattern WORD =

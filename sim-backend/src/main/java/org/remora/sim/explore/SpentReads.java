@@ -14,11 +14,10 @@ import org.remora.memory.Value;
  *
  * <p>A process sends a read to all memories, and continues when a majority has answered. The reads
  * at the remaining memories are then <em>spent</em>. A spent read can still matter, because a
- * process has only
- * one read of the same registers in flight per memory. A later read of those registers waits until
- * the spent read completes. If a third read starts meanwhile, it replaces the waiting read. By the
- * rules of {@link Explorer#readsMajorities}, which the program must obey, a spent read delays
- * nothing else.
+ * process has only one read of the same registers in flight per memory. A later read of those
+ * registers waits until the spent read completes. If a third read starts meanwhile, it replaces the
+ * waiting read. By the rules of {@link Explorer#readsMajorities}, which the program must obey, a
+ * spent read delays nothing else.
  *
  * <p>Claim: the explorer misses no outcome if every spent read completes at once. For the proof,
  * take an execution in which a spent read A completes later, or never. Let B be the read that waits

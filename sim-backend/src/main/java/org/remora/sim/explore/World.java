@@ -60,9 +60,8 @@ import org.remora.memory.Value;
  * answers of a crashed memory stay in flight for ever. All other processes receive the same inputs
  * as before, and every decision is still made. Such an execution exists in a world without crash
  * events, because in that world any request, answer or message may be delayed for ever. So that
- * world contains every decision that is
- * possible with crashes of any number of processes and memories at any point. The same holds for
- * the contents of memories.
+ * world contains every decision that is possible with crashes of any number of processes and
+ * memories at any point. The same holds for the contents of memories.
  *
  * <p>Crash events exist for users who do not want to rely on this argument. With them a process may
  * crash within any step, between any two requests or messages that it sends. A crash between two
@@ -70,14 +69,13 @@ import org.remora.memory.Value;
  * step. A memory may crash at any time.
  *
  * <p><b>Restarts.</b> The arguments above also hold if a process restarts. A <em>run</em> of a
- * process lasts from one start of that process to the next.
- * Until its restart, a process behaves like any process that may crash, so the argument above holds
- * for the old run. After the restart, operations of the old run may still be in flight, but nobody
- * waits for their answers. Once the first operation of the new run has taken effect at a memory,
- * that memory refuses the operations of the old run. So whether an old operation is refused depends
- * only on the effects at its memory. A refused operation changes nothing, so the outcome is the
- * same as if the old run had never sent it. The
- * rest of the argument about the order of effects is unchanged.
+ * process lasts from one start of that process to the next. Until its restart, a process behaves
+ * like any process that may crash, so the argument above holds for the old run. After the restart,
+ * operations of the old run may still be in flight, but nobody waits for their answers. Once the
+ * first operation of the new run has taken effect at a memory, that memory refuses the operations
+ * of the old run. So whether an old operation is refused depends only on the effects at its memory.
+ * A refused operation changes nothing, so the outcome is the same as if the old run had never sent
+ * it. The rest of the argument about the order of effects is unchanged.
  *
  * <p>The old run may also have been merely paused, and wake up after the new run has started. The
  * class {@link Runs} covers that case.
