@@ -52,13 +52,32 @@ public record OutageReport(
         });
   }
 
-  /** The result in one line. */
+  /** The result in one line, for a report on devices. */
   public String text() {
+    return text("device");
+  }
+
+  /**
+   * The result in one line.
+   *
+   * @param unit the name of what fails, in the singular, such as "zone"
+   */
+  public String text(String unit) {
+    String units = unit + "s";
     if (!isExact) {
-      return (survived == 0 ? "" : "survives the loss of any 1 of " + devices + " devices; ")
+      return (survived == 0 ? "" : "survives the loss of any 1 of " + devices + " " + units + "; ")
           + (survived == 0
-              ? "the loss of a single device was checked for only " + tried + " of the devices"
-              : "the loss of two devices at once was checked for only " + tried + " of the pairs")
+              ? "the loss of a single "
+                  + unit
+                  + " was checked for only "
+                  + tried
+                  + " of the "
+                  + units
+              : "the loss of two "
+                  + units
+                  + " at once was checked for only "
+                  + tried
+                  + " of the pairs")
           + "; the service survives each loss that was checked";
     }
     if (survived == 0) {
@@ -68,7 +87,8 @@ public record OutageReport(
         + survived
         + " of "
         + devices
-        + " devices"
+        + " "
+        + units
         + (fatal.isEmpty() ? "" : ", but not of " + String.join(" and ", fatal))
         + ": all cases were checked";
   }

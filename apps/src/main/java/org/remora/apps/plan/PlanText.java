@@ -106,7 +106,7 @@ final class PlanText {
     }
     if (plan.zones() != null) {
       OutageReport outages = OutageReport.ofZones(plan.graph(), plan.zones());
-      line(out, "           with their memories: %s", outages.text());
+      line(out, "           with their memories: %s", outages.text("zone"));
     }
     line(
         out,

@@ -78,7 +78,8 @@ class PlanCommandTest {
                 file("a.svg")))
         .isZero();
     assertThat(out)
-        .contains("links between nodes of the same zone: 0", "the most links at one" + " node: 6");
+        .contains("links between nodes of the same zone: 0", "the most links at one node: 6")
+        .containsPattern("with their memories: survives the loss of any \\d of 8 zones");
     assertThat(Files.readString(folder.resolve("a.svg"))).startsWith("<svg");
     assertThat(remora("plan", "--graph", file("a.dot"))).isZero();
     assertThat(out).contains("links between nodes of the same zone: 0");

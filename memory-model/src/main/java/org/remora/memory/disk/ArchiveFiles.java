@@ -56,16 +56,22 @@ import org.remora.memory.Value;
  * <p>Records files have format version 2; the other files have version 1. A records file of version
  * 1 has no mask, and is read as if the mask were 0.
  *
- * <p><b>Leftovers.</b> A records file may overwrite an older file ({@link SpareFiles}). Old records
- * may then remain after the last new record, or in pages whose new content was lost in a power
- * failure. Old records must not be mistaken for new ones. Usually their numbers show the
- * difference: the records of a file are numbered from N without a gap, and old records have lower
- * numbers. The mask covers two cases in which the numbers are not enough. First, a power failure
- * can leave intact records after a lost record, and the restarted process reuses their numbers for
- * new records. The old records fail the checksum, because they have another mask. Second, a
- * client's command may contain bytes that look like a record with any number, but the client does
- * not know the mask. If a power failure loses the new header itself, the leftover file is
- * recognized too: the N in its old header does not match the file's name.
+ * <p><b>Leftovers.</b> To create a records file, the archive may overwrite an obsolete one ({@link
+ * SpareFiles}). Old records may then remain after the last new record, or in pages whose new
+ * content was lost in a power failure. They must not be mistaken for new ones. Usually their
+ * numbers are too low: the records of a file are numbered from N without a gap. The numbers are not
+ * enough in two cases:
+ *
+ * <ul>
+ *   <li>A power failure loses a record, but later records survive. The restarted process gives the
+ *       same numbers to new records. It writes them with a new mask, so the surviving records fail
+ *       the checksum.
+ *   <li>A client's command contains bytes that look like a record. These bytes fail the checksum,
+ *       because the client does not know the mask.
+ * </ul>
+ *
+ * <p>A power failure may also lose the new header of an overwritten file. The file is then ignored,
+ * because the N in its old header does not match the file's name.
  */
 final class ArchiveFiles {
   static final int HEADER_BYTES = 24;
