@@ -92,6 +92,13 @@ public interface Archive extends AutoCloseable {
   /** Asks for {@link #kept} to grow as soon as possible, because a caller waits for it. */
   void hurry();
 
+  /**
+   * Limits how many records the archive may gather before it writes them. An archive that gathers
+   * records needs fewer writes, but {@link #kept} lags further behind. Only speed depends on this
+   * limit. By default the call is ignored.
+   */
+  default void gatherAtMost(int records) {}
+
   /** The reason why nothing can be written now, as text for users; empty if there is none. */
   String trouble();
 

@@ -45,6 +45,10 @@ final class StateKeeper {
 
   private final Owner core;
   private final Archive archive;
+
+  /** The size of the ring for which the archive was last configured. */
+  private int ring;
+
   private boolean recovers;
   private boolean lookSet;
   private long noSnapshotUntil = Long.MIN_VALUE;
@@ -94,6 +98,11 @@ final class StateKeeper {
 
   /** An entry was learned and applied. */
   void decided(long index, Value batch) {
+    if (ring != core.settings().ring()) {
+      ring = core.settings().ring();
+      // The leader stops appending if an archive lags by more than the ring (see Reports).
+      archive.gatherAtMost(ring / 4);
+    }
     archive.append(index, batch);
     if (archive.wantsSnapshot()) {
       snapshot(index);

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.remora.crash.log.testing.Journal;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.sim.SlowArchive;
 
 /**
  * Tests the parts of a replica in isolation, without {@link LogCore}. Each nested test class stands
@@ -251,6 +252,48 @@ class LogPartsTest {
     public boolean install(long index, Value frame, Iterator<Value> parts) {
       return false;
     }
+  }
+
+  @Nested
+  class OfStateKeeper extends Learning implements StateKeeper.Owner {
+    private final List<Integer> limits = new ArrayList<>();
+    private LogSettings sizes = LogWorld.quiet(64, 2);
+    private final Archive archive =
+        new SlowArchive(bound -> bound - 1) {
+          @Override
+          public void gatherAtMost(int records) {
+            limits.add(records);
+          }
+        };
+
+    /** The leader would wait for a follower whose archive gathers as many entries as the ring. */
+    @Test
+    void theArchiveGathersAQuarterOfTheRingEvenAfterAResize() {
+      StateKeeper keeper = new StateKeeper(this, archive);
+      run(1, () -> keeper.decided(1, batch("red")));
+      run(1, () -> keeper.decided(2, batch("green")));
+      sizes = LogWorld.quiet(8, 2);
+      run(1, () -> keeper.decided(3, batch("blue")));
+      assertThat(limits).containsExactly(16, 2);
+    }
+
+    @Override
+    public LogSettings settings() {
+      return sizes;
+    }
+
+    @Override
+    public Value frame() {
+      return Value.EMPTY;
+    }
+
+    @Override
+    public Iterator<Value> capture() {
+      return List.of(Value.EMPTY).iterator();
+    }
+
+    @Override
+    public void recover(long index, Value frame, Iterator<Value> state) {}
   }
 
   /** Replica 2 leads. */

@@ -214,7 +214,7 @@ public final class FileArchive implements Archive {
   public void snapshot(long number, Iterator<Value> parts) {
     if (number < last) {
       throw new IllegalArgumentException(
-          "a snapshot up to record " + number + " is older than the last record, " + last);
+          "a snapshot must cover the last record, " + last + ", but ends at record " + number);
     }
     // Records that were dropped, or never given, leave a gap that only the snapshot closes.
     records.roll(number + 1, number > last);
@@ -233,6 +233,11 @@ public final class FileArchive implements Archive {
   @Override
   public void hurry() {
     records.hurry();
+  }
+
+  @Override
+  public void gatherAtMost(int count) {
+    records.gatherAtMost(count);
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.nio.file.StandardOpenOption;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
@@ -31,6 +32,13 @@ final class RecordWriter {
 
   private static final long QUEUE_BYTES_MAX = 256L << 20;
   private static final long LOOK_MILLIS = 10;
+
+  /**
+   * How long records are gathered if they must be forced to the disk. Forcing delays all other
+   * users of the disk, such as a memory host that forces each append.
+   */
+  private static final long FORCED_GATHER_MILLIS = 100;
+
   private static final int EMPTY_LOOKS_MAX = 10;
   private static final long RETRY_MILLIS = 500;
 
@@ -39,6 +47,7 @@ final class RecordWriter {
 
   private final Path directory;
   private final boolean forces;
+  private final long gatherMillis;
   private final SpareFiles spares;
   private final Thread thread;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
@@ -54,6 +63,7 @@ final class RecordWriter {
   // Guarded by this object's lock.
   private List<Item> queue = new ArrayList<>();
   private long queueBytes;
+  private int gatherMax = Integer.MAX_VALUE;
   private boolean asleep;
   private boolean hurried;
   private boolean closing;
@@ -97,8 +107,13 @@ final class RecordWriter {
   private long reached;
 
   RecordWriter(Path directory, boolean forces, long last, SpareFiles spares) {
+    this(directory, forces, last, spares, forces ? FORCED_GATHER_MILLIS : LOOK_MILLIS);
+  }
+
+  RecordWriter(Path directory, boolean forces, long last, SpareFiles spares, long gatherMillis) {
     this.directory = directory;
     this.forces = forces;
+    this.gatherMillis = gatherMillis;
     this.spares = spares;
     written = last;
     kept = last;
@@ -134,9 +149,15 @@ final class RecordWriter {
     if (queueBytes > QUEUE_BYTES_MAX) {
       drop();
     }
-    if (asleep) {
+    if (asleep || queue.size() == gatherMax) {
       notifyAll();
     }
+  }
+
+  /** Limits how many records wait for others before they are written. */
+  synchronized void gatherAtMost(int records) {
+    gatherMax = Math.max(1, records);
+    notifyAll();
   }
 
   /** Drops all records until the next snapshot. */
@@ -226,9 +247,8 @@ final class RecordWriter {
         wait(asleep ? 0 : LOOK_MILLIS);
       }
       asleep = false;
-      // Records that arrive within a few milliseconds share a write, unless a caller waits for
-      // them.
-      pause(LOOK_MILLIS);
+      // Records that arrive soon after each other share a write, unless a caller waits for them.
+      pause(gatherMillis, () -> queue.size() >= gatherMax);
     } catch (InterruptedException e) {
       closing = true;
     }
@@ -239,11 +259,11 @@ final class RecordWriter {
     return !items.isEmpty();
   }
 
-  /** Waits, but no longer than until {@link #hurry} or {@link #close} is called. */
-  private synchronized void pause(long millis) throws InterruptedException {
+  /** Waits, but stops once {@code enough} holds, or {@link #hurry} or {@link #close} is called. */
+  private synchronized void pause(long millis, BooleanSupplier enough) throws InterruptedException {
     long until = System.nanoTime() + millis * 1_000_000;
     long left = millis;
-    while (left > 0 && !hurried && !closing) {
+    while (left > 0 && !hurried && !closing && !enough.getAsBoolean()) {
       wait(left);
       left = (until - System.nanoTime()) / 1_000_000;
     }
@@ -252,7 +272,7 @@ final class RecordWriter {
   private synchronized void rest() {
     try {
       hurried = false;
-      pause(RETRY_MILLIS);
+      pause(RETRY_MILLIS, () -> false);
     } catch (InterruptedException e) {
       closing = true;
     }
