@@ -14,77 +14,82 @@ import org.remora.crash.log.ReplicatedLog;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
+import org.remora.socket.Durability;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
 
 /**
- * Measures how much of their speed appends keep when the replicas store their state on disk. Two
- * groups of three replicas and three memories run in this JVM, over Unix-domain sockets: one with
- * archives and one without. They take turns in short rounds, so that other work on the machine
- * slows both alike. docs/FIGURES.md has the command.
+ * Measures how much of their speed appends keep when the replicas store their state on disk. Three
+ * replicas and three memories run in this JVM, over Unix-domain sockets. The replicas' archives are
+ * switched on and off in short rounds, so that other work on the machine slows both cases alike.
+ *
+ * <p>With {@code -Ddurable=true} the memories have journals, and all members force their files to
+ * the disk, as with {@code fsync: each}. docs/FIGURES.md has the command.
  */
 public final class StoreCost {
   private static final int MEMBERS = 3;
+  private static final boolean DURABLE = Boolean.getBoolean("durable");
 
   /** On two busy cores the JIT compiler needs about half a minute for the code of all loads. */
-  private static final int COMPILING_ROUNDS = 60;
+  private static final int COMPILING_ROUNDS = 72;
 
-  private static final int WARM_UP_ROUNDS = 5;
-  private static final int ROUNDS = Integer.getInteger("rounds", 40);
+  private static final int WARM_UP_ROUNDS = 3;
+  private static final int ROUNDS = Integer.getInteger("rounds", 100);
   private static final long ROUND_NANOS = 300_000_000;
+
+  /** Not measured after a switch, because the archives write each record with a delay. */
+  private static final long SETTLING_NANOS = DURABLE ? 200_000_000 : 50_000_000;
+
   private static final PreSharedKeys KEY = PreSharedKeys.ofGroup(new byte[32]);
 
   private StoreCost() {}
 
-  /** Takes an empty directory for the sockets and the archives. */
+  /** Takes an empty directory for the sockets and the files. */
   public static void main(String[] args) throws Exception {
-    Path directory = Path.of(args[0]);
-    try (Group without = new Group(directory.resolve("without"), false);
-        Group with = new Group(directory.resolve("with"), true)) {
+    try (Group group = new Group(Path.of(args[0]))) {
       for (int round = 0; round < COMPILING_ROUNDS; round++) {
         Value command = Value.of(new byte[round % 2 == 0 ? 64 : 1024]);
-        int outstanding = round % 3 == 0 ? 1 : 64;
-        without.appendsPerSecond(command, outstanding);
-        with.appendsPerSecond(command, outstanding);
+        group.measure(round / 6 % 2 == 0, command, round % 3 == 0 ? 1 : 64);
       }
-      compare(without, with, 1, 64);
-      compare(without, with, 1, 1024);
-      compare(without, with, 64, 64);
-      compare(without, with, 64, 1024);
+      compare(group, 1, 64);
+      compare(group, 1, 1024);
+      compare(group, 64, 64);
+      compare(group, 64, 1024);
     }
   }
 
-  private static void compare(Group without, Group with, int outstanding, int bytes) {
+  private static void compare(Group group, int outstanding, int bytes) {
     Value command = Value.of(new byte[bytes]);
-    double[] ratios = new double[ROUNDS];
-    double sumWithout = 0;
-    double sumWith = 0;
+    double[] without = new double[ROUNDS];
+    double[] with = new double[ROUNDS];
     for (int round = -WARM_UP_ROUNDS; round < ROUNDS; round++) {
-      // A fixed order could charge periodic work, such as garbage collection, to one of the groups.
-      boolean plainFirst = ThreadLocalRandom.current().nextBoolean();
-      double first = (plainFirst ? without : with).appendsPerSecond(command, outstanding);
-      double second = (plainFirst ? with : without).appendsPerSecond(command, outstanding);
-      double plain = plainFirst ? first : second;
-      double stored = plainFirst ? second : first;
+      // A fixed order could charge periodic work, such as garbage collection, to one of the cases.
+      boolean storesFirst = ThreadLocalRandom.current().nextBoolean();
+      double first = group.measure(storesFirst, command, outstanding);
+      double second = group.measure(!storesFirst, command, outstanding);
       if (round >= 0) {
-        ratios[round] = stored / plain;
-        sumWithout += plain;
-        sumWith += stored;
+        with[round] = storesFirst ? first : second;
+        without[round] = storesFirst ? second : first;
       }
     }
-    Arrays.sort(ratios);
+    double meanWithout = Arrays.stream(without).sum() / ROUNDS;
+    double meanWith = Arrays.stream(with).sum() / ROUNDS;
+    double ratio = meanWith / meanWithout;
+    double squares = 0;
+    for (int round = 0; round < ROUNDS; round++) {
+      squares += Math.pow(with[round] - ratio * without[round], 2);
+    }
     System.out.printf(
-        "%d outstanding, %d bytes: %,.0f a second without archives, %,.0f with; ratio %.2f,"
-            + " quartiles of the rounds %.2f to %.2f%n",
+        "%d outstanding, %d bytes: %,.0f a second without archives, %,.0f with; ratio %.3f,"
+            + " standard error %.3f%n",
         outstanding,
         bytes,
-        sumWithout / ROUNDS,
-        sumWith / ROUNDS,
-        sumWith / sumWithout,
-        ratios[ROUNDS / 4],
-        ratios[3 * ROUNDS / 4]);
+        meanWithout,
+        meanWith,
+        ratio,
+        Math.sqrt(squares) / ROUNDS / meanWithout);
   }
 
   /** A log whose leader is polled by the measuring thread. */
@@ -92,18 +97,21 @@ public final class StoreCost {
     private final List<AutoCloseable> running = new ArrayList<>();
     private final List<SocketProcess> processes = new ArrayList<>();
     private final List<Replica> replicas = new ArrayList<>();
+    private volatile boolean stores;
     private volatile long answered;
     private volatile Throwable failure;
 
-    Group(Path directory, boolean stores) throws Exception {
+    Group(Path directory) throws Exception {
       Files.createDirectories(directory);
       var group = new SocketProcess.Group(endpoints(directory, "p"), endpoints(directory, "m"));
       for (int m = 1; m <= MEMBERS; m++) {
-        running.add(MemoryHost.of(m, group.memories().get(m - 1), KEY).start());
+        MemoryHost.Settings host = MemoryHost.of(m, group.memories().get(m - 1), KEY);
+        var journal = new Durability(directory.resolve("journal-" + m), Durability.Policy.EACH);
+        running.add((DURABLE ? host.durable(journal) : host).start());
       }
       LogSettings settings = LogSettings.of(1).withTiming(LogSettings.Timing.NETWORK);
       for (int p = 1; p <= MEMBERS; p++) {
-        Archive archive = stores ? open(directory.resolve("archive-" + p)) : Archive.NONE;
+        Archive archive = open(directory.resolve("archive-" + p));
         SocketProcess process = SocketProcess.of(p, group, KEY).callerRuns().start();
         running.add(process);
         processes.add(process);
@@ -116,7 +124,7 @@ public final class StoreCost {
     }
 
     private Archive open(Path directory) throws IOException {
-      FileArchive archive = FileArchive.open(directory, false);
+      Archive archive = new SwitchedArchive(FileArchive.open(directory, DURABLE), () -> stores);
       running.add(archive);
       return archive;
     }
@@ -129,12 +137,19 @@ public final class StoreCost {
       return all;
     }
 
-    double appendsPerSecond(Value command, int outstanding) {
+    /** Returns the appends per second with or without archives. */
+    double measure(boolean withArchives, Value command, int outstanding) {
+      stores = withArchives;
+      appendsPerSecond(command, outstanding, SETTLING_NANOS);
+      return appendsPerSecond(command, outstanding, ROUND_NANOS);
+    }
+
+    private double appendsPerSecond(Value command, int outstanding, long nanos) {
       long start = System.nanoTime();
       long sent = 0;
       answered = 0;
       for (boolean more = true; more || answered < sent; ) {
-        more = System.nanoTime() - start < ROUND_NANOS;
+        more = System.nanoTime() - start < nanos;
         if (more && sent - answered < outstanding) {
           sent++;
           replicas.get(0).append(command).whenComplete((result, thrown) -> count(thrown));
