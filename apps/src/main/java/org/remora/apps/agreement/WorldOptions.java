@@ -345,7 +345,7 @@ final class WorldOptions {
     check(
         values.size() <= processCount,
         String.format(
-            "--propose has %,d values, but at most %,d are allowed: one per" + " process",
+            "--propose has %,d values, but the limit is %,d: one per process",
             values.size(), processCount));
     for (int p = 1; p <= values.size(); p++) {
       int length = values.get(p - 1).length();
@@ -376,7 +376,7 @@ final class WorldOptions {
     check(
         all.size() <= processCount,
         String.format(
-            "--priorities has %,d values, but at most %,d are allowed: one per" + " process",
+            "--priorities has %,d values, but the limit is %,d: one per process",
             all.size(), processCount));
     return all;
   }

@@ -62,7 +62,7 @@ final class FailoverReport {
                 "#".repeat(Math.max(1, BAR_MAX * count / Math.max(most, BAR_MAX)))));
     line(
         text,
-        "%n%d leaders were killed; they were suspected after %d to %d missed heartbeat periods; at"
+        "%nleaders killed: %d; each was suspected after %d to %d missed heartbeat periods; at"
             + " start-up, it took %d leader election%s to get a stable leader%n",
         failovers.size(),
         failovers.stream().mapToLong(FailoverBench.Failover::patience).min().orElse(0),

@@ -128,8 +128,8 @@ public final class CoordinationCommand implements Callable<Integer> {
   @Option(
       names = "--json",
       description =
-          "Once the server listens, prints its replica number and addresses as one JSON object. With"
-              + " --explain, prints the report as JSON.")
+          "Once the server listens, prints its replica number and addresses as one JSON object."
+              + " With --explain, prints the report as JSON.")
   private boolean json;
 
   @Option(
@@ -259,7 +259,7 @@ public final class CoordinationCommand implements Callable<Integer> {
           settings.withServers(file.clients(), false).withReportedStores(file.storeOf(self), null));
     }
     file.number(
-        "--with-memory hosts the memory with the same" + " number as this replica, so --number",
+        "with --with-memory, --number also selects the memory to host; that number",
         self,
         file.group().memories().size());
     Host memory;

@@ -86,7 +86,8 @@ public final class MemoryCommand implements Callable<Integer> {
       names = "--processes",
       paramLabel = "N",
       description =
-          "The number of processes in the group. Needed with --transport rdma and with --define.")
+          "The number of processes in the group. Needed with --transport rdma and with --define."
+              + " Cannot be combined with --group.")
   private @Nullable Integer processes;
 
   @Option(
@@ -214,7 +215,8 @@ public final class MemoryCommand implements Callable<Integer> {
   @Option(
       names = "--json",
       description =
-          "Print JSON: one object with the address at start-up, and one with statistics at shutdown.")
+          "Print JSON: one object with the address at start-up, and one with statistics at"
+              + " shutdown.")
   private boolean asJson;
 
   @Override

@@ -55,8 +55,8 @@ final class PlanOutput {
       description =
           "The seed for all random choices; by default a new random one. To reproduce a plan,"
               + " pass its seed. Some proofs of crash tolerance assume that the links are random."
-              + " They hold only if the seed has at least"
-              + " 32 random hexadecimal digits.",
+              + " They hold only if the seed has at least 32 random hexadecimal digits. A shorter"
+              + " seed is accepted, but those proofs then do not apply.",
       converter = SeedConverter.class)
   private @Nullable Seed seed;
 

@@ -133,8 +133,8 @@ final class PlanText {
     }
     line(
         out,
-        "in the worst case, %s can stop consensus: %s and all %s neighbours, even crashed ones,"
-            + " are then only %d of %d nodes, which is not a majority",
+        "in the worst known case, %s can stop consensus: %s and all %s neighbours, even crashed"
+            + " ones, are then only %d of %d nodes, which is not a majority",
         crashes(plan.tolerance().refuted()),
         "the " + count(survivors.size(), "surviving node"),
         survivors.size() == 1 ? "its" : "their",

@@ -46,7 +46,7 @@ class AgreeErrorsTest {
           agree --algorithm paxos --memories ٣   | --memories must be a number from 0 to 1,000, not ٣
           agree --algorithm disk-paxos --memories 0 | --memories: disk-paxos needs at least one memory
           agree --algorithm protected-memory-paxos --memories 0 | --memories: protected-memory-paxos needs at least one memory
-          agree --algorithm paxos --propose a,b,c,d | --propose has 4 values, but at most 3 are allowed: one per process
+          agree --algorithm paxos --propose a,b,c,d | --propose has 4 values, but the limit is 3: one per process
           agree --algorithm paxos --propose a,,b | --propose: the value of process 2 is empty
           agree --algorithm paxos --propose a,   | --propose: the value of process 2 is empty
           agree --algorithm paxos --crash-process 1    | --crash-process must be a process or memory number and a crash time, such as 2@1.5, not 1
