@@ -117,19 +117,14 @@ public final class CheapQuorumWorld {
     }
     List<Property> properties = new ArrayList<>();
     properties.add(Property.always("agreement", outcomes -> decided(outcomes).size() <= 1));
+    properties.add(Property.always("every abort carries the decision", this::carriesDecision));
     properties.add(
-        Property.always(
-            "the rule that an aborting process passes any decided value to the backup algorithm",
-            this::carriesDecision));
-    properties.add(
-        Property.always(
-            "the rule that at most one value collects the signatures of all processes",
-            outcomes -> aborted(outcomes, ":2").size() <= 1));
+        Property.always("one proof of unanimity", outcomes -> aborted(outcomes, ":2").size() <= 1));
     if (serving) {
       int correct = processes - (byzantine == 0 ? 0 : 1);
       properties.add(
           Property.leadsTo(
-              "the rule that if one correct process aborts, all do, even those that have decided",
+              "a process that has decided goes on serving",
               outcomes -> abortedCount(outcomes) > 0,
               outcomes -> abortedCount(outcomes) == correct));
     }

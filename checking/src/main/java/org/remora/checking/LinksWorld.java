@@ -85,8 +85,7 @@ public final class LinksWorld {
         List.of(BareParts.preferenceMessage(A, 0), BareParts.preferenceMessage(B, 1)),
         List.of(
             Property.always(
-                "the rule that a process ignores a proposal whose claimed priority lacks evidence",
-                adopted -> !adopted.containsValue(B)),
+                "a priority without evidence is ignored", adopted -> !adopted.containsValue(B)),
             Property.sometimesDecided(A)));
   }
 

@@ -294,7 +294,7 @@ public final class LogProgram implements Program {
     void decideIfDone() {
       if (!decided && own.stream().allMatch(Client::isDone)) {
         decided = true;
-        participant.decide().accept(Value.of("every client has received its answers"));
+        participant.decide().accept(Value.of("that all its clients have answers"));
       }
     }
   }

@@ -13,8 +13,8 @@ import org.remora.memory.Value;
  *   <li>Weak validity: if no process is Byzantine, the decision is a value that some process
  *       proposed.
  *   <li>Termination: suppose that all correct processes propose, and that n − f processes and a
- *       majority of the memories are live. Then all correct processes decide as soon as messages
- *       and the answers of memories arrive in time.
+ *       majority of the memories are live. Then all correct processes eventually decide, once
+ *       messages and the answers of memories arrive in time.
  * </ul>
  *
  * <p>A participant also serves the other processes before it has proposed and after it has decided,

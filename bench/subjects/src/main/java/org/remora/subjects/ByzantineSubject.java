@@ -56,7 +56,7 @@ public final class ByzantineSubject implements Subject {
   private static final int MEMORIES = 3;
 
   /** The key of the trusted counters. */
-  private static final Value KEY = Value.of("secret key of the trusted counters");
+  private static final Value KEY = Value.of("key of the counters");
 
   private static final long WAIT_NANOS = 1_000_000;
 

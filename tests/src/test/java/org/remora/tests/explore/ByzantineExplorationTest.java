@@ -135,7 +135,7 @@ class ByzantineExplorationTest {
   void aBelievedPriorityIsFound() {
     isFound(
         new LinksWorld(1, Mutation.BELIEVE_PRIORITY).preference(),
-        "the rule that a process ignores a proposal whose claimed priority lacks evidence");
+        "a priority without evidence is ignored");
   }
 
   @Test
@@ -153,9 +153,7 @@ class ByzantineExplorationTest {
   @ParameterizedTest
   @CsvSource({"PANIC_WITHOUT_REVOKING", "READ_BEFORE_REVOKING"})
   void aBrokenRevocationIsFound(Mutation mutation) {
-    isFound(
-        cheapQuorum(2, 1, 0, mutation),
-        "the rule that an aborting process passes any decided value to the backup algorithm");
+    isFound(cheapQuorum(2, 1, 0, mutation), "every abort carries the decision");
   }
 
   /** Nobody can revoke: then nobody aborts, and what the leader decided stands. */
@@ -174,7 +172,7 @@ class ByzantineExplorationTest {
   void countingRefusalsIsFound() {
     isFound(
         new CheapQuorumWorld(2, 1, 0, Mutation.COUNT_REFUSALS).refusing().explorer(),
-        "the rule that an aborting process passes any decided value to the backup algorithm");
+        "every abort carries the decision");
   }
 
   /** Signatures from an earlier run are worth nothing. */
@@ -194,7 +192,7 @@ class ByzantineExplorationTest {
   void aDecidedProcessThatStopsServingIsFound() {
     isFound(
         new CheapQuorumWorld(2, 1, 0, Mutation.STOP_SERVING).serving().explorer(),
-        "the rule that if one correct process aborts, all do, even those that have decided");
+        "a process that has decided goes on serving");
   }
 
   /** Three processes, of which the leader is Byzantine. */
@@ -202,7 +200,7 @@ class ByzantineExplorationTest {
   void unanimityOfAllButOneIsFound() {
     isFound(
         cheapQuorum(3, 1, 1, Mutation.UNANIMITY_OF_ALL_BUT_ONE),
-        "the rule that an aborting process passes any decided value to the backup algorithm");
+        "every abort carries the decision");
   }
 
   /** The lower bound: no consensus over static permissions is 2-deciding [ABGMZ19, section 6]. */
@@ -210,7 +208,7 @@ class ByzantineExplorationTest {
   void aMemoryThatIgnoresPermissionsIsFound() {
     isFound(
         cheapQuorum(2, 1, 0, null).enforcement(RegionTable.Enforcement.IGNORED),
-        "the rule that an aborting process passes any decided value to the backup algorithm");
+        "every abort carries the decision");
   }
 
   private static BroadcastWorld broadcast(int processes, int faults, @Nullable Mutation mutation) {
