@@ -33,8 +33,9 @@ import org.remora.memory.Region;
  * and it waits up to 3 seconds for the rest.
  *
  * <p>Without the file, a process may fail to detect that it has restarted. That happens only if
- * every agent that heard from the process before the restart has restarted too or does not answer
- * in time. Two values may then be decided. In Paxos this needs a majority of the processes to be
+ * every agent that knew the process before the restart has restarted too or does not answer in
+ * time. A memory knows the process only if the process has written to it. After an undetected
+ * restart, two values may be decided. In Paxos this needs a majority of the processes to be
  * restarted or silent; in Aligned Paxos one silent process can be enough. The process cannot simply
  * refuse to vote. It cannot tell such a restart from a first start while a minority is down, and in
  * that case its vote is needed.

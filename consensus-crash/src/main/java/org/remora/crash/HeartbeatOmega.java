@@ -38,8 +38,8 @@ import org.slf4j.LoggerFactory;
  * has risen again.
  *
  * <p>The detector can adapt to the load. It then keeps a timeout for each monitored process ({@link
- * #patience}). The timeout sets how fast that process's score falls: from the maximum, the score
- * reaches the lower threshold once the counter has stood still for the timeout. A time in which a
+ * #patience}). The score of that process no longer falls point by point. It drops to 0 once the
+ * counter has stood still for the timeout, and the process is then suspected. A time in which a
  * counter stands still is called a <em>pause</em>. Long pauses raise the timeout. After an interval
  * without long pauses, the timeout falls again. That interval is called the <em>calm time</em>, and
  * setting it ({@link Settings#calm}) turns the adaptation on. The rules are:

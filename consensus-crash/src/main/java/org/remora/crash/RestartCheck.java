@@ -228,8 +228,8 @@ final class RestartCheck {
         "process {} assumes that it has not voted in instance {} before, but could not verify this"
             + " because {} did not answer. If the assumption is wrong, two values may be decided."
             + " To rule that out, call earlierRuns(StartFile.record(path)) on the backend's"
-            + " settings, for example SocketProcess.Settings. The process then detects a restart,"
-            + " and does not vote in the instance again",
+            + " settings, for example SocketProcess.Settings. After a restart the process then"
+            + " votes in no instance, not even in a new one",
         process.self(),
         instance.number(),
         silent());

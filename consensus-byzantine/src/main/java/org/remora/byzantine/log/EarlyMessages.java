@@ -10,14 +10,14 @@ import java.util.function.BiConsumer;
  * limit. Further messages are dropped.
  *
  * <p>Dropping messages does not stall the epoch, for the following reason. In each epoch, a fixed
- * set of f + 1 processes must sign the leader's entries. The leader can propose at most one ring
+ * set of f + 1 processes must sign the leader's entries. A correct leader proposes at most one ring
  * buffer full of entries before it needs the signatures of all these signers. So while one signer
  * has not entered the epoch, the number of proposals is bounded. So is the number of signatures
  * that are sent for them. The limit is twice the capacity of the ring buffer, plus 2, which is
  * enough for these messages.
  *
- * <p>The limit therefore never makes a signer drop a correct sender's message. A process that is
- * not a signer may lose messages, and catches up later.
+ * <p>Under a correct leader, the limit therefore never makes a signer drop a correct sender's
+ * message. A process that is not a signer may lose messages, and catches up later.
  */
 final class EarlyMessages {
   private final int most;

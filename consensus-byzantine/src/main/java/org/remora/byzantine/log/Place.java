@@ -7,7 +7,8 @@ package org.remora.byzantine.log;
  * @param sender the replica or client
  * @param session the session of a client; 0 for a replica, which has no sessions. A restarted
  *     replica may reuse a request number. The old and the new request then count as one, and at
- *     most one of them takes effect
+ *     most one of them takes effect. If the old one does, the replica submits the new command again
+ *     under another number
  * @param number the request's number in that session, from 1
  */
 record Place(int sender, long session, long number) {
