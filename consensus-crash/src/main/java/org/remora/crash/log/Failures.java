@@ -22,7 +22,7 @@ import org.remora.memory.ValueWriter;
  * lacks the command's effect. So all remaining replicas agree, and at least one remains. Only the
  * first difference counts, because a wrong state makes other commands fail later.
  *
- * <p>Replicas compare only whether a command failed. So these cases go undetected:
+ * <p>Replicas compare only whether a command failed. These cases go undetected:
  *
  * <ul>
  *   <li>The state machine gives different results at different replicas.

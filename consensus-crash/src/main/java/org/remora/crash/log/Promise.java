@@ -10,9 +10,10 @@ import org.remora.memory.ValueWriter;
  * writes its promise to a memory before it writes log entries there.
  *
  * @param proposal the proposal number of the leader's term
- * @param from the first index that the leader writes to this memory in this term; all entries
- *     before it are decided. Between this index and the leader's highest entry, this memory never
- *     lacks more than {@link LogSettings#window} consecutive entries
+ * @param from the index from which the leader writes to this memory; all entries before it are
+ *     decided. Between this index and the leader's highest entry at this memory, the memory never
+ *     lacks more than {@link LogSettings#window} consecutive entries. If the leader skips entries
+ *     at a slow memory, it first writes a new promise with a higher index
  */
 record Promise(long proposal, long from) {
   static final int BYTES = 2 * Long.BYTES;

@@ -18,7 +18,9 @@ import java.util.Objects;
  *     cases. (1) A majority of the memories have lost their contents. (2) As leader or candidate,
  *     the replica has repeatedly failed to reach a majority. (3) The replica cannot start because
  *     memories do not answer
- * @param silentMemories the memories that did not answer in case 2 or 3 of {@code cutOff}
+ * @param silentMemories the memories that have been silent for a long time while this replica was
+ *     leading or trying to lead, even if {@code cutOff} is false. In case 3 of {@code cutOff}, the
+ *     memories that the replica waits for
  * @param sessions how many client sessions there are
  * @param configuration the members
  * @param appliedBy the last entry that each process has reported as applied, starting with process

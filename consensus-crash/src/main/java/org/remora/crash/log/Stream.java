@@ -23,8 +23,9 @@ import org.remora.memory.Value;
  * <p>The memory holds a ring buffer with S <em>positions</em> for entries. Entry i is stored at
  * position i mod S, so entry i + S overwrites it ({@link Layout}). Apart from the ring, the memory
  * holds the latest {@link Promise} of each process. A promise consists of a proposal number and a
- * <em>start index</em>, {@link Promise#from}. The start index is the first index that the leader
- * writes to this memory; all earlier entries are decided.
+ * <em>start index</em>, {@link Promise#from}. The leader writes to this memory from the start index
+ * on; all earlier entries are decided. If the leader skips entries at a slow memory, it first
+ * writes a new promise with a higher start index.
  *
  * <p>At most W entries (the window) are in flight: a leader submits entry i only when the memory
  * has acknowledged all entries from the start index to i − W. The ring has at least 2W positions.

@@ -89,11 +89,11 @@ final class UserMachine {
       if (now - loggedAt >= LOG_NANOS) {
         loggedAt = now;
         LOG.warn(
-            "replica {}: the state machine threw an exception for {} {} since the last such"
-                + " warning; the latest exception{}:",
+            "replica {}: the state machine threw an exception. Number of failed {} since the last"
+                + " such warning: {}. The latest exception{}:",
             core.process().self(),
-            failed,
             kind,
+            failed,
             where,
             thrown);
         failed = 0;

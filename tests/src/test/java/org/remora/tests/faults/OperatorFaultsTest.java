@@ -317,8 +317,7 @@ class OperatorFaultsTest {
       cluster.awaitSame(1, 2, 3);
       for (int p = 1; p <= 3; p++) {
         // The log would also recover from a lost majority, which would hide a wrong status.
-        assertThat(cluster.logged("p" + p))
-            .doesNotContainPattern("a majority of the memories .* has lost");
+        assertThat(cluster.logged("p" + p)).doesNotContain("a majority have lost their contents");
       }
     }
   }
