@@ -60,7 +60,7 @@ public final class ValueWriter {
   public Value toValue() {
     if (buffer.hasRemaining()) {
       throw new IllegalStateException(
-          "the value is incomplete: " + buffer.remaining() + " of its bytes are still unfilled");
+          "the value is incomplete; number of bytes still to write: " + buffer.remaining());
     }
     return Value.wrap(bytes);
   }

@@ -514,7 +514,7 @@ public final class SpaceTimeDiagram {
     x = legend(x + 24, y, "refused");
     svg.empty("rect", "class", "band c0", "x", x + 7, "y", y - 4, "width", 24.0, "height", 8.0);
     svg.empty("path", "class", "key c0", "d", "M" + point(x + 7, y - 8) + "l7 8 -7 8 -7 -8z");
-    x = legend(x + 38, y, "gains write permission");
+    x = legend(x + 38, y, "new write permission");
     svg.empty("path", "class", "go open c0", "d", "M" + point(x, y) + "h24");
     cross(x + 26, y, 4, "cross");
     x = legend(x + 38, y, "lost");

@@ -44,8 +44,10 @@ import java.util.List;
  * Traits#areIndependent} tells which effects commute whatever the memory contains: for example
  * effects at different registers, unless one of them changes a permission.
  *
- * <p>After these moves, consider the execution up to and including its first significant event.
- * That prefix has one of two forms:
+ * <p>After these moves, an effect that was postponed all the way to the arrival of its answer
+ * counts as part of that arrival. So one step can contain the effects of several writes. Now
+ * consider the execution up to and including its first significant event. That prefix has one of
+ * two forms:
  *
  * <ul>
  *   <li>The significant event is an effect. Only effects of reads precede it. These reads are at
