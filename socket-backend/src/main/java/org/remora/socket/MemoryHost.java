@@ -390,7 +390,7 @@ public final class MemoryHost implements Host {
   void warnOfFull(HostMemory.FullException full) {
     if (complaints.isDue("full")) {
       LOG.error(
-          "memory {} leaves operations unanswered until it can store data again: {}",
+          "memory {} leaves operations unanswered because it cannot store their data: {}",
           number,
           full.getMessage());
     }

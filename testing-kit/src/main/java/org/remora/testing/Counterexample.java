@@ -96,7 +96,7 @@ public record Counterexample(
         + drawn
         + (minimal
             ? "\n  this counterexample is minimal: each simplification removes the violation"
-            : "\n  this counterexample may not be minimal: shrinking reached its run limit")
+            : "\n  this counterexample may not be minimal: shrinking hit a run or event limit")
         + " ("
         + runs
         + " runs)";

@@ -87,7 +87,7 @@ public interface Requirement {
                   + run.world().events()
                   + " events ("
                   + run.end()
-                  + "); decisions of other processes: "
+                  + "); decisions so far: "
                   + run.decisions();
         });
   }

@@ -150,7 +150,7 @@ class ShrinkingTest {
                 .shrinkRunsMax(2));
     assertThat(found.minimal()).isFalse();
     assertThat(found.report())
-        .contains("this counterexample may not be minimal: shrinking reached its run limit (");
+        .contains("may not be minimal: shrinking hit a run or event limit (");
   }
 
   @Test

@@ -64,7 +64,8 @@ public sealed interface Construction {
         throw new BadGraphException(
             "the list 'choices' in the plan's 'construction' has "
                 + choices.size()
-                + " entries, but must be empty or have "
+                + (choices.size() == 1 ? " entry" : " entries")
+                + ", but must be empty or have "
                 + (permutations + matchings)
                 + ", the sum of the fields 'permutations' and 'matchings'");
       }
@@ -74,9 +75,9 @@ public sealed interface Construction {
     public String name() {
       return "random graph (links from "
           + permutations
-          + " permutations and "
+          + (permutations == 1 ? " permutation and " : " permutations and ")
           + matchings
-          + " matchings; seed "
+          + (matchings == 1 ? " matching; seed " : " matchings; seed ")
           + seed.hex()
           + ")";
     }

@@ -344,7 +344,9 @@ public final class GraphPicture {
     }
     line(5, LINK, "", drawsAll() ? "other link" : "other links (not drawn): " + hidden);
     if (reinforcement != null) {
-      String more = "add these links to tolerate any " + reinforcement.tolerance() + " crashes";
+      int crashes = reinforcement.tolerance();
+      String more =
+          "add these links to tolerate any " + crashes + (crashes == 1 ? " crash" : " crashes");
       line(6, ADDED, "9 5", more);
     }
   }

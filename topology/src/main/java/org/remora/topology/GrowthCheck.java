@@ -22,9 +22,9 @@ package org.remora.topology;
  *
  * <p>Claim: the method errs with a probability below p³, where p = s·√(2/π). For the proof, suppose
  * that an eigenvalue is at least w·cosh φ away from c. Let v be its unit eigenvector. Without
- * rounding, ‖x_k‖ ≥ |v·x_k| ≥ cosh(kφ)·|v·x_0|. So the test can pass only if |v·x_0| &lt; s for all
- * three start vectors. For one vector, this has a probability below p. The vectors are independent,
- * so for all three it has a probability below p³.
+ * rounding, ‖x_k‖ ≥ |v·x_k| ≥ cosh(kφ)·|v·x_0|. Rounding changes v·x_k by at most cosh(kφ)·E. So
+ * the test can pass only if |v·x_0| &lt; s for all three start vectors. For one vector, this has a
+ * probability below p. The vectors are independent, so for all three it has a probability below p³.
  *
  * <p><b>Rounding.</b> Let η_j bound the norm of the rounding error in step j. Later steps multiply
  * this error by the matrix U_{k−j}(B), where U is a Chebyshev polynomial of the second kind. That

@@ -41,8 +41,9 @@ import org.remora.memory.Value;
  *       The next event is neither the arrival of its answer nor an effect at its memory, so the two
  *       commute. Move the effect later until an event of one of these two kinds follows it. If
  *       there is no such event, no process learns of the effect. Then drop it: the execution
- *       reaches the same decisions without it. Neither change makes another effect break the rule,
- *       so repeating this procedure ends. The search also still reaches every content that a memory
+ *       reaches the same decisions without it. Neither change separates a later effect from the
+ *       event that must directly follow it. So only earlier effects can still break the rule, and
+ *       repeating this procedure ends. The search also still reaches every content that a memory
  *       can have. Moving an effect does not change the sequence of its memory's contents. Dropping
  *       an effect can remove a content from this one execution. But the search reaches that content
  *       in another execution, in which the answer to the effect arrives.
