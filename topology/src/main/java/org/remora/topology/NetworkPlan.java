@@ -69,9 +69,7 @@ public record NetworkPlan(
                 less.graph(),
                 d,
                 new Construction.Other(
-                    less.construction().name()
-                        + "; this graph was chosen because consensus survived every"
-                        + " single-device failure that was checked"),
+                    "selected to survive losses of devices: " + less.construction().name()),
                 zones,
                 request.queuePairs(),
                 request.seed().derive("coins"),

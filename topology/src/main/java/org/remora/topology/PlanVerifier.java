@@ -61,15 +61,15 @@ public final class PlanVerifier {
         tolerance.refuted() + " crashes can stop consensus",
         witness.refutes(graph) && witness.crashes(n) == tolerance.refuted(),
         "as an example of what stops consensus, the plan gives a set of crashes after which "
-            + witness.size()
-            + " nodes are still alive");
+            + count(witness.size(), "node is", "nodes are")
+            + " still alive");
     Split split = plan.assessment().split();
     check(
         "on this graph, no consensus algorithm can tolerate " + tolerance.impossible() + " crashes",
         split.separates(graph) && split.crashes(n) == tolerance.impossible(),
         "to show that so many crashes can stop every algorithm, the plan gives two groups of "
-            + split.size()
-            + " nodes each, with no memory accessible to both");
+            + count(split.size(), "node", "nodes")
+            + " each, with no memory accessible to both");
     int universal = UniversalBound.tolerance(n, graph.maxDegree());
     check(
         "no graph of this degree tolerates more than " + tolerance.universal() + " crashes",
@@ -194,16 +194,20 @@ public final class PlanVerifier {
     ZoneReport found = ZoneReport.of(plan.graph(), zones, plan.tolerance().certified());
     check(
         "consensus survives the loss of any "
-            + claimed.lossesSurvived()
-            + " zones; "
-            + claimed.innerEdges()
-            + " links have both ends in the same zone",
+            + count(claimed.lossesSurvived(), "zone", "zones")
+            + "; "
+            + count(claimed.innerEdges(), "link has", "links have")
+            + " both ends in the same zone",
         found.equals(claimed),
         "recomputed: survives the loss of any "
-            + found.lossesSurvived()
-            + " zones; "
-            + found.innerEdges()
-            + " links lie inside a zone");
+            + count(found.lossesSurvived(), "zone", "zones")
+            + "; "
+            + count(found.innerEdges(), "link lies", "links lie")
+            + " inside a zone");
+  }
+
+  private static String count(int number, String singular, String plural) {
+    return number + " " + (number == 1 ? singular : plural);
   }
 
   private void check(String claim, boolean confirmed, String finding) {

@@ -196,9 +196,7 @@ public final class Planner {
     }
     if (h % 2 == 0) {
       return new Built(
-          SmallGraphs.ring(n, h / 2),
-          new Construction.Other(
-              "ring in which each node is linked to the " + h / 2 + " nearest nodes on each side"));
+          SmallGraphs.ring(n, h / 2), new Construction.Other("ring of near neighbours"));
     }
     CompactGraph ring = SmallGraphs.ring(n, (h - 1) / 2);
     // Node v and its near-antipode v + h: a matching of all but one.
@@ -207,9 +205,7 @@ public final class Planner {
       edges.add(v, v + h);
     }
     return new Built(
-        CompactGraph.of(n, edges),
-        new Construction.Other(
-            "ring with additional links to nearby nodes and to the opposite node"));
+        CompactGraph.of(n, edges), new Construction.Other("ring of near neighbours with chords"));
   }
 
   private static int seedTolerance(int n, int d) {
@@ -321,9 +317,7 @@ public final class Planner {
     }
     CompactGraph lifted = RackLift.of(zones, bases, new SeedStream(request.seed(), "lift"));
     return new Built(
-        fill(request, lifted),
-        new Construction.Other(
-            "graph that links " + racks + " racks by pairing their nodes at random"));
+        fill(request, lifted), new Construction.Other("lift of a graph of " + racks + " racks"));
   }
 
   private static CompactGraph complete(int n) {

@@ -123,8 +123,7 @@ final class SmallGraphs {
       }
     }
     for (int q : orders) {
-      found.put(
-          "incidence graph of the projective plane of order " + q, PolarityGraph.incidence(q));
+      found.put("incidence of the projective plane of order " + q, PolarityGraph.incidence(q));
     }
     if (n == 10 && d >= 3) {
       found.put("Petersen", petersen());

@@ -318,7 +318,7 @@ public final class MemoryHost implements Host {
                 + " processes that access it. To raise the limit: {}",
             number,
             host.lockable >> 20,
-            processes,
+            host.processes,
             Readiness.LOCK_MORE);
       }
       host.loop.start();

@@ -50,11 +50,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Each start of a process is a {@link Run}, with an epoch number that orders it after the
  * earlier runs. The process presents this number to each memory's host when it connects. A host
- * admits the run unless it has already admitted a run of this process with a larger number. In that
- * case the host reports the larger number, and a process that is still starting up raises its own
- * number above it. The number is final once a majority of the hosts have admitted the run, or after
- * a time limit. Only then does the process send operations and messages. If a host later admits a
- * newer run of the same process, this run stops.
+ * admits the run unless it has already admitted a run of this process that is ordered after it. In
+ * that case the host reports that run's number, and a process that is still starting up raises its
+ * own number above it. The number is final once a majority of the hosts have admitted the run, or
+ * after a time limit. Only then does the process send operations and messages. If a host later
+ * admits a newer run of the same process, this run stops.
  */
 final class VerbsProcess implements ProcessContext {
   private static final Logger LOG = LoggerFactory.getLogger(VerbsProcess.class);
