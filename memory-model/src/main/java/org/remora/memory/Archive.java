@@ -12,6 +12,7 @@ import java.util.Iterator;
  */
 public interface Archive extends AutoCloseable {
   /** An archive that stores nothing. */
+  @SuppressWarnings("ClassInitializationDeadlock") // no other code uses NoArchive
   Archive NONE = new NoArchive();
 
   /**

@@ -149,8 +149,7 @@ class ShrinkingTest {
                 .require(Requirement.termination())
                 .shrinkRunsMax(2));
     assertThat(found.minimal()).isFalse();
-    assertThat(found.report())
-        .contains("may not be minimal: shrinking hit a run or event limit (");
+    assertThat(found.report()).contains("may not be minimal: shrinking hit a run or event limit (");
   }
 
   @Test

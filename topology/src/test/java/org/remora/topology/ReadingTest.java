@@ -147,7 +147,7 @@ class ReadingTest {
   void aTableWithoutAHeaderIsRefused(String first) throws IOException {
     String next = first.equals("a,b") ? "b,c" : first.replace('1', '3').replace('2', '4');
     assertThat(refusal("a.csv", first + "\n" + next + "\n"))
-        .startsWith("line 1: '")
+        .startsWith("line 1: cannot tell whether '")
         .contains("is a column header or a node");
   }
 
