@@ -62,7 +62,7 @@ final class RegionTableTest {
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(
             () -> new Region(0, "r", 1, 9, true, open, LegalChange.NEVER, Value::toString))
-        .hasMessageContaining("8 bytes");
+        .hasMessageContaining("needs 8-byte registers, not 9");
     assertThat(WORDS.notation().apply(Value.ofWord(7))).isEqualTo("7");
     assertThat(SLOTS.withNotation(value -> "x").notation().apply(Value.EMPTY)).isEqualTo("x");
   }

@@ -34,11 +34,13 @@ class IncarnationFileTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "a secret, is not an incarnation file (the record of a memory's first start):"
-        + " check the path; for a new memory, use an unused path or an empty file",
-    "remora incarnation 2 7, has format 2; this release knows format 1"
-  })
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "a secret | is not an incarnation file (the record of a memory's first start):"
+            + " check the path; for a new memory, use an unused path or an empty file",
+        "remora incarnation 2 7 | has format 2; this release knows format 1"
+      })
   void anotherFileIsRefusedAndStaysUnchanged(String text, String reason) throws IOException {
     Path file = Files.writeString(directory.resolve("other"), text);
     assertThatIOException()
