@@ -12,10 +12,10 @@ import net.jqwik.api.Property;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.remora.checking.LogDraw.Kind;
-import org.remora.memory.Clock;
 import org.remora.sim.Fault;
 import org.remora.testing.Counterexample;
 import org.remora.testing.LeaderChange;
+import org.remora.testing.Outage;
 import org.remora.testing.Plan;
 import org.remora.testing.Run;
 import org.remora.testing.Trial;
@@ -57,16 +57,11 @@ class LogPropertyTest {
   void holdsWhileAMemoryAndALinkAreTooSlow(@ForAll long seed) {
     Kind kind = (seed & 1) == 0 ? Kind.FAULTS : Kind.MEMBERS;
     Plan plan = new LogDraw().random(kind, seed, Given.nothing());
-    SplittableRandom random = new SplittableRandom(seed);
     List<LeaderChange> leaders = plan.leaders().get(0);
     long until = leaders.get(leaders.size() - 1).nanos();
-    int memory = 1 + random.nextInt(plan.memories());
-    int from = 1 + random.nextInt(plan.processes());
-    int to = 1 + random.nextInt(plan.processes());
-    long latency = (50 + random.nextInt(50)) * Clock.DELAY_NANOS;
+    Outage outage = Outage.memoryAndLinkTooSlow(until);
     List<Fault> faults = new ArrayList<>(plan.faults());
-    faults.add(new Fault.SlowMemory(memory, random.nextLong(until), until, latency));
-    faults.add(new Fault.SlowLink(from, to, 0, until, random.nextLong(latency)));
+    faults.addAll(outage.draw(plan.processes(), plan.memories(), new SplittableRandom(seed)));
     check(plan.withFaults(faults));
   }
 

@@ -104,6 +104,21 @@ public final class Outage {
         (n, m, random) -> overtaken(n, m, random, moment(random, since, until)));
   }
 
+  /**
+   * One memory and one link are so slow that answers may come after a time-out. From a random time
+   * on, requests to the memory and its answers take 50 to 100 delays longer. Messages on the link
+   * are late from the start, by less than that. Both recover at {@code until}. Nothing happens in a
+   * world without memories.
+   *
+   * @throws IllegalArgumentException if {@code until} is less than one delay
+   */
+  public static Outage memoryAndLinkTooSlow(long until) {
+    checkPeriod(0, until);
+    return new Outage(
+        Fault.SlowMemory.class,
+        (n, m, random) -> m == 0 ? List.of() : tooSlow(n, m, random, until));
+  }
+
   /** Generates the faults of one outage, for plans that are put together without {@link Worlds}. */
   public List<Fault> draw(int processes, int memories, SplittableRandom random) {
     return List.copyOf(generator.faults(processes, memories, random));
@@ -202,6 +217,16 @@ public final class Outage {
       faults.add(new Fault.Partition(ProcessSet.of(1 + random.nextInt(n)), at, at + STALL));
     }
     return faults;
+  }
+
+  private static List<Fault> tooSlow(int n, int m, SplittableRandom random, long until) {
+    int memory = 1 + random.nextInt(m);
+    int from = 1 + random.nextInt(n);
+    int to = 1 + random.nextInt(n);
+    long late = moment(random, 50 * DELAY, 100 * DELAY);
+    return List.of(
+        new Fault.SlowMemory(memory, random.nextLong(until), until, late),
+        new Fault.SlowLink(from, to, 0, until, random.nextLong(late)));
   }
 
   private static List<Fault> restarts(int n, SplittableRandom random, long since, long until) {

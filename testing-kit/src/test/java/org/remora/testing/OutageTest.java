@@ -30,6 +30,7 @@ class OutageTest {
               Outage.mostMemoriesEmptied(SINCE, UNTIL),
               Outage.memoryEmptiedWhileOthersLag(SINCE, UNTIL),
               Outage.writesOvertaken(SINCE, UNTIL),
+              Outage.memoryAndLinkTooSlow(UNTIL),
               Outage.allProcessesRestart(SINCE, UNTIL));
 
   private static List<Plan> plans(Worlds worlds) {
@@ -92,6 +93,17 @@ class OutageTest {
               return slow.stream().filter(each -> each.since() == slow.get(0).since()).count();
             })
         .containsOnly(2L, 3L);
+  }
+
+  @Test
+  void aMemoryAndALinkAreSlowUntilTheSameTime() {
+    for (Plan plan : plans(Worlds.of(2, 3).outages(Outage.memoryAndLinkTooSlow(UNTIL)))) {
+      assertThat(plan.faults()).hasSize(2);
+      Fault.SlowMemory memory = faults(plan, Fault.SlowMemory.class).get(0);
+      Fault.SlowLink link = faults(plan, Fault.SlowLink.class).get(0);
+      assertThat(memory.nanos()).isBetween(50 * DELAY, 100 * DELAY).isGreaterThan(link.nanos());
+      assertThat(memory.until()).isEqualTo(link.until()).isEqualTo(UNTIL);
+    }
   }
 
   @Test
