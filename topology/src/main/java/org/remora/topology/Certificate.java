@@ -12,7 +12,7 @@ package org.remora.topology;
  */
 public record Certificate(Kind kind, int tolerance, double failureLog2) {
 
-  /** The proofs that the planner knows; all are stated and proved in docs/TOPOLOGY.md. */
+  /** The proofs that the planner knows; all are stated and proved in docs/THEOREMS.md. */
   public enum Kind {
     /** Survivors that are a majority themselves need no edge. */
     MAJORITY("majority"),

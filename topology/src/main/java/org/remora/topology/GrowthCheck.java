@@ -31,7 +31,7 @@ package org.remora.topology;
  * matrix scales the error's component along v by at most cosh(kφ)·e^{−(j−1)φ}/sinh φ. So E is the
  * sum of η_j·e^{−(j−1)φ}/sinh φ over all steps. Unlike the usual bound for Lanczos' method
  * (Kuczyński and Woźniakowski 1992), this bound holds in floating-point arithmetic. Proof:
- * docs/TOPOLOGY.md.
+ * docs/THEOREMS.md.
  *
  * <p>The random numbers must be independent of the graph.
  */

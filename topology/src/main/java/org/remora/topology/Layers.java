@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
  * two neighbours in the cycle. The steps for matchings are in {@link #growMatching} and {@link
  * #shrinkMatching}. Because the distribution stays uniform, the crash tolerance that {@link
  * SeedCertificate} proves for newly generated layers also holds for changed layers with the same
- * number of nodes. Proof: docs/TOPOLOGY.md.
+ * number of nodes. Proof: docs/THEOREMS.md.
  */
 final class Layers {
   private static final int NOBODY = -1;

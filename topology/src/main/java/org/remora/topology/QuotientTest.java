@@ -18,7 +18,7 @@ package org.remora.topology;
  * <p>For a fixed x, every condition is linear in y. This class bisects the range of x until every
  * interval is ruled out. An interval is ruled out if no y satisfies the conditions, even with the
  * most permissive coefficients in that interval. The criterion was derived for this library, and is
- * proved in docs/TOPOLOGY.md.
+ * proved in docs/THEOREMS.md.
  */
 final class QuotientTest {
   private static final int CUTS_MAX = 20_000;

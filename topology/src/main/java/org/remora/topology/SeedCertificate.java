@@ -18,7 +18,7 @@ import java.util.function.IntToDoubleFunction;
  * </pre>
  *
  * <p>The result is the largest f for which this bound is at most 2^−64. The bound was derived for
- * this library, and is proved in docs/TOPOLOGY.md. Everything is computed in logarithms. To cover
+ * this library, and is proved in docs/THEOREMS.md. Everything is computed in logarithms. To cover
  * rounding, a margin is added before the comparison with 2^−64. The margin is 2^−46 times the sum
  * of the magnitudes of all terms, which is far above the error of the logarithms and of their sums.
  */

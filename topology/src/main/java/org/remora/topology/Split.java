@@ -11,7 +11,7 @@ import java.util.Arrays;
  * processes outside A and B crash at the start, and that messages between the groups are delayed.
  * Then neither group can tell that the other group is alive. An algorithm that survives n − |A|
  * crashes must therefore let each group decide its own input, and the two decisions may differ.
- * Proof: docs/TOPOLOGY.md.
+ * Proof: docs/THEOREMS.md.
  */
 public final class Split {
   private final int[] left;

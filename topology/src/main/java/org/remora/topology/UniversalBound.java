@@ -8,7 +8,7 @@ package org.remora.topology;
  * so on average at least n·p nodes are unreached. If n·p is more than ⌈n/2⌉ − 1, some S leaves at
  * least ⌈n/2⌉ nodes unreached. This S and its neighbours are not a majority, so the crash of the n
  * − s nodes outside S stops the consensus algorithm Hybrid Ben-Or. Hence the tolerance is at most n
- * − s − 1. Derived for this library; proof in docs/TOPOLOGY.md.
+ * − s − 1. Derived for this library; proof in docs/THEOREMS.md.
  */
 final class UniversalBound {
   private UniversalBound() {}

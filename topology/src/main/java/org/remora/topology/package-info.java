@@ -7,7 +7,7 @@
  * for a cluster; {@link org.remora.topology.Assessment} bounds its tolerance from below with
  * certificates, which are proofs, and from above with witnesses, which are sets of survivors that
  * fail; {@link org.remora.topology.PlanVerifier} recomputes all claims of a plan. The theorems are
- * stated and proved in docs/TOPOLOGY.md.
+ * stated and proved in docs/THEOREMS.md.
  *
  * <p>At the boundary a graph is an {@code org.jgrapht.Graph}: {@link
  * org.remora.topology.CompactGraph#copyOf}, {@link org.remora.topology.CompactGraph#toGraph} and
