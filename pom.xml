@@ -48,6 +48,8 @@
 
     <!-- Lints that other JDKs than 17 add; set by a profile. -->
     <lint.newer></lint.newer>
+    <!-- Whether "install" omits the command, the benchmarks and the tests; set by the profile "quick". -->
+    <install.libraries.only>false</install.libraries.only>
     <!-- Which tests run: see the profiles. -->
     <test.tags></test.tags>
     <test.tags.excluded>campaign,exhaustive,bench,soft-roce</test.tags.excluded>
@@ -557,6 +559,7 @@
         <maven.test.skip>true</maven.test.skip>
         <spotless.check.skip>true</spotless.check.skip>
         <checkstyle.skip>true</checkstyle.skip>
+        <install.libraries.only>true</install.libraries.only>
       </properties>
       <build>
         <directory>${project.basedir}/target/quick</directory>

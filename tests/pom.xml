@@ -10,6 +10,10 @@
   <name>Remora tests</name>
   <description>Tests across modules: conformance suites as reusable kits, properties, campaigns, benchmarks</description>
 
+  <properties>
+    <maven.install.skip>${install.libraries.only}</maven.install.skip>
+  </properties>
+
   <dependencies>
     <!-- The kits in src/main are written with these. -->
     <dependency>

@@ -14,6 +14,7 @@
   <properties>
     <!-- Not a library. -->
     <maven.javadoc.skip>true</maven.javadoc.skip>
+    <maven.install.skip>${install.libraries.only}</maven.install.skip>
   </properties>
 
   <dependencies>
