@@ -2,9 +2,9 @@ package org.remora.sim;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import org.remora.memory.Coin;
 import org.remora.memory.Memory;
+import org.remora.memory.Names;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
@@ -70,7 +70,7 @@ public enum WildBehaviour {
 
   /** The name on the command line: {@code random}. */
   public String commandName() {
-    return name().toLowerCase(Locale.ROOT);
+    return Names.of(this);
   }
 
   abstract void act(Wild wild);

@@ -8,7 +8,6 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
@@ -18,6 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.Names;
 import org.remora.memory.Value;
 import org.remora.sim.Choice;
 import org.remora.sim.Fault;
@@ -68,7 +68,7 @@ final class PlanText {
                 List.copyOf(plan.byzantine().entrySet()),
                 who -> "p" + who.getKey() + ":" + who.getValue().name()));
     if (plan.tearing() != SimWorld.Tearing.NONE) {
-      words.add("torn=" + plan.tearing().name().toLowerCase(Locale.ROOT));
+      words.add("torn=" + Names.of(plan.tearing()));
     }
     for (int p = 1; p <= plan.leaders().size(); p++) {
       List<LeaderChange> changes = plan.leaders().get(p - 1);
@@ -218,7 +218,7 @@ final class PlanText {
 
   private static SimWorld.Tearing tearing(String name) {
     return Arrays.stream(SimWorld.Tearing.values())
-        .filter(each -> each.name().toLowerCase(Locale.ROOT).equals(name))
+        .filter(each -> Names.of(each).equals(name))
         .findFirst()
         .orElseThrow(() -> new IllegalArgumentException("unknown kind of torn writes: " + name));
   }

@@ -12,6 +12,7 @@ import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.Ending;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.JsonText;
+import org.remora.apps.common.Version;
 import org.remora.apps.group.GroupFile;
 import org.remora.apps.group.HostedMemory;
 import org.remora.apps.group.MemorySettings;
@@ -34,6 +35,8 @@ import picocli.CommandLine.Spec;
 /** The {@code remora coordination} command: a coordination service for clients of ZooKeeper. */
 @Command(
     name = "coordination",
+    mixinStandardHelpOptions = true,
+    versionProvider = Version.class,
     description = "Serves clients of ZooKeeper until it is stopped.",
     sortOptions = false,
     sortSynopsis = false,
@@ -131,13 +134,6 @@ public final class CoordinationCommand implements Callable<Integer> {
           "Once the server listens, prints its replica number and addresses as one JSON object."
               + " With --explain, prints the report as JSON.")
   private boolean json;
-
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "Prints this help.")
-  @SuppressWarnings("UnusedVariable") // picocli reads it
-  private boolean help;
 
   CoordinationCommand() {}
 

@@ -27,6 +27,7 @@ import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.crash.log.SessionEndedException;
 import org.remora.memory.MalformedValueException;
+import org.remora.memory.Names;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.disk.StateFile;
@@ -410,9 +411,7 @@ public final class StoreServer implements AutoCloseable {
     try {
       change =
           new Configuration.Change(
-              Configuration.Change.Kind.valueOf(
-                  kind.toUpperCase(java.util.Locale.ROOT).replace('-', '_')),
-              Integer.parseInt(number));
+              Names.constant(Configuration.Change.Kind.class, kind), Integer.parseInt(number));
     } catch (IllegalArgumentException e) {
       throw new BadRequest(400, "invalid membership change in the request: " + kind + " " + number);
     }
