@@ -6,6 +6,7 @@ module org.remora.memory {
   exports org.remora.memory;
   exports org.remora.memory.disk;
   exports org.remora.memory.remote to
+      org.remora.sim,
       org.remora.socket,
       org.remora.store,
       org.remora.verbs;

@@ -130,6 +130,18 @@ public record Region(
   }
 
   /**
+   * Checks that the registers are 8-byte words, as compare-and-swap requires.
+   *
+   * @throws IllegalArgumentException if they are not
+   */
+  public void checkWords() {
+    if (!words) {
+      throw new IllegalArgumentException(
+          name + " does not support compare-and-swap: its registers are not 8-byte words");
+    }
+  }
+
+  /**
    * Checks that {@code count} registers from {@code first} on exist.
    *
    * @throws IndexOutOfBoundsException if they do not

@@ -52,28 +52,21 @@ final class SimMemoryWay implements Memory {
 
   @Override
   public void read(Region region, int register, ReadCompletion completion) {
-    region.checkRegisters(register, 1);
-    if (process.submits()) {
-      process.costs.read();
+    if (process.gate.admitsRead(region, register, 1, completion)) {
       new Read(region, register, completion).submit();
     }
   }
 
   @Override
   public void readRange(Region region, int first, int count, RangeCompletion completion) {
-    region.checkRegisters(first, count);
-    if (process.submits()) {
-      process.costs.read();
+    if (process.gate.admitsRead(region, first, count, completion)) {
       new ReadRange(region, first, count, completion).submit();
     }
   }
 
   @Override
   public void write(Region region, int register, Value value, Completion completion) {
-    region.checkRegisters(register, 1);
-    region.checkValue(value);
-    if (process.submits()) {
-      process.costs.write(value.length());
+    if (process.gate.admitsWrite(region, register, value, completion)) {
       boolean tears =
           world.settings().tearing != SimWorld.Tearing.NONE && value.length() > Long.BYTES;
       (tears
@@ -86,13 +79,7 @@ final class SimMemoryWay implements Memory {
   @Override
   public void compareAndSwap(
       Region region, int register, long expected, long desired, WordCompletion completion) {
-    region.checkRegisters(register, 1);
-    if (!region.words()) {
-      throw new IllegalArgumentException(
-          region.name() + " does not support compare-and-swap: its registers are not 8-byte words");
-    }
-    if (process.submits()) {
-      process.costs.compareAndSwap();
+    if (process.gate.admitsSwap(region, register, completion)) {
       new CompareAndSwap(region, register, expected, desired, completion).submit();
     }
   }
@@ -104,17 +91,14 @@ final class SimMemoryWay implements Memory {
 
   @Override
   public void changePermission(Region region, Permission permission, Completion completion) {
-    if (process.submits()) {
-      process.costs.permissionChange();
+    if (process.gate.admitsChange(completion)) {
       new ChangePermission(region, permission, completion).submit();
     }
   }
 
   @Override
   public void wish(Region region, long wished, WordCompletion completion) {
-    region.checkFenced();
-    if (process.submits()) {
-      process.costs.permissionChange();
+    if (process.gate.admitsWish(region, completion)) {
       new Wish(region, wished, completion).submit();
     }
   }

@@ -16,6 +16,7 @@ import org.remora.memory.Memory;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.remote.OperationGate;
 
 /**
  * One run of a process in a simulated world. Each restart of the process creates a new object of
@@ -26,6 +27,7 @@ public final class SimProcess implements ProcessContext {
 
   final SimWorld world;
   final CostCounter costs = new CostCounter();
+  final OperationGate gate = new OperationGate(costs);
 
   /** The number of this run, from 1. */
   final int run;
@@ -48,7 +50,6 @@ public final class SimProcess implements ProcessContext {
   /** The latest run of each process from which a message has arrived. */
   private final Map<Integer, Integer> heardOf = new HashMap<>();
 
-  private boolean crashed;
   private long submissionsLeft = Long.MAX_VALUE;
 
   SimProcess(SimWorld world, int self, SplittableRandom random, @Nullable SimProcess earlier) {
@@ -125,7 +126,7 @@ public final class SimProcess implements ProcessContext {
         new Event(-self) {
           @Override
           void happen() {
-            if (!crashed) {
+            if (!crashed()) {
               try {
                 task.run();
               } catch (RuntimeException | AssertionError e) {
@@ -141,7 +142,7 @@ public final class SimProcess implements ProcessContext {
 
   /** Whether it has crashed. */
   public boolean crashed() {
-    return crashed;
+    return gate.isStopped();
   }
 
   /** The costs of all of its runs so far. */
@@ -180,8 +181,8 @@ public final class SimProcess implements ProcessContext {
   }
 
   void crash() {
-    if (!crashed) {
-      crashed = true;
+    if (!crashed()) {
+      gate.stop();
       world.trace(TraceEvent.Kind.PROCESS_CRASH, self, 0, 0, "crash", "");
     }
   }
@@ -198,7 +199,7 @@ public final class SimProcess implements ProcessContext {
    * step.
    */
   boolean submits() {
-    return !crashed;
+    return !crashed();
   }
 
   /**
@@ -237,7 +238,7 @@ public final class SimProcess implements ProcessContext {
     @Override
     void happen() {
       ended = true;
-      if (!crashed) {
+      if (!crashed()) {
         world.trace(TraceEvent.Kind.TIMER, self, 0, 0, "timer", "");
         try {
           expiry.run();

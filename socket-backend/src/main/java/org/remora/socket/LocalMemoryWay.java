@@ -2,14 +2,13 @@ package org.remora.socket;
 
 import java.util.Objects;
 import java.util.OptionalLong;
-import org.remora.memory.CostCounter;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
-import org.remora.memory.remote.EventLoop;
+import org.remora.memory.remote.OperationGate;
 
 /**
  * One process's connection to a memory that is hosted in the same JVM. An operation is executed
@@ -18,31 +17,23 @@ import org.remora.memory.remote.EventLoop;
  */
 final class LocalMemoryWay implements Memory {
   private final int self;
-  private final EventLoop loop;
+  private final OperationGate gate;
   private final Completions completions;
-  private final CostCounter costs;
   private final LocalMemory memory;
 
   /** The epoch that operations are tagged with. */
   private final long epoch;
 
-  LocalMemoryWay(
-      int self, EventLoop loop, Completions completions, CostCounter costs, LocalMemory memory) {
-    this(self, loop, completions, costs, memory, RegionTable.UNTAGGED);
+  LocalMemoryWay(int self, OperationGate gate, Completions completions, LocalMemory memory) {
+    this(self, gate, completions, memory, RegionTable.UNTAGGED);
   }
 
   private LocalMemoryWay(
-      int self,
-      EventLoop loop,
-      Completions completions,
-      CostCounter costs,
-      LocalMemory memory,
-      long epoch) {
+      int self, OperationGate gate, Completions completions, LocalMemory memory, long epoch) {
     this.epoch = epoch;
     this.self = self;
-    this.loop = loop;
+    this.gate = gate;
     this.completions = completions;
-    this.costs = costs;
     this.memory = memory;
   }
 
@@ -53,64 +44,35 @@ final class LocalMemoryWay implements Memory {
 
   @Override
   public void read(Region region, int register, ReadCompletion completion) {
-    loop.check();
-    Objects.requireNonNull(completion);
-    region.checkRegisters(register, 1);
-    if (!loop.isStopped()) {
-      costs.read();
-      if (!memory.isCrashed()) {
-        completions.read(memory, completion, memory.table.read(self, epoch, region.id(), register));
-      }
+    if (gate.admitsRead(region, register, 1, completion) && !memory.isCrashed()) {
+      completions.read(memory, completion, memory.table.read(self, epoch, region.id(), register));
     }
   }
 
   @Override
   public void readRange(Region region, int first, int count, RangeCompletion completion) {
-    loop.check();
-    Objects.requireNonNull(completion);
-    region.checkRegisters(first, count);
-    if (!loop.isStopped()) {
-      costs.read();
-      if (!memory.isCrashed()) {
-        completions.range(
-            memory, completion, memory.table.readRange(self, epoch, region.id(), first, count));
-      }
+    if (gate.admitsRead(region, first, count, completion) && !memory.isCrashed()) {
+      completions.range(
+          memory, completion, memory.table.readRange(self, epoch, region.id(), first, count));
     }
   }
 
   @Override
   public void write(Region region, int register, Value value, Completion completion) {
-    loop.check();
-    Objects.requireNonNull(completion);
-    region.checkRegisters(register, 1);
-    region.checkValue(value);
-    if (!loop.isStopped()) {
-      costs.write(value.length());
-      if (!memory.isCrashed()) {
-        completions.write(
-            memory, completion, memory.table.write(self, epoch, region.id(), register, value));
-      }
+    if (gate.admitsWrite(region, register, value, completion) && !memory.isCrashed()) {
+      completions.write(
+          memory, completion, memory.table.write(self, epoch, region.id(), register, value));
     }
   }
 
   @Override
   public void compareAndSwap(
       Region region, int register, long expected, long desired, WordCompletion completion) {
-    loop.check();
-    Objects.requireNonNull(completion);
-    region.checkRegisters(register, 1);
-    if (!region.words()) {
-      throw new IllegalArgumentException(
-          region.name() + " does not support compare-and-swap: its registers are not 8-byte words");
-    }
-    if (!loop.isStopped()) {
-      costs.compareAndSwap();
-      if (!memory.isCrashed()) {
-        OptionalLong before =
-            memory.table.compareAndSwap(self, region.id(), register, expected, desired);
-        completions.swap(
-            memory, completion, before.isPresent() ? Outcome.ACK : Outcome.NAK, before.orElse(0));
-      }
+    if (gate.admitsSwap(region, register, completion) && !memory.isCrashed()) {
+      OptionalLong before =
+          memory.table.compareAndSwap(self, region.id(), register, expected, desired);
+      completions.swap(
+          memory, completion, before.isPresent() ? Outcome.ACK : Outcome.NAK, before.orElse(0));
     }
   }
 
@@ -121,36 +83,25 @@ final class LocalMemoryWay implements Memory {
 
   @Override
   public void changePermission(Region region, Permission permission, Completion completion) {
-    loop.check();
     Objects.requireNonNull(permission);
-    Objects.requireNonNull(completion);
-    if (!loop.isStopped()) {
-      costs.permissionChange();
-      if (!memory.isCrashed()) {
-        completions.write(
-            memory, completion, memory.table.changePermission(self, region.id(), permission));
-      }
+    if (gate.admitsChange(completion) && !memory.isCrashed()) {
+      completions.write(
+          memory, completion, memory.table.changePermission(self, region.id(), permission));
     }
   }
 
   @Override
   public void wish(Region region, long wished, WordCompletion completion) {
-    loop.check();
-    Objects.requireNonNull(completion);
-    region.checkFenced();
-    if (!loop.isStopped()) {
-      costs.permissionChange();
-      if (!memory.isCrashed()) {
-        OptionalLong now = memory.table.wish(self, region.id(), wished);
-        completions.swap(
-            memory, completion, now.isPresent() ? Outcome.ACK : Outcome.NAK, now.orElse(0));
-      }
+    if (gate.admitsWish(region, completion) && !memory.isCrashed()) {
+      OptionalLong now = memory.table.wish(self, region.id(), wished);
+      completions.swap(
+          memory, completion, now.isPresent() ? Outcome.ACK : Outcome.NAK, now.orElse(0));
     }
   }
 
   @Override
   public Memory at(long tag) {
-    return new LocalMemoryWay(self, loop, completions, costs, memory, tag);
+    return new LocalMemoryWay(self, gate, completions, memory, tag);
   }
 
   @Override

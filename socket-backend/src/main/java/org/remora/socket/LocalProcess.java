@@ -21,6 +21,7 @@ import org.remora.memory.remote.CountingSigner;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LocalCoin;
 import org.remora.memory.remote.LocalLinks;
+import org.remora.memory.remote.OperationGate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -59,8 +60,9 @@ final class LocalProcess implements ProcessContext {
     links.add(self, loop, costs);
     coin = new LocalCoin(random, loop);
     this.signer = signer == null ? null : new CountingSigner(signer, costs, loop);
+    OperationGate gate = new OperationGate(loop, costs);
     for (LocalMemory memory : memories) {
-      this.memories.add(new LocalMemoryWay(self, loop, completions, costs, memory));
+      this.memories.add(new LocalMemoryWay(self, gate, completions, memory));
     }
   }
 

@@ -5,12 +5,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
-import org.remora.memory.CostCounter;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Operation;
+import org.remora.memory.remote.OperationGate;
 import org.remora.memory.remote.RemoteConnection;
 import org.remora.memory.remote.RemoteMemory;
 import org.remora.memory.remote.Transport;
@@ -43,18 +43,13 @@ final class SocketTransport implements Transport, Network.Ticking {
   }
 
   @Override
-  public void check() {
-    process.loop().check();
-  }
-
-  @Override
   public boolean isStopped() {
     return process.loop().isStopped();
   }
 
   @Override
-  public CostCounter costs() {
-    return process.costs();
+  public OperationGate gate() {
+    return new OperationGate(process.loop(), process.costs());
   }
 
   @Override

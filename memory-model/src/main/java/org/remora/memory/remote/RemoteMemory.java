@@ -48,6 +48,7 @@ public final class RemoteMemory implements Memory {
 
   private final RemoteMemories all;
   private final Transport transport;
+  private final OperationGate gate;
   private final int number;
   private final long bytesMax;
   private final Ring<Operation> operations;
@@ -107,6 +108,7 @@ public final class RemoteMemory implements Memory {
       RemoteMemories all, Transport transport, int number, long bytesMax, long incarnation) {
     this.all = all;
     this.transport = transport;
+    gate = transport.gate();
     this.number = number;
     this.bytesMax = bytesMax;
     this.incarnation = incarnation;
@@ -164,13 +166,9 @@ public final class RemoteMemory implements Memory {
 
   @Override
   public void read(Region region, int register, ReadCompletion completion) {
-    transport.check();
-    Objects.requireNonNull(completion);
-    region.checkRegisters(register, 1);
-    if (transport.isStopped()) {
+    if (!gate.admitsRead(region, register, 1, completion)) {
       return;
     }
-    transport.costs().read();
     Operation operation = add(Operation.Kind.READ, region, completion, null);
     if (operation != null) {
       operation.register = register;
@@ -198,9 +196,7 @@ public final class RemoteMemory implements Memory {
       boolean tagged,
       long epoch,
       RangeCompletion completion) {
-    transport.check();
-    Objects.requireNonNull(completion);
-    region.checkRegisters(first, count);
+    gate.checkRead(region, first, count, completion);
     if (count > transport.rangeMax()) {
       throw new IllegalArgumentException(
           "cannot read "
@@ -209,10 +205,9 @@ public final class RemoteMemory implements Memory {
               + transport.rangeMax()
               + " at once");
     }
-    if (transport.isStopped()) {
+    if (!gate.admitsCheckedRead()) {
       return;
     }
-    transport.costs().read();
     Operation operation = add(Operation.Kind.READ_RANGE, region, completion, null);
     if (operation != null) {
       operation.register = first;
@@ -231,14 +226,9 @@ public final class RemoteMemory implements Memory {
 
   private void write(
       Region region, int register, Value value, boolean tagged, long epoch, Completion completion) {
-    transport.check();
-    Objects.requireNonNull(completion);
-    region.checkRegisters(register, 1);
-    region.checkValue(value);
-    if (transport.isStopped()) {
+    if (!gate.admitsWrite(region, register, value, completion)) {
       return;
     }
-    transport.costs().write(value.length());
     Operation operation = add(Operation.Kind.WRITE, region, completion, value);
     if (operation != null) {
       operation.register = register;
@@ -252,21 +242,14 @@ public final class RemoteMemory implements Memory {
   @Override
   public void compareAndSwap(
       Region region, int register, long expected, long desired, WordCompletion completion) {
-    transport.check();
-    Objects.requireNonNull(completion);
-    region.checkRegisters(register, 1);
-    if (!region.words()) {
-      throw new IllegalArgumentException(
-          region.name() + " does not support compare-and-swap: its registers are not 8-byte words");
-    }
+    gate.checkSwap(region, register, completion);
     if (!supportsCompareAndSwap()) {
       throw new UnsupportedOperationException(
           "memory " + number + " does not support compare-and-swap");
     }
-    if (transport.isStopped()) {
+    if (!gate.admitsCheckedSwap()) {
       return;
     }
-    transport.costs().compareAndSwap();
     Operation operation = add(Operation.Kind.COMPARE_AND_SWAP, region, completion, null);
     if (operation != null) {
       operation.register = register;
@@ -284,13 +267,11 @@ public final class RemoteMemory implements Memory {
 
   @Override
   public void changePermission(Region region, Permission permission, Completion completion) {
-    transport.check();
-    Objects.requireNonNull(completion);
+    gate.checkCall(completion);
     Value encoded = transport.encode(permission);
-    if (transport.isStopped()) {
+    if (!gate.admitsCheckedChange()) {
       return;
     }
-    transport.costs().permissionChange();
     if (add(Operation.Kind.CHANGE_PERMISSION, region, completion, encoded) != null) {
       send();
     }
@@ -298,13 +279,9 @@ public final class RemoteMemory implements Memory {
 
   @Override
   public void wish(Region region, long epoch, WordCompletion completion) {
-    transport.check();
-    Objects.requireNonNull(completion);
-    region.checkFenced();
-    if (transport.isStopped()) {
+    if (!gate.admitsWish(region, completion)) {
       return;
     }
-    transport.costs().permissionChange();
     Operation operation = add(Operation.Kind.WISH, region, completion, null);
     if (operation != null) {
       operation.epoch = epoch;

@@ -2,7 +2,6 @@ package org.remora.memory.remote;
 
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
-import org.remora.memory.CostCounter;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
@@ -19,14 +18,11 @@ public interface Transport {
   /** The clock of the event loop. */
   Clock clock();
 
-  /** Throws an {@link IllegalStateException} unless the calling thread owns the event loop. */
-  void check();
-
   /** Whether the process takes no more steps. */
   boolean isStopped();
 
-  /** Counts the operations of the process. */
-  CostCounter costs();
+  /** A gate that checks and counts the operations of the process. */
+  OperationGate gate();
 
   /** A random number below {@code bound}, not from the process's seed. */
   long jitter(long bound);

@@ -24,8 +24,7 @@ final class FakeTransport implements Transport {
   final List<Run> begun = new ArrayList<>();
   boolean connectsNowhere;
   boolean isReplaced;
-  boolean stopped;
-  private final CostCounter costs = new CostCounter();
+  private final OperationGate gate = new OperationGate(new CostCounter());
   private long now;
   private final Clock clock =
       new Clock() {
@@ -39,7 +38,7 @@ final class FakeTransport implements Transport {
           return timers.after(delayNanos, expiry);
         }
       };
-  private final Timers timers = new Timers(clock, () -> {}, () -> stopped);
+  private final Timers timers = new Timers(clock, () -> {}, gate::isStopped);
 
   /** One connection, which does what the test says. */
   static final class Connection implements RemoteConnection {
@@ -102,7 +101,7 @@ final class FakeTransport implements Transport {
   /** Lets time pass, and runs what is due. */
   void pass(long nanos) {
     long until = now + nanos;
-    while (!stopped && timers.next() <= until) {
+    while (!isStopped() && timers.next() <= until) {
       now = Math.max(now, timers.next());
       timers.runDue();
     }
@@ -120,16 +119,13 @@ final class FakeTransport implements Transport {
   }
 
   @Override
-  public void check() {}
-
-  @Override
   public boolean isStopped() {
-    return stopped;
+    return gate.isStopped();
   }
 
   @Override
-  public CostCounter costs() {
-    return costs;
+  public OperationGate gate() {
+    return gate;
   }
 
   @Override

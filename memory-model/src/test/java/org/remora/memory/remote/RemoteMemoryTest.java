@@ -73,12 +73,12 @@ final class RemoteMemoryTest {
   void aStoppedProcessLearnsNothingMore() {
     RemoteMemory memory = memories(1).first(1);
     transport.last().establish(7);
-    memory.write(SLOTS, 0, Value.EMPTY, outcome -> transport.stopped = true);
+    memory.write(SLOTS, 0, Value.EMPTY, outcome -> transport.gate().stop());
     write(memory, "second");
     transport.last().close("broken");
     transport.pass(RemoteMemory.RETRY_NANOS_MAX);
     transport.last().establish(7);
-    assertThat(transport.stopped).isTrue();
+    assertThat(transport.isStopped()).isTrue();
     assertThat(ended).isEmpty();
   }
 
@@ -108,10 +108,10 @@ final class RemoteMemoryTest {
     RemoteMemory memory = memories(1).first(1);
     FakeTransport.Connection connection = transport.last();
     connection.establish(7);
-    memory.write(SLOTS, 0, Value.EMPTY, outcome -> transport.stopped = true);
+    memory.write(SLOTS, 0, Value.EMPTY, outcome -> transport.gate().stop());
     write(memory, "second");
     connection.end(0, Outcome.ACK);
-    assertThat(transport.stopped).isTrue();
+    assertThat(transport.isStopped()).isTrue();
     connection.end(1, Outcome.ACK);
     assertThat(ended).isEmpty();
   }

@@ -471,11 +471,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
     public void compareAndSwap(
         Region region, int register, long expected, long desired, WordCompletion completion) {
       region.checkRegisters(register, 1);
-      if (!region.words()) {
-        throw new IllegalArgumentException(
-            region.name()
-                + " does not support compare-and-swap: its registers are not 8-byte words");
-      }
+      region.checkWords();
       submit(new Operation.Swap(region.id(), register, expected, desired), completion);
     }
 
