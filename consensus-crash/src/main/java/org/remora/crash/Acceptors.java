@@ -13,7 +13,7 @@ import org.remora.memory.Value;
  * own acceptor.
  *
  * <p><b>After a restart</b> the process's own acceptor has forgotten its promises, so it no longer
- * answers ({@link SafetyRules#mayVote}) and counts as crashed. If the backend does not report
+ * answers ({@link PaxosRules#mayVote}) and counts as crashed. If the backend does not report
  * restarts, {@link RestartCheck} detects them.
  *
  * <p>The proposer of a restarted process still works, but must not reuse a proposal number. An
@@ -31,7 +31,7 @@ import org.remora.memory.Value;
 final class Acceptors {
   private final Links links;
   private final ProcessContext process;
-  private final SafetyRules rules;
+  private final PaxosRules rules;
   private final RightToVote right;
   private final boolean firstRun;
   private final Acceptor own = new Acceptor();
@@ -54,7 +54,7 @@ final class Acceptors {
   private Value current = Value.BOTTOM;
 
   /** For an algorithm that has this many {@code memories} among its agents. */
-  Acceptors(ProcessContext process, Instance instance, SafetyRules rules, int memories) {
+  Acceptors(ProcessContext process, Instance instance, PaxosRules rules, int memories) {
     this.rules = rules;
     this.process = process;
     right = new RightToVote(process, instance.number(), rules);

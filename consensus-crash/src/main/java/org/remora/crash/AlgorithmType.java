@@ -24,6 +24,6 @@ record AlgorithmType(Bounds bounds, Layout layout, Maker maker, List<Mutation> m
 
   /** A constructor of the algorithm. */
   interface Maker {
-    SingleDecree create(ProcessContext process, Omega omega, Instance instance, SafetyRules rules);
+    SingleDecree create(ProcessContext process, Omega omega, Instance instance, PaxosRules rules);
   }
 }

@@ -65,7 +65,7 @@ final class AlignedPaxos extends SingleDecree {
   private final Acceptors acceptors;
   private final ProtectedSlots slots;
 
-  AlignedPaxos(ProcessContext process, Omega omega, Instance instance, SafetyRules rules) {
+  AlignedPaxos(ProcessContext process, Omega omega, Instance instance, PaxosRules rules) {
     super(process, omega, instance, rules);
     acceptors = new Acceptors(process, instance, rules, process.memories());
     slots = new ProtectedSlots(process, instance, rules);

@@ -103,12 +103,12 @@ public enum CrashAlgorithm {
    * and every process must take part with an equal {@code instance}.
    */
   public Consensus join(ProcessContext process, Omega omega, Instance instance) {
-    return join(process, omega, instance, SafetyRules.KEPT);
+    return join(process, omega, instance, PaxosRules.KEPT);
   }
 
   /** As {@link #join}, with one safety rule broken. */
   public Consensus join(ProcessContext process, Omega omega, Instance instance, Mutation mutation) {
-    return join(process, omega, instance, mutation.rules());
+    return join(process, omega, instance, mutation.paxosRules());
   }
 
   /**
@@ -126,8 +126,7 @@ public enum CrashAlgorithm {
     return parts;
   }
 
-  private Consensus join(
-      ProcessContext process, Omega omega, Instance instance, SafetyRules rules) {
+  private Consensus join(ProcessContext process, Omega omega, Instance instance, PaxosRules rules) {
     SingleDecree part = type.maker().create(process, omega, instance, rules);
     part.start();
     return part;

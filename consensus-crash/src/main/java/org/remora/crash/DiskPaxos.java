@@ -70,7 +70,7 @@ final class DiskPaxos extends SingleDecree {
   /** The block that this process wrote last: bal and inp stay from ballot to ballot. */
   private Slot own = Slot.NONE;
 
-  DiskPaxos(ProcessContext process, Omega omega, Instance instance, SafetyRules rules) {
+  DiskPaxos(ProcessContext process, Omega omega, Instance instance, PaxosRules rules) {
     super(process, omega, instance, rules);
     region = region(instance, process.processes());
     ownSlot = new LastingSlot(process, region, rules);

@@ -107,7 +107,7 @@ final class HybridBenOr implements Consensus {
 
   private final ProcessContext process;
   private final HybridInstance instance;
-  private final SafetyRules rules;
+  private final HybridRules rules;
   private final Links links;
   private final List<Place> places = new ArrayList<>();
   private final CompletableFuture<Value> decision = new CompletableFuture<>();
@@ -133,7 +133,7 @@ final class HybridBenOr implements Consensus {
   /** Whether this process has sent its message of the phase. */
   private boolean waiting;
 
-  HybridBenOr(ProcessContext process, HybridInstance instance, SafetyRules rules) {
+  HybridBenOr(ProcessContext process, HybridInstance instance, HybridRules rules) {
     this.process = process;
     this.instance = instance;
     this.rules = rules;

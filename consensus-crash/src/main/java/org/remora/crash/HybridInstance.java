@@ -145,12 +145,12 @@ public final class HybridInstance {
    *     graph
    */
   public Consensus join(ProcessContext process) {
-    return join(process, SafetyRules.KEPT);
+    return join(process, HybridRules.KEPT);
   }
 
   /** As {@link #join}, with one safety rule broken. */
   public Consensus join(ProcessContext process, Mutation mutation) {
-    return join(process, mutation.rules());
+    return join(process, mutation.hybridRules());
   }
 
   /**
@@ -167,7 +167,7 @@ public final class HybridInstance {
     return parts;
   }
 
-  private Consensus join(ProcessContext process, SafetyRules rules) {
+  private Consensus join(ProcessContext process, HybridRules rules) {
     fits(process.processes(), process.memories());
     HybridBenOr part = new HybridBenOr(process, this, rules);
     part.start();
@@ -218,7 +218,7 @@ public final class HybridInstance {
    * The consensus objects in memory {@code neighbour} as a process of its neighbourhood sees them.
    */
   AgreedWords objects(
-      ProcessContext process, int neighbour, SafetyRules rules, Consumer<String> failed) {
+      ProcessContext process, int neighbour, HybridRules rules, Consumer<String> failed) {
     Region region = words.get(neighbour - 1);
     Runnable refused =
         () ->

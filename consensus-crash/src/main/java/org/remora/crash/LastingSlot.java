@@ -32,19 +32,19 @@ import org.remora.memory.Value;
  *       preserve a value that it wrote itself, under a proposal number that it has since abandoned.
  *       Only the current run could have counted the acknowledgements of that write and decided the
  *       value, and it did not.
- *   <li>The proposal numbers of earlier runs are not used again, see {@link SafetyRules#isUsed}.
+ *   <li>The proposal numbers of earlier runs are not used again, see {@link PaxosRules#isUsed}.
  * </ul>
  */
 final class LastingSlot {
   private final Region region;
-  private final SafetyRules rules;
+  private final PaxosRules rules;
   private final OwnSlot own;
   private final int first;
 
   /** By memory: the slot that earlier runs accepted last there; null until it was read. */
   private final @Nullable Slot[] inherited;
 
-  LastingSlot(ProcessContext process, Region region, SafetyRules rules) {
+  LastingSlot(ProcessContext process, Region region, PaxosRules rules) {
     this.region = region;
     this.rules = rules;
     own = new OwnSlot(process, region);

@@ -1,179 +1,78 @@
 package org.remora.crash;
 
-import org.remora.memory.EarlierRuns;
-import org.remora.memory.Value;
-
 /**
  * A deliberately wrong variant of the algorithms, with one safety rule broken. It serves only to
  * test checkers: a checker that finds no disagreement under a mutation is itself broken.
+ *
+ * <p>{@link CrashAlgorithm#mutations} and {@link HybridInstance#mutations} list the mutations of
+ * each algorithm.
  */
 public enum Mutation {
   /** A leader skips phase 1 in later attempts too. */
-  SKIP_PHASE_1(
-      new SafetyRules() {
-        @Override
-        boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
-          return attempt > 1 || super.mayOmitPhase1(self, attempt, firstRun);
-        }
-      }),
+  SKIP_PHASE_1(PaxosRules.SKIP_PHASE_1),
   /** A phase ends with one agent less than a majority. */
-  DECIDE_ON_MINORITY(
-      new SafetyRules() {
-        @Override
-        int quorum(int agents) {
-          return Math.max(1, super.quorum(agents) - 1);
-        }
-      }),
+  DECIDE_ON_MINORITY(PaxosRules.DECIDE_ON_MINORITY),
   /** A rival's higher number does not end an attempt. */
-  IGNORE_HIGHER_PROPOSAL(
-      new SafetyRules() {
-        @Override
-        boolean isOutrun(long minProposal, long proposal) {
-          return false;
-        }
-      }),
+  IGNORE_HIGHER_PROPOSAL(PaxosRules.IGNORE_HIGHER_PROPOSAL),
   /** A leader keeps its own value even if phase 1 found an accepted one. */
-  KEEP_OWN_VALUE(
-      new SafetyRules() {
-        @Override
-        Value choose(Slot highest, Value own) {
-          return own.isBottom() ? super.choose(highest, own) : own;
-        }
-      }),
+  KEEP_OWN_VALUE(PaxosRules.KEEP_OWN_VALUE),
   /** Phase 1 reads the slots before it takes the permission. */
-  READ_BEFORE_PERMISSION(
-      new SafetyRules() {
-        @Override
-        boolean takesPermissionBeforeReading() {
-          return false;
-        }
-      }),
+  READ_BEFORE_PERMISSION(PaxosRules.READ_BEFORE_PERMISSION),
   /** Phase 2 writes to memories whose slots were not read. */
-  ACCEPT_UNPREPARED(
-      new SafetyRules() {
-        @Override
-        boolean acceptsOnlyWherePrepared() {
-          return false;
-        }
-      }),
+  ACCEPT_UNPREPARED(PaxosRules.ACCEPT_UNPREPARED),
   /** Phase 2 of Disk Paxos does not read. */
-  SKIP_FINAL_READ(
-      new SafetyRules() {
-        @Override
-        boolean readsInPhase2() {
-          return false;
-        }
-      }),
+  SKIP_FINAL_READ(PaxosRules.SKIP_FINAL_READ),
   /** An attempt writes while a write of an earlier one is in flight to the same register. */
-  FORGET_STRAGGLERS(
-      new SafetyRules() {
-        @Override
-        boolean awaitsStragglers() {
-          return false;
-        }
-      }),
+  FORGET_STRAGGLERS(PaxosRules.FORGET_STRAGGLERS),
   /** Process 1 skips phase 1 in the first attempt of every run. */
-  SKIP_PHASE_1_AGAIN(
-      new SafetyRules() {
-        @Override
-        boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
-          return super.mayOmitPhase1(self, attempt, true);
-        }
-      }),
+  SKIP_PHASE_1_AGAIN(PaxosRules.SKIP_PHASE_1_AGAIN),
   /** A restarted process overwrites its registers without having read them. */
-  FORGET_EARLIER_RUNS(
-      new SafetyRules() {
-        @Override
-        boolean recallsEarlierRuns() {
-          return false;
-        }
-      }),
+  FORGET_EARLIER_RUNS(PaxosRules.FORGET_EARLIER_RUNS),
   /** The promises of a restarted process do not repeat the values that it accepted before. */
-  PROMISE_ALONE(
-      new SafetyRules() {
-        @Override
-        boolean repeatsAccepted() {
-          return false;
-        }
-      }),
+  PROMISE_ALONE(PaxosRules.PROMISE_ALONE),
   /** A restarted process reuses the proposal numbers of its previous run. */
-  REUSE_PROPOSALS(
-      new SafetyRules() {
-        @Override
-        boolean isUsed(long used, long proposal) {
-          return false;
-        }
-
-        @Override
-        boolean skipsFirstRound() {
-          return false;
-        }
-      }),
+  REUSE_PROPOSALS(PaxosRules.REUSE_PROPOSALS),
   /** A restarted process votes as if it had never promised anything. */
-  VOTE_AGAIN(
-      new SafetyRules() {
-        @Override
-        boolean mayVote(EarlierRuns earlier) {
-          return true;
-        }
-      }),
+  VOTE_AGAIN(PaxosRules.VOTE_AGAIN, HybridRules.VOTE_AGAIN),
   /** Hybrid Ben-Or counts every vote on behalf of a process, not one per process. */
-  COUNT_MESSAGES(
-      new SafetyRules() {
-        @Override
-        boolean countsProcesses() {
-          return false;
-        }
-      }),
+  COUNT_MESSAGES(HybridRules.COUNT_MESSAGES),
   /** Half of all processes count as a majority. */
-  DECIDE_ON_HALF(
-      new SafetyRules() {
-        @Override
-        boolean isMajority(int processes, int all) {
-          return 2L * processes >= all;
-        }
-      }),
+  DECIDE_ON_HALF(HybridRules.DECIDE_ON_HALF),
   /** The consensus objects are plain words that any process can overwrite. */
-  OVERWRITE_OBJECTS(
-      new SafetyRules() {
-        @Override
-        boolean usesConsensusObjects() {
-          return false;
-        }
-      }),
+  OVERWRITE_OBJECTS(HybridRules.OVERWRITE_OBJECTS),
   /** Hybrid Ben-Or decides on a majority of phase R. */
-  SKIP_PHASE_P(
-      new SafetyRules() {
-        @Override
-        boolean confirmsMajorities() {
-          return false;
-        }
-      }),
+  SKIP_PHASE_P(HybridRules.SKIP_PHASE_P),
   /** Hybrid Ben-Or flips the coin even after a vote for a value in phase P. */
-  FLIP_ANYWAY(
-      new SafetyRules() {
-        @Override
-        boolean adoptsConfirmed() {
-          return false;
-        }
-      }),
+  FLIP_ANYWAY(HybridRules.FLIP_ANYWAY),
   /** The coin comes up with a value that nobody proposed. */
-  INVENT_VALUES(
-      new SafetyRules() {
-        @Override
-        Value flipped(Value proposed) {
-          return Value.of("invented");
-        }
-      });
+  INVENT_VALUES(HybridRules.INVENT_VALUES);
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state
-  private final SafetyRules rules;
+  private final PaxosRules paxosRules;
 
-  Mutation(SafetyRules rules) {
-    this.rules = rules;
+  @SuppressWarnings("ImmutableEnumChecker") // rules have no state
+  private final HybridRules hybridRules;
+
+  Mutation(PaxosRules paxosRules) {
+    this(paxosRules, HybridRules.KEPT);
   }
 
-  SafetyRules rules() {
-    return rules;
+  Mutation(HybridRules hybridRules) {
+    this(PaxosRules.KEPT, hybridRules);
+  }
+
+  Mutation(PaxosRules paxosRules, HybridRules hybridRules) {
+    this.paxosRules = paxosRules;
+    this.hybridRules = hybridRules;
+  }
+
+  /** The rules of the Paxos algorithms under this mutation; all kept if it breaks none of them. */
+  PaxosRules paxosRules() {
+    return paxosRules;
+  }
+
+  /** The rules of Hybrid Ben-Or under this mutation; all kept if it breaks none of them. */
+  HybridRules hybridRules() {
+    return hybridRules;
   }
 }

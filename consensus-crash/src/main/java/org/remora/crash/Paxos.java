@@ -39,7 +39,7 @@ final class Paxos extends SingleDecree {
 
   private final Acceptors acceptors;
 
-  Paxos(ProcessContext process, Omega omega, Instance instance, SafetyRules rules) {
+  Paxos(ProcessContext process, Omega omega, Instance instance, PaxosRules rules) {
     super(process, omega, instance, rules);
     acceptors = new Acceptors(process, instance, rules, 0);
   }

@@ -66,7 +66,7 @@ final class ProtectedMemoryPaxos extends SingleDecree {
 
   private final ProtectedSlots slots;
 
-  ProtectedMemoryPaxos(ProcessContext process, Omega omega, Instance instance, SafetyRules rules) {
+  ProtectedMemoryPaxos(ProcessContext process, Omega omega, Instance instance, PaxosRules rules) {
     super(process, omega, instance, rules);
     slots = new ProtectedSlots(process, instance, rules);
   }

@@ -34,7 +34,7 @@ final class ProtectedSlots {
   private final Region region;
   private final LastingSlot own;
 
-  ProtectedSlots(ProcessContext process, Instance instance, SafetyRules rules) {
+  ProtectedSlots(ProcessContext process, Instance instance, PaxosRules rules) {
     self = process.self();
     processes = process.processes();
     region = region(instance, processes);

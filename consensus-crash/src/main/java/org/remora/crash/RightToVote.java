@@ -9,24 +9,30 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records whether a process may vote in a consensus instance. The process must not vote if it
- * already voted in that instance before a restart ({@link SafetyRules#mayVote}). If the backend
- * cannot tell whether the process has restarted, the algorithm searches the memories, or asks the
- * other processes, for signs that this process took part before. The process delays its votes until
- * that search ends, and votes only if no such sign was found.
+ * already voted in that instance before a restart ({@link Rule#mayVote}). If the backend cannot
+ * tell whether the process has restarted, the algorithm searches the memories, or asks the other
+ * processes, for signs that this process took part before. The process delays its votes until that
+ * search ends, and votes only if no such sign was found.
  */
 final class RightToVote {
   private static final Logger LOG = LoggerFactory.getLogger(RightToVote.class);
 
   private final int process;
   private final int instance;
-  private final SafetyRules rules;
+  private final Rule rule;
   private final List<Runnable> waiting = new ArrayList<>();
   private EarlierRuns earlier;
 
-  RightToVote(ProcessContext process, int instance, SafetyRules rules) {
+  /** The safety rule that both {@link PaxosRules} and {@link HybridRules} have. */
+  interface Rule {
+    /** Whether a process may vote, given what is known about its earlier runs. */
+    boolean mayVote(EarlierRuns earlier);
+  }
+
+  RightToVote(ProcessContext process, int instance, Rule rule) {
     this.process = process.self();
     this.instance = instance;
-    this.rules = rules;
+    this.rule = rule;
     earlier = process.earlierRuns();
     warnIfLost();
   }
@@ -50,7 +56,7 @@ final class RightToVote {
 
   /** Whether this run never votes again. */
   boolean isLost() {
-    return !isOpen() && !rules.mayVote(earlier);
+    return !isOpen() && !rule.mayVote(earlier);
   }
 
   /** Runs a step of voting as soon as this run may vote, which may be never. */

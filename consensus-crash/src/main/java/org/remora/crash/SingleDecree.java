@@ -41,13 +41,13 @@ import org.remora.memory.Value;
  *   <li>It always runs phase 1, even where a first attempt could otherwise skip it.
  *   <li>If it keeps its Paxos state in the memories, it reads that state before it overwrites it
  *       ({@link LastingSlot}).
- *   <li>It uses no proposal number from before the restart ({@link SafetyRules#isUsed}).
+ *   <li>It uses no proposal number from before the restart ({@link PaxosRules#isUsed}).
  * </ul>
  */
 abstract class SingleDecree implements Consensus {
   final ProcessContext process;
   final Instance instance;
-  final SafetyRules rules;
+  final PaxosRules rules;
   final ProposalNumbers numbers;
   private final Omega omega;
   private final Links links;
@@ -67,7 +67,7 @@ abstract class SingleDecree implements Consensus {
   private long nudgeNanos;
   private List<Lane> lanes = List.of();
 
-  SingleDecree(ProcessContext process, Omega omega, Instance instance, SafetyRules rules) {
+  SingleDecree(ProcessContext process, Omega omega, Instance instance, PaxosRules rules) {
     this.process = process;
     this.omega = omega;
     this.instance = instance;

@@ -5,13 +5,13 @@ import org.remora.memory.Quorum;
 import org.remora.memory.Value;
 
 /**
- * The rules on which the safety of the algorithms depends, each with its reason. A {@link Mutation}
- * replaces exactly one rule by a wrong version, and the checkers must detect the resulting
- * violation.
+ * The safety rules of the Paxos algorithms in {@link CrashAlgorithm}, each with its reason. Each
+ * rule is a method. A constant below a rule is a variant that breaks this rule on purpose, to test
+ * the checkers. The {@link Mutation} with the same name selects that variant.
  */
-class SafetyRules {
+class PaxosRules implements RightToVote.Rule {
   /** All rules kept. */
-  static final SafetyRules KEPT = new SafetyRules();
+  static final PaxosRules KEPT = new PaxosRules();
 
   /**
    * Whether a process may skip phase 1. Only process 1 may, in the very first attempt of its first
@@ -22,6 +22,22 @@ class SafetyRules {
   boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
     return self == 1 && attempt == 1 && firstRun;
   }
+
+  static final PaxosRules SKIP_PHASE_1 =
+      new PaxosRules() {
+        @Override
+        boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
+          return attempt > 1 || super.mayOmitPhase1(self, attempt, firstRun);
+        }
+      };
+
+  static final PaxosRules SKIP_PHASE_1_AGAIN =
+      new PaxosRules() {
+        @Override
+        boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
+          return super.mayOmitPhase1(self, attempt, true);
+        }
+      };
 
   /**
    * Whether this is certainly the first run of the process. The backend must know that: a process
@@ -39,6 +55,14 @@ class SafetyRules {
     return true;
   }
 
+  static final PaxosRules FORGET_EARLIER_RUNS =
+      new PaxosRules() {
+        @Override
+        boolean recallsEarlierRuns() {
+          return false;
+        }
+      };
+
   /**
    * Whether a promise repeats the value that earlier runs of its process accepted at that memory.
    * The promise may overwrite the register with that value, and a rival that reads later would not
@@ -47,6 +71,14 @@ class SafetyRules {
   boolean repeatsAccepted() {
     return true;
   }
+
+  static final PaxosRules PROMISE_ALONE =
+      new PaxosRules() {
+        @Override
+        boolean repeatsAccepted() {
+          return false;
+        }
+      };
 
   /**
    * Whether an earlier run of this process may have used a proposal number, if {@code used} is the
@@ -71,14 +103,35 @@ class SafetyRules {
     return true;
   }
 
+  static final PaxosRules REUSE_PROPOSALS =
+      new PaxosRules() {
+        @Override
+        boolean isUsed(long used, long proposal) {
+          return false;
+        }
+
+        @Override
+        boolean skipsFirstRound() {
+          return false;
+        }
+      };
+
   /**
-   * Whether a process may vote: as an acceptor of Paxos, or on behalf of its neighbours in Hybrid
-   * Ben-Or. A restarted process has forgotten what it promised and accepted. If it voted again, it
-   * could complete a majority for another value.
+   * Whether a process may vote as an acceptor. A restarted process has forgotten what it promised
+   * and accepted. If it voted again, it could complete a majority for another value.
    */
-  boolean mayVote(EarlierRuns earlier) {
+  @Override
+  public boolean mayVote(EarlierRuns earlier) {
     return earlier == EarlierRuns.NONE;
   }
+
+  static final PaxosRules VOTE_AGAIN =
+      new PaxosRules() {
+        @Override
+        public boolean mayVote(EarlierRuns earlier) {
+          return true;
+        }
+      };
 
   /**
    * How many agents a phase waits for: a majority, so that phase 1 shares an agent with every
@@ -88,6 +141,14 @@ class SafetyRules {
     return Quorum.majority(agents);
   }
 
+  static final PaxosRules DECIDE_ON_MINORITY =
+      new PaxosRules() {
+        @Override
+        int quorum(int agents) {
+          return Math.max(1, super.quorum(agents) - 1);
+        }
+      };
+
   /**
    * Whether a number found in a slot or promise ends the attempt. A higher number belongs to a
    * rival. It may have read our slot before we accept, and would not adopt our value.
@@ -95,6 +156,14 @@ class SafetyRules {
   boolean isOutrun(long minProposal, long proposal) {
     return minProposal > proposal;
   }
+
+  static final PaxosRules IGNORE_HIGHER_PROPOSAL =
+      new PaxosRules() {
+        @Override
+        boolean isOutrun(long minProposal, long proposal) {
+          return false;
+        }
+      };
 
   /**
    * The value for phase 2: that of the highest accepted proposal found in phase 1, which may have
@@ -104,6 +173,14 @@ class SafetyRules {
     return highest.acceptedProposal() == 0 ? own : highest.value();
   }
 
+  static final PaxosRules KEEP_OWN_VALUE =
+      new PaxosRules() {
+        @Override
+        Value choose(Slot highest, Value own) {
+          return own.isBottom() ? super.choose(highest, own) : own;
+        }
+      };
+
   /**
    * Whether phase 1 acquires the permission of a memory before it reads the slots there. Otherwise
    * a rival that still holds the permission could write its value after the read and decide.
@@ -111,6 +188,14 @@ class SafetyRules {
   boolean takesPermissionBeforeReading() {
     return true;
   }
+
+  static final PaxosRules READ_BEFORE_PERMISSION =
+      new PaxosRules() {
+        @Override
+        boolean takesPermissionBeforeReading() {
+          return false;
+        }
+      };
 
   /**
    * Whether phase 2 writes only to memories where phase 1 has ended. A memory whose slots were not
@@ -121,6 +206,14 @@ class SafetyRules {
     return true;
   }
 
+  static final PaxosRules ACCEPT_UNPREPARED =
+      new PaxosRules() {
+        @Override
+        boolean acceptsOnlyWherePrepared() {
+          return false;
+        }
+      };
+
   /**
    * Whether phase 2 of Disk Paxos reads the other blocks after it wrote its own. Nothing else
    * reveals a rival that began in between, because permissions are static.
@@ -128,6 +221,14 @@ class SafetyRules {
   boolean readsInPhase2() {
     return true;
   }
+
+  static final PaxosRules SKIP_FINAL_READ =
+      new PaxosRules() {
+        @Override
+        boolean readsInPhase2() {
+          return false;
+        }
+      };
 
   /**
    * Whether an attempt uses a memory only after the pending operation of an earlier attempt there
@@ -138,48 +239,11 @@ class SafetyRules {
     return true;
   }
 
-  /**
-   * Whether Hybrid Ben-Or counts one vote per process, however many neighbours vote on its behalf.
-   * Otherwise a few neighbours that vote on behalf of each other could count as a majority.
-   */
-  boolean countsProcesses() {
-    return true;
-  }
-
-  /**
-   * Whether {@code processes} of {@code all} are a majority: more than half, so that any two
-   * majorities share a process. Two halves may share none.
-   */
-  boolean isMajority(int processes, int all) {
-    return 2L * processes > all;
-  }
-
-  /**
-   * Whether each vote on behalf of a process is the decision of a consensus object. Otherwise two
-   * neighbours could vote differently on its behalf, and one phase could have two majorities.
-   */
-  boolean usesConsensusObjects() {
-    return true;
-  }
-
-  /**
-   * Whether Hybrid Ben-Or confirms a majority of phase R in phase P before it decides. Another
-   * process may have seen no majority in phase R, and go on with any value.
-   */
-  boolean confirmsMajorities() {
-    return true;
-  }
-
-  /**
-   * Whether Hybrid Ben-Or adopts a value that got a vote in phase P, rather than flip the coin.
-   * Another process may have seen a majority for that value, and decided.
-   */
-  boolean adoptsConfirmed() {
-    return true;
-  }
-
-  /** The result of the coin: one of the proposed values. */
-  Value flipped(Value proposed) {
-    return proposed;
-  }
+  static final PaxosRules FORGET_STRAGGLERS =
+      new PaxosRules() {
+        @Override
+        boolean awaitsStragglers() {
+          return false;
+        }
+      };
 }

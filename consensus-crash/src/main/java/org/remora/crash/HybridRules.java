@@ -1,0 +1,124 @@
+package org.remora.crash;
+
+import org.remora.memory.EarlierRuns;
+import org.remora.memory.Value;
+
+/**
+ * The safety rules of {@link HybridBenOr}, each with its reason. Each rule is a method. A constant
+ * below a rule is a variant that breaks this rule on purpose, to test the checkers. The {@link
+ * Mutation} with the same name selects that variant.
+ */
+class HybridRules implements RightToVote.Rule {
+  /** All rules kept. */
+  static final HybridRules KEPT = new HybridRules();
+
+  /**
+   * Whether a process may vote on behalf of its neighbours. A restarted process has forgotten its
+   * earlier votes. If it voted again, it could complete a majority for another value.
+   */
+  @Override
+  public boolean mayVote(EarlierRuns earlier) {
+    return earlier == EarlierRuns.NONE;
+  }
+
+  static final HybridRules VOTE_AGAIN =
+      new HybridRules() {
+        @Override
+        public boolean mayVote(EarlierRuns earlier) {
+          return true;
+        }
+      };
+
+  /**
+   * Whether a process counts one vote per process, however many neighbours vote on its behalf.
+   * Otherwise a few neighbours that vote on behalf of each other could count as a majority.
+   */
+  boolean countsProcesses() {
+    return true;
+  }
+
+  static final HybridRules COUNT_MESSAGES =
+      new HybridRules() {
+        @Override
+        boolean countsProcesses() {
+          return false;
+        }
+      };
+
+  /**
+   * Whether {@code processes} of {@code all} are a majority: more than half, so that any two
+   * majorities share a process. Two halves may share none.
+   */
+  boolean isMajority(int processes, int all) {
+    return 2L * processes > all;
+  }
+
+  static final HybridRules DECIDE_ON_HALF =
+      new HybridRules() {
+        @Override
+        boolean isMajority(int processes, int all) {
+          return 2L * processes >= all;
+        }
+      };
+
+  /**
+   * Whether each vote on behalf of a process is the decision of a consensus object. Otherwise two
+   * neighbours could vote differently on its behalf, and one phase could have two majorities.
+   */
+  boolean usesConsensusObjects() {
+    return true;
+  }
+
+  static final HybridRules OVERWRITE_OBJECTS =
+      new HybridRules() {
+        @Override
+        boolean usesConsensusObjects() {
+          return false;
+        }
+      };
+
+  /**
+   * Whether a process confirms a majority of phase R in phase P before it decides. Another process
+   * may have seen no majority in phase R, and go on with any value.
+   */
+  boolean confirmsMajorities() {
+    return true;
+  }
+
+  static final HybridRules SKIP_PHASE_P =
+      new HybridRules() {
+        @Override
+        boolean confirmsMajorities() {
+          return false;
+        }
+      };
+
+  /**
+   * Whether a process adopts a value that got a vote in phase P, rather than flip the coin. Another
+   * process may have seen a majority for that value, and decided.
+   */
+  boolean adoptsConfirmed() {
+    return true;
+  }
+
+  static final HybridRules FLIP_ANYWAY =
+      new HybridRules() {
+        @Override
+        boolean adoptsConfirmed() {
+          return false;
+        }
+      };
+
+  /** The result of the coin: one of the proposed values. */
+  Value flipped(Value proposed) {
+    return proposed;
+  }
+
+  static final HybridRules INVENT_VALUES =
+      new HybridRules() {
+        @Override
+        Value flipped(Value proposed) {
+          return Value.of("invented");
+        }
+      };
+}
