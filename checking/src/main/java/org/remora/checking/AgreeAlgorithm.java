@@ -35,9 +35,6 @@ import org.remora.testing.Plan;
  * faults or for Byzantine faults.
  */
 public sealed interface AgreeAlgorithm {
-  /** Alias, because two packages have a class {@code Mutation}. */
-  Class<org.remora.byzantine.Mutation> BYZANTINE_RULES = org.remora.byzantine.Mutation.class;
-
   /** The name on the command line. */
   String commandName();
 
@@ -544,7 +541,11 @@ public sealed interface AgreeAlgorithm {
     public Consensus join(ProcessContext process, Omega omega, @Nullable String mutation) {
       return mutation == null
           ? algorithm.join(process, omega, instance)
-          : algorithm.join(process, omega, instance, Names.constant(BYZANTINE_RULES, mutation));
+          : algorithm.join(
+              process,
+              omega,
+              instance,
+              Names.constant(org.remora.byzantine.Mutation.class, mutation));
     }
 
     @Override

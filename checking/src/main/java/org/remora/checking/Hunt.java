@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Mutation;
 import org.remora.memory.Names;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.RegionTable;
@@ -226,7 +227,7 @@ public record Hunt(String algorithm, Given given, Execution.Mode mode) implement
 
   /** Whether breaking a rule makes processes wait for ever rather than disagree. */
   public static boolean isOfTermination(@Nullable String mutation) {
-    return Names.of(org.remora.byzantine.Mutation.STOP_SERVING).equals(mutation);
+    return Names.of(Mutation.STOP_SERVING).equals(mutation);
   }
 
   /** Runs {@code count} seeds from {@code first} on, on all cores, or until one fails. */

@@ -6,18 +6,13 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.remora.apps.common.BadInputException;
-import org.remora.byzantine.ByzantineAlgorithm;
-import org.remora.byzantine.Mutation;
 import org.remora.checking.AgreeAlgorithm;
-import org.remora.checking.BroadcastWorld;
-import org.remora.checking.CheapQuorumWorld;
 import org.remora.checking.HybridWorld;
-import org.remora.checking.LinksWorld;
 import org.remora.checking.LogHunt;
 import org.remora.checking.LogRivals;
 import org.remora.checking.Rivals;
 import org.remora.crash.CrashAlgorithm;
+import org.remora.crash.Mutation;
 import org.remora.crash.Neighbourhoods;
 import org.remora.crash.log.LogMutation;
 import org.remora.memory.Names;
@@ -28,25 +23,25 @@ import org.remora.sim.explore.Explorer;
  * explore all its executions.
  */
 abstract class ExploredWorld {
-  private static final int PROCESSES_MAX = 4;
+  static final int PROCESSES_MAX = 4;
   private static final int MEMORIES_MAX = 5;
 
   /**
    * Rules that matter only after a restart. If one is broken, a process may restart at any time.
    */
-  private static final Set<org.remora.crash.Mutation> RULES_OF_RESTARTS =
+  private static final Set<Mutation> RULES_OF_RESTARTS =
       Set.of(
-          org.remora.crash.Mutation.SKIP_PHASE_1_AGAIN,
-          org.remora.crash.Mutation.FORGET_EARLIER_RUNS,
-          org.remora.crash.Mutation.PROMISE_ALONE,
-          org.remora.crash.Mutation.REUSE_PROPOSALS,
-          org.remora.crash.Mutation.VOTE_AGAIN);
+          Mutation.SKIP_PHASE_1_AGAIN,
+          Mutation.FORGET_EARLIER_RUNS,
+          Mutation.PROMISE_ALONE,
+          Mutation.REUSE_PROPOSALS,
+          Mutation.VOTE_AGAIN);
 
   private final String name;
   private final int processes;
   private final int memories;
 
-  private ExploredWorld(String name, int processes, int memories) {
+  ExploredWorld(String name, int processes, int memories) {
     this.name = name;
     this.processes = processes;
     this.memories = memories;
@@ -90,28 +85,7 @@ abstract class ExploredWorld {
     } else if (runs instanceof AgreeAlgorithm.Crash) {
       return rivals(options, crashRule(mutation));
     }
-    check(
-        world.processCrashes(PROCESSES_MAX).isEmpty(),
-        "omit --crash-process: for Byzantine algorithms, --exhaustive already explores every"
-            + " crash");
-    if (runs instanceof AgreeAlgorithm.Byzantine byzantine) {
-      @Nullable Mutation broken =
-          mutation == null ? null : Names.constant(Mutation.class, mutation);
-      if (byzantine.algorithm() == ByzantineAlgorithm.ROBUST_BACKUP) {
-        return robustBackup(options, broken);
-      } else if (byzantine.algorithm() == ByzantineAlgorithm.PREFERENTIAL_PAXOS) {
-        return preferentialPaxos(options, broken);
-      } else if (byzantine.algorithm() == ByzantineAlgorithm.CHEAP_QUORUM) {
-        return cheapQuorum(options, broken);
-      }
-    }
-    throw new BadInputException(
-        "--exhaustive does not support "
-            + world.algorithm()
-            + ". The option supports all crash-only algorithms, cheap-quorum, and parts of two"
-            + " others: the broadcast of robust-backup, and the choice among the inputs in"
-            + " preferential-paxos."
-            + " Use --runs for random executions");
+    return ByzantineWorlds.of(options, runs, mutation);
   }
 
   /** Two replicas of the log that both lead. */
@@ -150,12 +124,11 @@ abstract class ExploredWorld {
     };
   }
 
-  private static org.remora.crash.@Nullable Mutation crashRule(@Nullable String mutation) {
-    return mutation == null ? null : Names.constant(org.remora.crash.Mutation.class, mutation);
+  private static @Nullable Mutation crashRule(@Nullable String mutation) {
+    return mutation == null ? null : Names.constant(Mutation.class, mutation);
   }
 
-  private static ExploredWorld rivals(
-      HuntOptions options, org.remora.crash.@Nullable Mutation mutation) {
+  private static ExploredWorld rivals(HuntOptions options, @Nullable Mutation mutation) {
     CrashAlgorithm algorithm = Names.constant(CrashAlgorithm.class, options.world().algorithm());
     int processes = processes(options.world(), 2);
     Set<Integer> crashed = crashed(options, processes);
@@ -182,9 +155,7 @@ abstract class ExploredWorld {
    * second round has too many states.
    */
   private static ExploredWorld hybridBenOr(
-      HuntOptions options,
-      @Nullable Neighbourhoods given,
-      org.remora.crash.@Nullable Mutation mutation) {
+      HuntOptions options, @Nullable Neighbourhoods given, @Nullable Mutation mutation) {
     int processes = processes(options.world(), given == null ? 2 : given.processes());
     Neighbourhoods graph = given == null ? Neighbourhoods.complete(processes) : given;
     Set<Integer> crashed = crashed(options, processes);
@@ -220,89 +191,7 @@ abstract class ExploredWorld {
     return crashed;
   }
 
-  /** Explores the broadcast with Byzantine senders, or the links above it. */
-  private static ExploredWorld robustBackup(HuntOptions options, @Nullable Mutation mutation) {
-    boolean few = mutation == Mutation.TOO_FEW_PROCESSES;
-    int processes = processes(options.world(), few ? 4 : 3);
-    int memories = memories(options.world(), processes, 1);
-    int byzantine = faulty(options, processes, few ? 2 : 1);
-    check(
-        byzantine > 0,
-        "--faulty-processes must be at least 1 to check robust-backup with --exhaustive");
-    if (mutation == Mutation.HISTORY_UNCHECKED) {
-      check(
-          processes == 3 && byzantine == 1,
-          "with --mutation history-unchecked, --exhaustive needs 3 processes, one of them"
-              + " Byzantine");
-      return new ExploredWorld("robust-backup (its links)", processes, memories) {
-        @Override
-        Explorer explorer(int retries) {
-          return new LinksWorld(memories, mutation).history();
-        }
-      };
-    }
-    return new ExploredWorld("robust-backup (its broadcast)", processes, memories) {
-      @Override
-      Explorer explorer(int retries) {
-        BroadcastWorld world = new BroadcastWorld(processes, byzantine, memories, mutation);
-        if (mutation == Mutation.COMPARE_SIGNATURES) {
-          world.signsTwice();
-        } else if (mutation == Mutation.SIGN_WITHOUT_DOMAIN) {
-          world.othersSend();
-        } else if (mutation == Mutation.SIGN_WITHOUT_RUN) {
-          world.secondRun();
-        }
-        return world.explorer();
-      }
-    };
-  }
-
-  /** Explores which values processes adopt from a Byzantine one. */
-  private static ExploredWorld preferentialPaxos(HuntOptions options, @Nullable Mutation mutation) {
-    int processes = processes(options.world(), 3);
-    int memories = memories(options.world(), processes, 1);
-    check(
-        processes == 3 && faulty(options, processes, 1) == 1,
-        "--exhaustive supports preferential-paxos only with 3 processes, one of them Byzantine");
-    return new ExploredWorld("preferential-paxos (what is adopted)", processes, memories) {
-      @Override
-      Explorer explorer(int retries) {
-        return new LinksWorld(memories, mutation).preference();
-      }
-    };
-  }
-
-  private static ExploredWorld cheapQuorum(HuntOptions options, @Nullable Mutation mutation) {
-    int processes = processes(options.world(), 2);
-    int memories = memories(options.world(), processes, 1);
-    int byzantine = faulty(options, processes, processes > 2 ? 1 : 0);
-    check(
-        byzantine <= 1,
-        "--faulty-processes: with --exhaustive, cheap-quorum allows at most one Byzantine process");
-    return new ExploredWorld(ByzantineAlgorithm.CHEAP_QUORUM.commandName(), processes, memories) {
-      @Override
-      Explorer explorer(int retries) {
-        CheapQuorumWorld world = new CheapQuorumWorld(processes, memories, byzantine, mutation);
-        if (mutation == Mutation.STOP_SERVING) {
-          world.serving();
-        } else if (mutation == Mutation.COUNT_REFUSALS) {
-          world.refusing();
-        }
-        return world.explorer();
-      }
-    };
-  }
-
-  private static int faulty(HuntOptions options, int processes, int otherwise) {
-    @Nullable Integer given = options.faultyProcesses(processes - 1);
-    int faulty = given == null ? otherwise : given;
-    check(
-        faulty < processes,
-        "at least one process must be correct, but these options make all of them faulty");
-    return faulty;
-  }
-
-  private static int processes(WorldOptions world, int otherwise) {
+  static int processes(WorldOptions world, int otherwise) {
     @Nullable Integer given = world.processes(true);
     int processes = given == null ? otherwise : given;
     check(
@@ -313,7 +202,7 @@ abstract class ExploredWorld {
     return processes;
   }
 
-  private static int memories(WorldOptions world, int processes, int otherwise) {
+  static int memories(WorldOptions world, int processes, int otherwise) {
     @Nullable Integer given = world.memories(processes);
     int memories = given == null ? otherwise : given;
     check(

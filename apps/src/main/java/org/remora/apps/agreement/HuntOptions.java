@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.OptionParser;
 import org.remora.apps.common.RangeConverter;
+import org.remora.byzantine.Mutation;
 import org.remora.checking.AgreeBehaviour;
 import org.remora.checking.Execution;
 import org.remora.checking.Given;
@@ -179,7 +180,7 @@ final class HuntOptions {
             graph,
             world.objects(),
             world.sharedCoin(),
-            Names.of(org.remora.byzantine.Mutation.TOO_FEW_PROCESSES).equals(broken)),
+            Names.of(Mutation.TOO_FEW_PROCESSES).equals(broken)),
         new Execution.Mode(
             broken,
             ignorePermissions ? RegionTable.Enforcement.IGNORED : RegionTable.Enforcement.ENFORCED,

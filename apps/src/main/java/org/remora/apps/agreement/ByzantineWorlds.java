@@ -1,0 +1,129 @@
+package org.remora.apps.agreement;
+
+import static org.remora.apps.agreement.ExploredWorld.PROCESSES_MAX;
+import static org.remora.apps.agreement.WorldOptions.check;
+
+import org.jspecify.annotations.Nullable;
+import org.remora.apps.common.BadInputException;
+import org.remora.byzantine.ByzantineAlgorithm;
+import org.remora.byzantine.Mutation;
+import org.remora.checking.AgreeAlgorithm;
+import org.remora.checking.BroadcastWorld;
+import org.remora.checking.CheapQuorumWorld;
+import org.remora.checking.LinksWorld;
+import org.remora.memory.Names;
+import org.remora.sim.explore.Explorer;
+
+/** Creates the {@link ExploredWorld} of an algorithm for Byzantine faults. */
+final class ByzantineWorlds {
+  private ByzantineWorlds() {}
+
+  /** The world of the algorithm {@code runs}, with the named mutation; null for none. */
+  static ExploredWorld of(HuntOptions options, AgreeAlgorithm runs, @Nullable String mutation) {
+    WorldOptions world = options.world();
+    check(
+        world.processCrashes(PROCESSES_MAX).isEmpty(),
+        "omit --crash-process: for Byzantine algorithms, --exhaustive already explores every"
+            + " crash");
+    if (runs instanceof AgreeAlgorithm.Byzantine byzantine) {
+      @Nullable Mutation broken =
+          mutation == null ? null : Names.constant(Mutation.class, mutation);
+      if (byzantine.algorithm() == ByzantineAlgorithm.ROBUST_BACKUP) {
+        return robustBackup(options, broken);
+      } else if (byzantine.algorithm() == ByzantineAlgorithm.PREFERENTIAL_PAXOS) {
+        return preferentialPaxos(options, broken);
+      } else if (byzantine.algorithm() == ByzantineAlgorithm.CHEAP_QUORUM) {
+        return cheapQuorum(options, broken);
+      }
+    }
+    throw new BadInputException(
+        "--exhaustive does not support "
+            + world.algorithm()
+            + ". The option supports all crash-only algorithms, cheap-quorum, and parts of two"
+            + " others: the broadcast of robust-backup, and the choice among the inputs in"
+            + " preferential-paxos."
+            + " Use --runs for random executions");
+  }
+
+  /** Explores the broadcast with Byzantine senders, or the links above it. */
+  private static ExploredWorld robustBackup(HuntOptions options, @Nullable Mutation mutation) {
+    boolean few = mutation == Mutation.TOO_FEW_PROCESSES;
+    int processes = ExploredWorld.processes(options.world(), few ? 4 : 3);
+    int memories = ExploredWorld.memories(options.world(), processes, 1);
+    int byzantine = faulty(options, processes, few ? 2 : 1);
+    check(
+        byzantine > 0,
+        "--faulty-processes must be at least 1 to check robust-backup with --exhaustive");
+    if (mutation == Mutation.HISTORY_UNCHECKED) {
+      check(
+          processes == 3 && byzantine == 1,
+          "with --mutation history-unchecked, --exhaustive needs 3 processes, one of them"
+              + " Byzantine");
+      return new ExploredWorld("robust-backup (its links)", processes, memories) {
+        @Override
+        Explorer explorer(int retries) {
+          return new LinksWorld(memories, mutation).history();
+        }
+      };
+    }
+    return new ExploredWorld("robust-backup (its broadcast)", processes, memories) {
+      @Override
+      Explorer explorer(int retries) {
+        BroadcastWorld world = new BroadcastWorld(processes, byzantine, memories, mutation);
+        if (mutation == Mutation.COMPARE_SIGNATURES) {
+          world.signsTwice();
+        } else if (mutation == Mutation.SIGN_WITHOUT_DOMAIN) {
+          world.othersSend();
+        } else if (mutation == Mutation.SIGN_WITHOUT_RUN) {
+          world.secondRun();
+        }
+        return world.explorer();
+      }
+    };
+  }
+
+  /** Explores which values processes adopt from a Byzantine one. */
+  private static ExploredWorld preferentialPaxos(HuntOptions options, @Nullable Mutation mutation) {
+    int processes = ExploredWorld.processes(options.world(), 3);
+    int memories = ExploredWorld.memories(options.world(), processes, 1);
+    check(
+        processes == 3 && faulty(options, processes, 1) == 1,
+        "--exhaustive supports preferential-paxos only with 3 processes, one of them Byzantine");
+    return new ExploredWorld("preferential-paxos (what is adopted)", processes, memories) {
+      @Override
+      Explorer explorer(int retries) {
+        return new LinksWorld(memories, mutation).preference();
+      }
+    };
+  }
+
+  private static ExploredWorld cheapQuorum(HuntOptions options, @Nullable Mutation mutation) {
+    int processes = ExploredWorld.processes(options.world(), 2);
+    int memories = ExploredWorld.memories(options.world(), processes, 1);
+    int byzantine = faulty(options, processes, processes > 2 ? 1 : 0);
+    check(
+        byzantine <= 1,
+        "--faulty-processes: with --exhaustive, cheap-quorum allows at most one Byzantine process");
+    return new ExploredWorld(ByzantineAlgorithm.CHEAP_QUORUM.commandName(), processes, memories) {
+      @Override
+      Explorer explorer(int retries) {
+        CheapQuorumWorld world = new CheapQuorumWorld(processes, memories, byzantine, mutation);
+        if (mutation == Mutation.STOP_SERVING) {
+          world.serving();
+        } else if (mutation == Mutation.COUNT_REFUSALS) {
+          world.refusing();
+        }
+        return world.explorer();
+      }
+    };
+  }
+
+  private static int faulty(HuntOptions options, int processes, int otherwise) {
+    @Nullable Integer given = options.faultyProcesses(processes - 1);
+    int faulty = given == null ? otherwise : given;
+    check(
+        faulty < processes,
+        "at least one process must be correct, but these options make all of them faulty");
+    return faulty;
+  }
+}
