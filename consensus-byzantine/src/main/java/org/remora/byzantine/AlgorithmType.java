@@ -31,6 +31,7 @@ record AlgorithmType(
     List<Mutation> mutations) {
   /** A constructor of the algorithm. */
   interface Maker {
-    Part create(ProcessContext process, Omega omega, ByzantineInstance instance, SafetyRules rules);
+    Part create(
+        ProcessContext process, Omega omega, ByzantineInstance instance, ByzantineRules rules);
   }
 }

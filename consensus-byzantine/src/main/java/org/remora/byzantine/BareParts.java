@@ -152,7 +152,7 @@ public final class BareParts {
       ByzantineInstance instance,
       @Nullable Mutation mutation,
       Consumer<Value> adopted) {
-    SafetyRules rules = rules(mutation);
+    ByzantineRules rules = rules(mutation);
     List<TrustedLinks> links = new ArrayList<>();
     links.add(
         new TrustedLinks(
@@ -212,7 +212,7 @@ public final class BareParts {
       @Nullable Mutation mutation,
       Value input,
       CheapQuorumListener listener) {
-    SafetyRules rules = rules(mutation);
+    ByzantineRules rules = rules(mutation);
     Signatures signatures = signatures(process, instance, mutation);
     PriorityRule priorities = CheapQuorum.priorities(instance, signatures, rules);
     CheapQuorum quorum =
@@ -243,8 +243,8 @@ public final class BareParts {
     quorum.want(input);
   }
 
-  private static SafetyRules rules(@Nullable Mutation mutation) {
-    return mutation == null ? SafetyRules.KEPT : mutation.rules();
+  private static ByzantineRules rules(@Nullable Mutation mutation) {
+    return mutation == null ? ByzantineRules.KEPT : mutation.rules();
   }
 
   private static Signatures signatures(

@@ -72,7 +72,7 @@ final class Broadcast {
   private final ByzantineInstance instance;
   private final Signatures signatures;
   private final Findings findings;
-  private final SafetyRules rules;
+  private final ByzantineRules rules;
   private final Receiver receiver;
   private final WriteOnceRegisters registers;
   private final Region own;
@@ -96,7 +96,7 @@ final class Broadcast {
       ByzantineInstance instance,
       Signatures signatures,
       Findings findings,
-      SafetyRules rules,
+      ByzantineRules rules,
       Receiver receiver) {
     this(process, instance, signatures, findings, rules, receiver, BRIEF_LOOKS);
   }
@@ -107,7 +107,7 @@ final class Broadcast {
       ByzantineInstance instance,
       Signatures signatures,
       Findings findings,
-      SafetyRules rules,
+      ByzantineRules rules,
       Receiver receiver,
       int briefLooks) {
     this.briefLooks = briefLooks;

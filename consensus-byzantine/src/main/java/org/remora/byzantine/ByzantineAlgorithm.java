@@ -128,7 +128,7 @@ public enum ByzantineAlgorithm {
    * @throws IllegalStateException if the process has no signer
    */
   public ByzantineConsensus join(ProcessContext process, Omega omega, ByzantineInstance instance) {
-    return join(process, omega, instance, SafetyRules.KEPT);
+    return join(process, omega, instance, ByzantineRules.KEPT);
   }
 
   /** As {@link #join}, with one rule broken, to test checkers. */
@@ -147,7 +147,7 @@ public enum ByzantineAlgorithm {
         process,
         omega,
         instance,
-        new SafetyRules() {
+        new ByzantineRules() {
           @Override
           void checkBound(ByzantineInstance unchecked) {}
 
@@ -178,7 +178,7 @@ public enum ByzantineAlgorithm {
   }
 
   private ByzantineConsensus join(
-      ProcessContext process, Omega omega, ByzantineInstance instance, SafetyRules rules) {
+      ProcessContext process, Omega omega, ByzantineInstance instance, ByzantineRules rules) {
     rules.checkBound(instance);
     if (process.processes() != instance.processes()) {
       throw new IllegalArgumentException(

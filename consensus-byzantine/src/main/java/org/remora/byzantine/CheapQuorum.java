@@ -72,7 +72,7 @@ final class CheapQuorum {
   private final ByzantineInstance instance;
   private final Signatures signatures;
   private final Findings findings;
-  private final SafetyRules rules;
+  private final ByzantineRules rules;
   private final Listener listener;
   private final int self;
   private final int n;
@@ -135,7 +135,7 @@ final class CheapQuorum {
       ByzantineInstance instance,
       Signatures signatures,
       Findings findings,
-      SafetyRules rules,
+      ByzantineRules rules,
       Listener listener) {
     this.process = process;
     this.instance = instance;
@@ -159,7 +159,7 @@ final class CheapQuorum {
 
   /** The rule that checks the evidence for the priority of an abort value. */
   static PriorityRule priorities(
-      ByzantineInstance instance, Signatures signatures, SafetyRules rules) {
+      ByzantineInstance instance, Signatures signatures, ByzantineRules rules) {
     return (value, priority, evidence) ->
         switch (priority) {
           case Abort.UNANIMOUS -> {
@@ -183,7 +183,7 @@ final class CheapQuorum {
   }
 
   private static boolean isUnanimous(
-      Certificate proof, ByzantineInstance instance, Signatures signatures, SafetyRules rules) {
+      Certificate proof, ByzantineInstance instance, Signatures signatures, ByzantineRules rules) {
     return proof.signatures().size() >= rules.unanimity(instance.processes())
         && proof.signatures().entrySet().stream()
             .allMatch(

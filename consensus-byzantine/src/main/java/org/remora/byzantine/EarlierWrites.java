@@ -42,7 +42,7 @@ final class EarlierWrites {
     int registersMax = BroadcastRegisters.PER_BROADCAST * instance.processes();
     for (Region region : own) {
       MajorityReader reader =
-          new MajorityReader(process, region, instance.timing(), SafetyRules.KEPT);
+          new MajorityReader(process, region, instance.timing(), ByzantineRules.KEPT);
       readers.add(reader);
       reader.read(
           0,

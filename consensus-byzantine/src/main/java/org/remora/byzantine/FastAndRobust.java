@@ -91,7 +91,7 @@ final class FastAndRobust extends Part implements CheapQuorum.Listener {
       Omega omega,
       ByzantineInstance instance,
       boolean hasBackup,
-      SafetyRules rules) {
+      ByzantineRules rules) {
     super(
         hasBackup ? ByzantineAlgorithm.FAST_AND_ROBUST : ByzantineAlgorithm.CHEAP_QUORUM,
         process,

@@ -40,7 +40,10 @@ public final class MajorityReader {
   private @Nullable Read newest;
 
   MajorityReader(
-      ProcessContext process, Region region, ByzantineInstance.Timing timing, SafetyRules rules) {
+      ProcessContext process,
+      Region region,
+      ByzantineInstance.Timing timing,
+      ByzantineRules rules) {
     this(
         allOf(process),
         process.clock(),

@@ -7,7 +7,7 @@ package org.remora.byzantine;
 public enum Mutation {
   /** A process in panic reads the leader's value without revoking the leader's permission. */
   PANIC_WITHOUT_REVOKING(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         boolean revokes() {
           return false;
@@ -15,7 +15,7 @@ public enum Mutation {
       }),
   /** A process in panic reads the leader's value before it revokes the leader's permission. */
   READ_BEFORE_REVOKING(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         boolean revokesBeforeReading() {
           return false;
@@ -23,7 +23,7 @@ public enum Mutation {
       }),
   /** A refusal by a memory counts as an answer. */
   COUNT_REFUSALS(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         boolean countsRefusals() {
           return true;
@@ -31,7 +31,7 @@ public enum Mutation {
       }),
   /** A process writes its copy of a broadcast after it has looked for other copies, not before. */
   COPY_AFTER_LOOKING(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         boolean copiesBeforeLooking() {
           return false;
@@ -39,7 +39,7 @@ public enum Mutation {
       }),
   /** Signatures of n − 1 processes count as unanimous. */
   UNANIMITY_OF_ALL_BUT_ONE(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         int unanimity(int processes) {
           return processes - 1;
@@ -47,7 +47,7 @@ public enum Mutation {
       }),
   /** Priorities are accepted without evidence. */
   BELIEVE_PRIORITY(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         boolean believesPriority() {
           return true;
@@ -55,7 +55,7 @@ public enum Mutation {
       }),
   /** A process delivers a broadcast once it has made its own L1, without waiting for an L2. */
   DELIVER_WITHOUT_L2(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         boolean deliversWithL2() {
           return false;
@@ -63,7 +63,7 @@ public enum Mutation {
       }),
   /** Messages are accepted without checking their history. */
   HISTORY_UNCHECKED(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         boolean checksHistory() {
           return false;
@@ -71,7 +71,7 @@ public enum Mutation {
       }),
   /** Signatures cover the content only, not the place where it belongs. */
   SIGN_WITHOUT_DOMAIN(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         boolean namesWhatItSigns() {
           return false;
@@ -79,7 +79,7 @@ public enum Mutation {
       }),
   /** Signatures cover the content and its place, but not the group, the algorithm and the run. */
   SIGN_WITHOUT_RUN(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         boolean namesItsRun() {
           return false;
@@ -87,7 +87,7 @@ public enum Mutation {
       }),
   /** Two different signatures over the same content count as different contents. */
   COMPARE_SIGNATURES(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         boolean same(Signed one, Signed other) {
           return one.equals(other);
@@ -95,7 +95,7 @@ public enum Mutation {
       }),
   /** A process that decided in Cheap Quorum no longer polls for panics. */
   STOP_SERVING(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         boolean keepsServing() {
           return false;
@@ -103,7 +103,7 @@ public enum Mutation {
       }),
   /** Accepts fewer than 2·f + 1 processes, and counts n − f of them as a majority. */
   TOO_FEW_PROCESSES(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         void checkBound(ByzantineInstance instance) {}
 
@@ -114,7 +114,7 @@ public enum Mutation {
       }),
   /** A restarted process joins an instance as if it had never run. */
   JOIN_AGAIN(
-      new SafetyRules() {
+      new ByzantineRules() {
         @Override
         boolean abstainsAfterRestart() {
           return false;
@@ -122,13 +122,13 @@ public enum Mutation {
       });
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state
-  private final SafetyRules rules;
+  private final ByzantineRules rules;
 
-  Mutation(SafetyRules rules) {
+  Mutation(ByzantineRules rules) {
     this.rules = rules;
   }
 
-  SafetyRules rules() {
+  ByzantineRules rules() {
     return rules;
   }
 }

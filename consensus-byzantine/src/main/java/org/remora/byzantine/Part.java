@@ -20,7 +20,7 @@ import org.remora.memory.Value;
 abstract class Part implements ByzantineConsensus {
   final ProcessContext process;
   final ByzantineInstance instance;
-  final SafetyRules rules;
+  final ByzantineRules rules;
   final Signatures signatures;
   final Findings findings = new Findings();
   private final ByzantineAlgorithm algorithm;
@@ -40,7 +40,7 @@ abstract class Part implements ByzantineConsensus {
       ProcessContext process,
       Omega omega,
       ByzantineInstance instance,
-      SafetyRules rules) {
+      ByzantineRules rules) {
     this.algorithm = algorithm;
     this.process = process;
     this.omega = omega;

@@ -1,5 +1,7 @@
 package org.remora.byzantine;
 
+import static org.remora.crash.Mutation.DECIDE_ON_MINORITY;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.remora.crash.Consensus;
@@ -23,15 +25,14 @@ final class PaxosProtocol implements Protocol {
   PaxosProtocol(
       ReplayedProcess process,
       ByzantineInstance instance,
-      SafetyRules rules,
+      ByzantineRules rules,
       Consumer<Value> decided) {
     this.instance = instance;
     this.decided = decided;
     Instance inner = instance.paxos();
     paxos =
         rules.acceptsMinority()
-            ? CrashAlgorithm.PAXOS.join(
-                process, omega, inner, org.remora.crash.Mutation.DECIDE_ON_MINORITY)
+            ? CrashAlgorithm.PAXOS.join(process, omega, inner, DECIDE_ON_MINORITY)
             : CrashAlgorithm.PAXOS.join(process, omega, inner);
     process.settle();
   }

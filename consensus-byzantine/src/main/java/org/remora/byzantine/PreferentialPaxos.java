@@ -44,7 +44,7 @@ final class PreferentialPaxos extends Part {
       Omega omega,
       ByzantineInstance instance,
       PriorityRule priorities,
-      SafetyRules rules) {
+      ByzantineRules rules) {
     super(ByzantineAlgorithm.PREFERENTIAL_PAXOS, process, omega, instance, rules);
     this.priorities = priorities;
   }

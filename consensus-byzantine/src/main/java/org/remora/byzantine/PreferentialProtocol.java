@@ -35,7 +35,7 @@ final class PreferentialProtocol implements Protocol {
 
   private final ByzantineInstance instance;
   private final PriorityRule priorities;
-  private final SafetyRules rules;
+  private final ByzantineRules rules;
   private final Consumer<Value> adopted;
   private final Consumer<Integer> falseClaim;
   private final PaxosProtocol paxos;
@@ -49,7 +49,7 @@ final class PreferentialProtocol implements Protocol {
       ReplayedProcess process,
       ByzantineInstance instance,
       PriorityRule priorities,
-      SafetyRules rules,
+      ByzantineRules rules,
       Consumer<Value> adopted,
       Consumer<Value> decided,
       Consumer<Integer> falseClaim) {

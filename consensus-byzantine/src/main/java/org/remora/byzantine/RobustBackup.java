@@ -37,7 +37,8 @@ final class RobustBackup extends Part {
   private boolean proposed;
   private boolean wanted;
 
-  RobustBackup(ProcessContext process, Omega omega, ByzantineInstance instance, SafetyRules rules) {
+  RobustBackup(
+      ProcessContext process, Omega omega, ByzantineInstance instance, ByzantineRules rules) {
     super(ByzantineAlgorithm.ROBUST_BACKUP, process, omega, instance, rules);
   }
 

@@ -23,7 +23,7 @@ public final class Signatures {
   private final Signer signer;
   private final int instance;
   private final Value domain;
-  private final SafetyRules rules;
+  private final ByzantineRules rules;
 
   @Forgettable
   private final Map<Value, Boolean> checked =
@@ -42,11 +42,11 @@ public final class Signatures {
    * @param domain signed with each statement, so that the signature is valid nowhere else
    */
   public Signatures(int self, Signer signer, int instance, Value domain) {
-    this(self, signer, instance, domain, SafetyRules.KEPT);
+    this(self, signer, instance, domain, ByzantineRules.KEPT);
   }
 
   /** As the public constructor, with rules that may be broken. */
-  Signatures(int self, Signer signer, int instance, Value domain, SafetyRules rules) {
+  Signatures(int self, Signer signer, int instance, Value domain, ByzantineRules rules) {
     this.self = self;
     this.signer = signer;
     this.instance = instance;

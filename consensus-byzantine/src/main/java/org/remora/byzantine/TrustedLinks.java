@@ -47,7 +47,7 @@ final class TrustedLinks {
   private final ProcessContext process;
   private final ByzantineInstance instance;
   private final Findings findings;
-  private final SafetyRules rules;
+  private final ByzantineRules rules;
   private final Broadcast broadcast;
   private final List<Replay> replays = new ArrayList<>();
   private final int[] accepted;
@@ -71,7 +71,7 @@ final class TrustedLinks {
       ByzantineInstance instance,
       Signatures signatures,
       Findings findings,
-      SafetyRules rules,
+      ByzantineRules rules,
       Protocol.Maker maker) {
     this.process = process;
     this.instance = instance;

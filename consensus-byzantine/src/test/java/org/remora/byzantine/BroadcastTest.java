@@ -60,12 +60,12 @@ class BroadcastTest {
 
   @Test
   void anEquivocatorPartsNobody() {
-    Trials.of(1, SCHEDULES).check(trial(SafetyRules.KEPT, EQUIVOCATES));
+    Trials.of(1, SCHEDULES).check(trial(ByzantineRules.KEPT, EQUIVOCATES));
   }
 
   @Test
   void oneThatReplaysWhatOthersSignedPartsNobody() {
-    Trials.of(1, SCHEDULES).check(trial(SafetyRules.KEPT, REPLAYS));
+    Trials.of(1, SCHEDULES).check(trial(ByzantineRules.KEPT, REPLAYS));
   }
 
   @Tag("campaign")
@@ -73,8 +73,8 @@ class BroadcastTest {
   void nobodyIsPartedInManySchedules() {
     Trials trials =
         Trials.of(SCHEDULES + 1, Integer.getInteger("remora.campaign.schedules", 9_500));
-    trials.check(trial(SafetyRules.KEPT, EQUIVOCATES));
-    trials.check(trial(SafetyRules.KEPT, REPLAYS));
+    trials.check(trial(ByzantineRules.KEPT, EQUIVOCATES));
+    trials.check(trial(ByzantineRules.KEPT, REPLAYS));
   }
 
   @Test
@@ -98,7 +98,7 @@ class BroadcastTest {
         holds("delivery of A1", all -> Value.of("A1").equals(all.delivered.get(2).get(key(1, 1))));
     Trials.of(1, 200)
         .check(
-            trial(SafetyRules.KEPT, SIGNS_TWICE)
+            trial(ByzantineRules.KEPT, SIGNS_TWICE)
                 .require(CONSISTENCY, TOTALITY, DELIVERY, NO_FINDINGS, heard));
   }
 
@@ -109,7 +109,7 @@ class BroadcastTest {
 
   @Test
   void aMessageTakesOneSignatureAndOneMoreAtEachProcess() {
-    Senders senders = new Senders(SafetyRules.KEPT, 1);
+    Senders senders = new Senders(ByzantineRules.KEPT, 1);
     Run run =
         Trial.of(() -> senders).run(Plan.of(3, 3, 0).withByzantine(1, attack("quiet", all -> {})));
     assertThat(run.thrown()).isNull();
@@ -118,7 +118,7 @@ class BroadcastTest {
     assertThat(run.world().costs().signatures()).isEqualTo(2 + 2 * 2);
   }
 
-  private static Trial trial(SafetyRules rules, Behaviour attack) {
+  private static Trial trial(ByzantineRules rules, Behaviour attack) {
     return Trial.of(() -> new Senders(rules, MESSAGES))
         .worlds(
             WORLDS
@@ -164,10 +164,10 @@ class BroadcastTest {
     private final ByzantineInstance instance =
         new ByzantineInstance(1, 3, 1, 64, 16, ByzantineInstance.Timing.DEFAULT);
     private final int messages;
-    private final SafetyRules rules;
+    private final ByzantineRules rules;
     private ProcessContext liar;
 
-    Senders(SafetyRules rules, int messages) {
+    Senders(ByzantineRules rules, int messages) {
       this.messages = messages;
       this.rules = rules;
     }

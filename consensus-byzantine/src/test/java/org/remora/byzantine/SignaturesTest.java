@@ -20,7 +20,7 @@ class SignaturesTest {
   private final PrivateKey second = PrivateKey.generate();
   private final Signer group = signer(first, second);
   private final Value signature =
-      signatures(ByzantineAlgorithm.FAST_AND_ROBUST, group, INSTANCE, SafetyRules.KEPT)
+      signatures(ByzantineAlgorithm.FAST_AND_ROBUST, group, INSTANCE, ByzantineRules.KEPT)
           .sign(Statement.Kind.COPY, 1, 0, CONTENT);
 
   private static Signer signer(PrivateKey self, PrivateKey other) {
@@ -29,12 +29,15 @@ class SignaturesTest {
   }
 
   private static Signatures signatures(
-      ByzantineAlgorithm algorithm, Signer signer, ByzantineInstance instance, SafetyRules rules) {
+      ByzantineAlgorithm algorithm,
+      Signer signer,
+      ByzantineInstance instance,
+      ByzantineRules rules) {
     return new Signatures(1, signer, instance.number(), algorithm.domain(instance, signer), rules);
   }
 
   private boolean counts(ByzantineAlgorithm algorithm, Signer signer, ByzantineInstance instance) {
-    return signatures(algorithm, signer, instance, SafetyRules.KEPT)
+    return signatures(algorithm, signer, instance, ByzantineRules.KEPT)
         .verify(1, Statement.Kind.COPY, 1, 0, CONTENT, signature);
   }
 
@@ -51,7 +54,7 @@ class SignaturesTest {
 
   @Test
   void withoutNamesOfGroupAndRunItCountsInAnotherRun() {
-    SafetyRules rules = Mutation.SIGN_WITHOUT_RUN.rules();
+    ByzantineRules rules = Mutation.SIGN_WITHOUT_RUN.rules();
     ByzantineAlgorithm algorithm = ByzantineAlgorithm.FAST_AND_ROBUST;
     Value old =
         signatures(algorithm, group, INSTANCE, rules).sign(Statement.Kind.COPY, 1, 0, CONTENT);

@@ -26,7 +26,7 @@ class TrustedLinksTest {
     List<Long> delays = new ArrayList<>();
     for (int p = 1; p <= 3; p++) {
       ProcessContext process = world.process(p);
-      SafetyRules rules = SafetyRules.KEPT;
+      ByzantineRules rules = ByzantineRules.KEPT;
       TrustedLinks links =
           new TrustedLinks(
               process,

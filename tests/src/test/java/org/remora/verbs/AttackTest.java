@@ -90,11 +90,11 @@ class AttackTest {
   void whoProvesNothingGetsNothing() throws Exception {
     // Anything but a proof, and a proof of nobody's, of a stranger's, and of another member's.
     try (RawPeer peer = RawPeer.connect(scene.at(), VICTIM, 1)) {
-      peer.send(ByteBuffer.allocate(9).put(Wire.OPEN).putInt(1).putInt(1).array());
+      peer.send(ByteBuffer.allocate(9).put(HostMessages.OPEN).putInt(1).putInt(1).array());
       peer.awaitDropped();
     }
     try (RawPeer peer = RawPeer.connect(scene.at(), VICTIM, 1)) {
-      peer.send(ByteBuffer.allocate(9).put(Wire.ASK).putInt(1).putInt(VAULT.id()).array());
+      peer.send(ByteBuffer.allocate(9).put(HostMessages.ASK).putInt(1).putInt(VAULT.id()).array());
       peer.awaitDropped();
     }
     for (PeerAuthentication wrong :
@@ -355,10 +355,10 @@ class AttackTest {
         // Regions that there are not, a change that is not legal, the queue pair anew.
         for (byte[] message :
             List.of(
-                ByteBuffer.allocate(9).put(Wire.ASK).putInt(1).putInt(region++).array(),
+                ByteBuffer.allocate(9).put(HostMessages.ASK).putInt(1).putInt(region++).array(),
                 RawPeer.changing(1, VAULT.id(), Permission.readOnly(AttackScene.PROCESSES)),
-                ByteBuffer.allocate(9).put(Wire.ASK).putInt(1).putInt(-region).array(),
-                ByteBuffer.allocate(9).put(Wire.OPEN).putInt(region).putInt(1).array())) {
+                ByteBuffer.allocate(9).put(HostMessages.ASK).putInt(1).putInt(-region).array(),
+                ByteBuffer.allocate(9).put(HostMessages.OPEN).putInt(region).putInt(1).array())) {
           rounds += liar.offer(message) ? 1 : 0;
         }
         liar.forget();
@@ -442,27 +442,27 @@ class AttackTest {
     Random random = new Random(seed);
     List<byte[]> messages = new ArrayList<>();
     messages.add(new byte[0]);
-    messages.add(new byte[] {Wire.OPEN});
-    messages.add(new byte[] {Wire.ASK, 0, 0});
-    messages.add(new byte[] {Wire.TELL, 0, 0, 0, 1});
-    messages.add(new byte[Wire.BYTES_MAX]);
+    messages.add(new byte[] {HostMessages.OPEN});
+    messages.add(new byte[] {HostMessages.ASK, 0, 0});
+    messages.add(new byte[] {HostMessages.TELL, 0, 0, 0, 1});
+    messages.add(new byte[HostMessages.BYTES_MAX]);
     messages.add(
         ByteBuffer.allocate(13)
-            .put(Wire.CHANGE)
+            .put(HostMessages.CHANGE)
             .putInt(1)
             .putInt(VAULT.id())
             .putInt(Integer.MAX_VALUE)
             .array());
     messages.add(
         ByteBuffer.allocate(17)
-            .put(Wire.CHANGE)
+            .put(HostMessages.CHANGE)
             .putInt(1)
             .putInt(VAULT.id())
             .putInt(1)
             .putInt(5000)
             .array());
     messages.add(RawPeer.message(Handshake.PROVE, Value.of("again")));
-    for (int kind = Handshake.PROVE; kind <= Wire.KEYS; kind++) {
+    for (int kind = Handshake.PROVE; kind <= HostMessages.KEYS; kind++) {
       messages.add(ByteBuffer.allocate(9).put((byte) kind).array()); // too short, or not for a host
     }
     for (int i = 0; i < 15; i++) {
@@ -471,7 +471,9 @@ class AttackTest {
       if (garbage.length > 0) {
         garbage[0] =
             (byte)
-                (Wire.KEYS + 1 + random.nextInt(255 - Wire.KEYS)); // of no kind that a host takes
+                (HostMessages.KEYS
+                    + 1
+                    + random.nextInt(255 - HostMessages.KEYS)); // of no kind that a host takes
       }
       messages.add(garbage);
     }
@@ -500,7 +502,7 @@ class AttackTest {
                   new Permission(ProcessSet.none(), ProcessSet.none(), ProcessSet.of(LIAR))))
           .isFalse();
       // A queue pair that is not there, a sequence of more than 24 bits.
-      liar.send(ByteBuffer.allocate(9).put(Wire.OPEN).putInt(-1).putInt(-1).array());
+      liar.send(ByteBuffer.allocate(9).put(HostMessages.OPEN).putInt(-1).putInt(-1).array());
       liar.open();
       Geometry lies = liar.told(LIES.id());
       assertThat(liar.write(lies.at(0), lies.key(), 8)).isEqualTo(CompletionQueue.SUCCESS);
@@ -514,8 +516,8 @@ class AttackTest {
     scene.host().define(fenced);
     try (RawPeer liar = scene.member(LIAR);
         RawPeer victim = scene.member(VICTIM)) {
-      assertThat(request(liar, Wire.KEYS, fenced, 1).lacksKeys()).isTrue();
-      Geometry keys = request(liar, Wire.KEYS, fenced, 0);
+      assertThat(request(liar, HostMessages.KEYS, fenced, 1).lacksKeys()).isTrue();
+      Geometry keys = request(liar, HostMessages.KEYS, fenced, 0);
       long own = keys.at(LIAR - 1);
       for (int key : new int[] {keys.key(), keys.writeKey()}) {
         assertThat(liar.write(keys.at(VICTIM - 1), key, 8))
@@ -524,8 +526,8 @@ class AttackTest {
       }
       assertThat(liar.write(own, keys.writeKey(), 8)).isEqualTo(CompletionQueue.SUCCESS);
 
-      assertThat(request(victim, Wire.WISH, fenced, 1).epoch()).isOne();
-      assertThat(request(liar, Wire.KEYS, fenced, 0).lacksKeys()).isTrue();
+      assertThat(request(victim, HostMessages.WISH, fenced, 1).epoch()).isOne();
+      assertThat(request(liar, HostMessages.KEYS, fenced, 0).lacksKeys()).isTrue();
       assertThat(liar.write(own, keys.writeKey(), 8)).isEqualTo(CompletionQueue.REMOTE_ACCESS);
       liar.open();
       assertThat(liar.read(own, keys.key(), 8)).isEqualTo(CompletionQueue.REMOTE_ACCESS);

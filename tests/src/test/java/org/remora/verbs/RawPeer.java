@@ -131,7 +131,7 @@ final class RawPeer implements AutoCloseable {
   }
 
   static byte[] message(byte kind, Value proof) {
-    ByteBuffer out = ByteBuffer.allocate(Wire.BYTES_MAX);
+    ByteBuffer out = ByteBuffer.allocate(HostMessages.BYTES_MAX);
     Handshake.put(out, kind, proof);
     byte[] bytes = new byte[out.position()];
     out.get(0, bytes);
@@ -147,11 +147,16 @@ final class RawPeer implements AutoCloseable {
   /** Has the queue pair for reads and writes connected, for the first time or anew. */
   void open() throws IOException {
     sequence = (sequence + 1_000) & 0xFFFFFF;
-    send(ByteBuffer.allocate(9).put(Wire.OPEN).putInt(data.number()).putInt(sequence).array());
+    send(
+        ByteBuffer.allocate(9)
+            .put(HostMessages.OPEN)
+            .putInt(data.number())
+            .putInt(sequence)
+            .array());
     while (true) {
       ByteBuffer in = ByteBuffer.wrap(receive());
       byte kind = in.get();
-      if (kind == Wire.OPENED) {
+      if (kind == HostMessages.OPENED) {
         int number = in.getInt();
         int hostSequence = in.getInt();
         data.restart(id, Access.NONE, number, hostSequence, sequence, WayConnection.TIMEOUT);
@@ -165,7 +170,7 @@ final class RawPeer implements AutoCloseable {
   /** What the host says of a region, now. */
   Geometry ask(int region) throws IOException {
     int ticket = ++tickets;
-    send(ByteBuffer.allocate(9).put(Wire.ASK).putInt(ticket).putInt(region).array());
+    send(ByteBuffer.allocate(9).put(HostMessages.ASK).putInt(ticket).putInt(region).array());
     return answer(ticket).geometry;
   }
 
@@ -177,9 +182,9 @@ final class RawPeer implements AutoCloseable {
   }
 
   static byte[] changing(int ticket, int region, Permission permission) {
-    ByteBuffer out = ByteBuffer.allocate(Wire.BYTES_MAX);
-    out.put(Wire.CHANGE).putInt(ticket).putInt(region);
-    Wire.putPermission(out, permission);
+    ByteBuffer out = ByteBuffer.allocate(HostMessages.BYTES_MAX);
+    out.put(HostMessages.CHANGE).putInt(ticket).putInt(region);
+    HostMessages.putPermission(out, permission);
     byte[] bytes = new byte[out.position()];
     out.get(0, bytes);
     return bytes;
@@ -191,7 +196,7 @@ final class RawPeer implements AutoCloseable {
     while (true) {
       ByteBuffer in = ByteBuffer.wrap(receive());
       byte kind = in.get();
-      if (in.getInt(1) == ticket && kind != Wire.OPENED) {
+      if (in.getInt(1) == ticket && kind != HostMessages.OPENED) {
         return learn(kind, in);
       }
       learn(kind, in);
@@ -199,12 +204,12 @@ final class RawPeer implements AutoCloseable {
   }
 
   private Answer learn(byte kind, ByteBuffer in) {
-    if (kind != Wire.TELL && kind != Wire.CHANGED) {
+    if (kind != HostMessages.TELL && kind != HostMessages.CHANGED) {
       throw new AssertionError("a message of kind " + kind);
     }
     in.getInt();
     boolean changed = in.get() != 0;
-    Geometry geometry = Wire.takeGeometry(in);
+    Geometry geometry = HostMessages.takeGeometry(in);
     told.put(geometry.region(), geometry);
     return new Answer(changed, geometry);
   }

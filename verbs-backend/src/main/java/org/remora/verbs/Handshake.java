@@ -26,9 +26,9 @@ import org.remora.memory.remote.Authentication;
  * messages (its "private data"). The others are messages on the new connection.
  *
  * <p>A {@link Run} lasts from one start of a process to its end; a newer run has a larger epoch
- * number. After PROVEN, the process sends {@link Wire#OPEN}, and only then gets the remote access
- * keys (rkeys) that it needs to read and write the memory. The layouts follow, with the size of
- * each field in bytes in parentheses:
+ * number. After PROVEN, the process sends {@link HostMessages#OPEN}, and only then gets the remote
+ * access keys (rkeys) that it needs to read and write the memory. The layouts follow, with the size
+ * of each field in bytes in parentheses:
  *
  * <pre>
  *   HELLO      | magic (4) | process number (4) | memory number (4) | nonce (32) |

@@ -32,7 +32,7 @@ final class HostPeer implements AutoCloseable {
   private final Handshake.Challenge challenge;
   private final ProtectionDomain domain;
   private final QueuePair control;
-  private final ByteBuffer out = ByteBuffer.allocate(Wire.BYTES_MAX);
+  private final ByteBuffer out = ByteBuffer.allocate(HostMessages.BYTES_MAX);
 
   /** The registration of a region for this process, and its number. */
   private record Key(RegisteredMemory memory, int number) {}
@@ -179,7 +179,7 @@ final class HostPeer implements AutoCloseable {
     opened = true;
     tellWhatChanged();
     out.clear();
-    out.put(Wire.OPENED).putInt(pair.number()).putInt(own).putInt(sequence);
+    out.put(HostMessages.OPENED).putInt(pair.number()).putInt(own).putInt(sequence);
     mailbox.send(out.putInt(card.readsMax()).put((byte) 1).flip());
   }
 
@@ -286,7 +286,7 @@ final class HostPeer implements AutoCloseable {
     }
     out.clear();
     out.put(kind).putInt(ticket).put((byte) (changed ? 1 : 0));
-    Wire.putGeometry(out, geometry);
+    HostMessages.putGeometry(out, geometry);
     mailbox.send(out.flip());
   }
 
@@ -296,7 +296,7 @@ final class HostPeer implements AutoCloseable {
     }
     for (int region : regions.numbers()) {
       if (!geometry(region).equals(told.get(region))) {
-        tell(Wire.TELL, 0, region, true);
+        tell(HostMessages.TELL, 0, region, true);
       }
     }
   }
@@ -304,7 +304,7 @@ final class HostPeer implements AutoCloseable {
   /** Answers a request to define a region. */
   void defined(int region, byte how) throws IOException {
     out.clear();
-    mailbox.send(out.put(Wire.DEFINED).putInt(region).put(how).flip());
+    mailbox.send(out.put(HostMessages.DEFINED).putInt(region).put(how).flip());
   }
 
   // Revocation and closing.

@@ -175,34 +175,36 @@ final class HostedRegions {
   /**
    * Defines a region for a process. All processes of a group may define the same region.
    *
-   * @return the result, one of the codes in {@link Wire}
+   * @return the result, one of the codes in {@link HostMessages}
    */
   byte defineFor(int process, Region region) {
     Hosted known = byNumber.get(region.id());
     if (known != null) {
-      return Wire.encode(known.asGiven).equals(Wire.encode(region)) ? Wire.DONE : Wire.DIFFERS;
+      return HostMessages.encode(known.asGiven).equals(HostMessages.encode(region))
+          ? HostMessages.DONE
+          : HostMessages.DIFFERS;
     }
     if (!definers.contains(process)) {
-      return Wire.MAY_NOT;
+      return HostMessages.MAY_NOT;
     }
     if (region.registerBytes() > OperationBuffers.LARGEST) {
-      return Wire.TOO_LARGE;
+      return HostMessages.TOO_LARGE;
     }
     Region framed = FramedMemory.framed(region);
     if (isTooLarge(framed)) {
-      return Wire.TOO_LARGE;
+      return HostMessages.TOO_LARGE;
     }
     long bytes = Geometry.bytes(framed);
     if (byNumber.size() >= regionsMax || bytes > bytesMax - definedBytes) {
-      return Wire.TOO_MUCH;
+      return HostMessages.TOO_MUCH;
     }
     try {
       add(region, framed);
     } catch (OutOfMemoryError e) {
       // The JVM's limit on direct memory may be lower than ours. The host goes on for the others.
-      return Wire.TOO_MUCH;
+      return HostMessages.TOO_MUCH;
     }
     definedBytes += bytes;
-    return Wire.DONE;
+    return HostMessages.DONE;
   }
 }

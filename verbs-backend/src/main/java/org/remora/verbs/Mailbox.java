@@ -52,13 +52,15 @@ final class Mailbox implements AutoCloseable {
     list = new SendList(1);
     memory =
         RegisteredMemory.of(
-            domain, OperationBuffers.aligned(2 * SLOTS * Wire.BYTES_MAX), Access.LOCAL_WRITE);
+            domain,
+            OperationBuffers.aligned(2 * SLOTS * HostMessages.BYTES_MAX),
+            Access.LOCAL_WRITE);
     for (int slot = 0; slot < SLOTS; slot++) {
       receives[slot] =
           new ReceiveRequest(
               WorkId.of(WorkId.RECEIVED, owner, generation, slot),
-              memory.address() + (long) slot * Wire.BYTES_MAX,
-              Wire.BYTES_MAX,
+              memory.address() + (long) slot * HostMessages.BYTES_MAX,
+              HostMessages.BYTES_MAX,
               memory.localKey());
       freeSlots[free++] = slot;
     }
@@ -73,7 +75,9 @@ final class Mailbox implements AutoCloseable {
 
   /** The message in a receive buffer. */
   ByteBuffer received(int slot, int bytes) {
-    return memory.buffer().slice(slot * Wire.BYTES_MAX, Math.min(bytes, Wire.BYTES_MAX));
+    return memory
+        .buffer()
+        .slice(slot * HostMessages.BYTES_MAX, Math.min(bytes, HostMessages.BYTES_MAX));
   }
 
   /**
@@ -127,9 +131,9 @@ final class Mailbox implements AutoCloseable {
   }
 
   private void post(int slot, ByteBuffer message) throws IOException {
-    int at = (SLOTS + slot) * Wire.BYTES_MAX;
+    int at = (SLOTS + slot) * HostMessages.BYTES_MAX;
     int bytes = message.remaining();
-    memory.buffer().slice(at, Wire.BYTES_MAX).put(message);
+    memory.buffer().slice(at, HostMessages.BYTES_MAX).put(message);
     list.message(
         WorkId.of(WorkId.SENT, owner, generation, slot),
         memory.address() + at,

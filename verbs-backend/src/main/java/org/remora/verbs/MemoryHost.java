@@ -673,40 +673,41 @@ public final class MemoryHost implements Host {
       return;
     }
     switch (in.get()) {
-      case Wire.OPEN -> {
+      case HostMessages.OPEN -> {
         int pairNumber = in.getInt();
         int sequence = in.getInt();
         peer.open(pairNumber, sequence, random.nextInt(1 << 24));
       }
-      case Wire.ASK -> {
+      case HostMessages.ASK -> {
         int ticket = in.getInt();
-        peer.tell(Wire.TELL, ticket, in.getInt(), true);
+        peer.tell(HostMessages.TELL, ticket, in.getInt(), true);
       }
-      case Wire.KEYS -> {
+      case HostMessages.KEYS -> {
         int ticket = in.getInt();
         int region = in.getInt();
         peer.grantKeys(region, in.getLong());
-        peer.tell(Wire.TELL, ticket, region, true);
+        peer.tell(HostMessages.TELL, ticket, region, true);
       }
-      case Wire.WISH -> {
+      case HostMessages.WISH -> {
         int ticket = in.getInt();
         int region = in.getInt();
         boolean counted = wish(peer.process, region, in.getLong());
         if (peers[peer.process] == peer) {
-          peer.tell(Wire.CHANGED, ticket, region, counted);
+          peer.tell(HostMessages.CHANGED, ticket, region, counted);
         }
       }
-      case Wire.CHANGE -> {
+      case HostMessages.CHANGE -> {
         int ticket = in.getInt();
         int region = in.getInt();
-        boolean changed = change(peer.process, region, Wire.takePermission(in, PROCESSES_MAX));
+        boolean changed =
+            change(peer.process, region, HostMessages.takePermission(in, PROCESSES_MAX));
         if (peers[peer.process] == peer) {
-          peer.tell(Wire.CHANGED, ticket, region, changed);
+          peer.tell(HostMessages.CHANGED, ticket, region, changed);
         }
       }
-      case Wire.DEFINE -> {
+      case HostMessages.DEFINE -> {
         int region = in.getInt();
-        Region described = Wire.takeRegion(in, PROCESSES_MAX);
+        Region described = HostMessages.takeRegion(in, PROCESSES_MAX);
         if (described.id() != region) {
           throw new IllegalArgumentException(
               "the request to define a region contains two different region numbers");
@@ -714,16 +715,16 @@ public final class MemoryHost implements Host {
         int before = regions.numbers().size();
         byte how =
             HostedRegions.isForMore(described, namedMax)
-                ? Wire.TOO_FEW
+                ? HostMessages.TOO_FEW
                 : regions.defineFor(peer.process, described);
-        if (how != Wire.DONE) {
+        if (how != HostMessages.DONE) {
           LOG.warn(
               "memory {} (serving processes 1 to {}) refuses to define region {} for process {}: {}",
               number,
               processes,
               region,
               peer.process,
-              Wire.refusal(how));
+              HostMessages.refusal(how));
         }
         if (regions.numbers().size() > before) {
           checkLimit();

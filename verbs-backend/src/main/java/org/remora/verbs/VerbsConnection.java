@@ -70,7 +70,7 @@ final class VerbsConnection implements RemoteConnection {
   private final RemoteMemory client;
   private final WayConnection way;
   private final PostedWork work;
-  private final ByteBuffer out = ByteBuffer.allocate(Wire.BYTES_MAX);
+  private final ByteBuffer out = ByteBuffer.allocate(HostMessages.BYTES_MAX);
 
   /** The regions as the host has described them on this connection. */
   private final Geometries regions = new Geometries();
@@ -187,7 +187,7 @@ final class VerbsConnection implements RemoteConnection {
       case DEFINE -> {
         definitions.add(operation);
         out.clear();
-        send(out.put(Wire.DEFINE).putInt(region).put(valueOf(operation).asBuffer()).flip());
+        send(out.put(HostMessages.DEFINE).putInt(region).put(valueOf(operation).asBuffer()).flip());
       }
       case CHANGE_PERMISSION, WISH -> ask(operation);
       case READ, READ_RANGE, WRITE, COMPARE_AND_SWAP -> {
@@ -354,7 +354,7 @@ final class VerbsConnection implements RemoteConnection {
   private void open() {
     sequence = transport.randomSequence();
     out.clear();
-    send(out.put(Wire.OPEN).putInt(way.data().number()).putInt(sequence).flip());
+    send(out.put(HostMessages.OPEN).putInt(way.data().number()).putInt(sequence).flip());
   }
 
   /** Called when reads and writes are possible, for the first time or again. */
@@ -412,13 +412,13 @@ final class VerbsConnection implements RemoteConnection {
     Geometry known = regions.get(region);
     out.clear();
     if (operation.kind == Operation.Kind.CHANGE_PERMISSION) {
-      out.put(Wire.CHANGE).putInt(ticket).putInt(region).put(valueOf(operation).asBuffer());
+      out.put(HostMessages.CHANGE).putInt(ticket).putInt(region).put(valueOf(operation).asBuffer());
     } else if (operation.kind == Operation.Kind.WISH) {
-      out.put(Wire.WISH).putInt(ticket).putInt(region).putLong(operation.epoch);
+      out.put(HostMessages.WISH).putInt(ticket).putInt(region).putLong(operation.epoch);
     } else if (known != null && mayAskForKeys(known)) {
-      out.put(Wire.KEYS).putInt(ticket).putInt(region).putLong(known.epoch());
+      out.put(HostMessages.KEYS).putInt(ticket).putInt(region).putLong(known.epoch());
     } else {
-      out.put(Wire.ASK).putInt(ticket).putInt(region);
+      out.put(HostMessages.ASK).putInt(ticket).putInt(region);
     }
     send(out.flip());
   }
@@ -485,14 +485,14 @@ final class VerbsConnection implements RemoteConnection {
   /** Reads a message of the host; returns what follows from it. */
   private Runnable received(ByteBuffer in) throws IOException {
     byte kind = in.get();
-    if (kind == Wire.OPENED) {
+    if (kind == HostMessages.OPENED) {
       int pairNumber = in.getInt();
       int hostSequence = in.getInt();
       if (in.getInt() != sequence || open) {
         return () -> {}; // the answer to an earlier request
       }
-      int reads = Wire.takeReads(in);
-      hasFences = Wire.takeHasFences(in);
+      int reads = HostMessages.takeReads(in);
+      hasFences = HostMessages.takeHasFences(in);
       way.data()
           .restart(
               way.id(),
@@ -505,7 +505,7 @@ final class VerbsConnection implements RemoteConnection {
       open = true;
       return this::opened;
     }
-    if (kind == Wire.DEFINED) {
+    if (kind == HostMessages.DEFINED) {
       int region = in.getInt();
       byte how = in.get();
       VerbsOperation definition = definitions.poll();
@@ -515,18 +515,18 @@ final class VerbsConnection implements RemoteConnection {
       }
       return () -> defined(definition, how);
     }
-    if (kind != Wire.TELL && kind != Wire.CHANGED) {
+    if (kind != HostMessages.TELL && kind != HostMessages.CHANGED) {
       throw new IllegalArgumentException("the memory's host sent an unknown kind of message");
     }
     int ticket = in.getInt();
     boolean changed = in.get() != 0;
-    Geometry geometry = known(Wire.takeGeometry(in));
+    Geometry geometry = known(HostMessages.takeGeometry(in));
     regions.put(geometry);
     VerbsOperation operation = requests.remove(ticket);
     if (operation == null) {
       return () -> {};
     }
-    if ((kind == Wire.CHANGED) != operation.isChange()
+    if ((kind == HostMessages.CHANGED) != operation.isChange()
         || geometry.region() != Objects.requireNonNull(operation.region).id()) {
       throw new IllegalArgumentException(
           "the answer of the memory's host does not match the request");
@@ -560,10 +560,10 @@ final class VerbsConnection implements RemoteConnection {
   }
 
   private void defined(VerbsOperation definition, byte how) {
-    if (how == Wire.DONE) {
+    if (how == HostMessages.DONE) {
       client.ended(definition, Outcome.ACK, Value.BOTTOM, List.of(), 0, "");
     } else {
-      client.definitionRefused(definition, how == Wire.DIFFERS, Wire.refusal(how));
+      client.definitionRefused(definition, how == HostMessages.DIFFERS, HostMessages.refusal(how));
     }
     postWaiting();
   }

@@ -341,7 +341,8 @@ public final class VerbsNode implements Node {
    */
   @Override
   public CompletableFuture<Void> defineAt(int memory, Region region) {
-    var unused = Wire.encode(region); // throws here if a message cannot hold the region's policy
+    var unused =
+        HostMessages.encode(region); // throws here if a message cannot hold the region's policy
     CompletableFuture<Void> defined = new CompletableFuture<>();
     process.define(memory, region, defined);
     return defined;

@@ -92,12 +92,12 @@ final class VerbsTransport implements Transport {
 
   @Override
   public Value encode(Region region) {
-    return Wire.encode(region);
+    return HostMessages.encode(region);
   }
 
   @Override
   public Value encode(Permission permission) {
-    return Wire.encode(permission);
+    return HostMessages.encode(permission);
   }
 
   @Override

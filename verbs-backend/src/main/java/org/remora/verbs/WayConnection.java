@@ -133,7 +133,7 @@ final class WayConnection {
       if (challenge == null) {
         throw new IOException("the peer is not a memory host");
       }
-      ByteBuffer out = ByteBuffer.allocate(Wire.BYTES_MAX);
+      ByteBuffer out = ByteBuffer.allocate(HostMessages.BYTES_MAX);
       Handshake.put(out, Handshake.PROVE, authentication.prove(transcript(true)));
       mailbox().send(out.flip());
       return;

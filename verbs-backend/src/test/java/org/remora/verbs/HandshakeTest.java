@@ -35,7 +35,7 @@ class HandshakeTest {
     Handshake.Challenge challenge = new Handshake.Challenge(1L << 60, OTHER);
     assertThat(Handshake.challenge(Value.of(Arrays.copyOf(challenge.encode(), 196))))
         .isEqualTo(challenge);
-    ByteBuffer message = ByteBuffer.allocate(Wire.BYTES_MAX);
+    ByteBuffer message = ByteBuffer.allocate(HostMessages.BYTES_MAX);
     Handshake.put(message, Handshake.PROVE, OTHER);
     assertThat(Handshake.take(message.flip(), Handshake.PROVE)).isEqualTo(OTHER);
   }
@@ -119,7 +119,8 @@ class HandshakeTest {
   void aProofIsNeitherTooLongNorCutNorFollowed() {
     Value long_ = Value.of(new byte[Handshake.PROOF_BYTES_MAX + 1]);
     assertThatThrownBy(
-            () -> Handshake.put(ByteBuffer.allocate(Wire.BYTES_MAX), Handshake.PROVE, long_))
+            () ->
+                Handshake.put(ByteBuffer.allocate(HostMessages.BYTES_MAX), Handshake.PROVE, long_))
         .isInstanceOf(IllegalArgumentException.class);
     for (int length : new int[] {-1, 3, 5, Integer.MAX_VALUE}) {
       ByteBuffer message =
@@ -127,7 +128,7 @@ class HandshakeTest {
       assertThatThrownBy(() -> Handshake.take(message, Handshake.PROVE))
           .isInstanceOf(IllegalArgumentException.class);
     }
-    ByteBuffer open = ByteBuffer.allocate(9).put(Wire.OPEN).putInt(1).putInt(7).flip();
+    ByteBuffer open = ByteBuffer.allocate(9).put(HostMessages.OPEN).putInt(1).putInt(7).flip();
     assertThatThrownBy(() -> Handshake.take(open, Handshake.PROVE))
         .isInstanceOf(IllegalArgumentException.class);
   }

@@ -46,7 +46,9 @@ public record Hybster(ByzantineLog log) {
    */
   public Hybster {
     ViewProtocol.checkNewView(
-        Agreement.quorum(log), Agreement.changeBytesMax(log), "a smaller entryBytes or entriesMax");
+        HybsterAgreement.quorum(log),
+        HybsterAgreement.changeBytesMax(log),
+        "a smaller entryBytes or entriesMax");
   }
 
   /**
@@ -59,7 +61,7 @@ public record Hybster(ByzantineLog log) {
    */
   public static Hybster of(int number, int processes, int clients) {
     ByzantineLog defaults = ByzantineLog.of(number, processes);
-    int every = BATCHES_DEFAULT / Agreement.quorum(defaults);
+    int every = BATCHES_DEFAULT / HybsterAgreement.quorum(defaults);
     return new Hybster(
         defaults.withRing(PIPELINE_DEFAULT).withCheckpoints(every, 2 * every).withClients(clients));
   }
@@ -73,11 +75,11 @@ public record Hybster(ByzantineLog log) {
    * @throws IllegalStateException if the process has no signer
    */
   public ViewReplica join(ProcessContext process, StateMachine machine, TrustedCounter counter) {
-    return join(process, machine, counter, Rules.KEPT);
+    return join(process, machine, counter, HybsterRules.KEPT);
   }
 
   ViewReplica join(
-      ProcessContext process, StateMachine machine, TrustedCounter counter, Rules rules) {
+      ProcessContext process, StateMachine machine, TrustedCounter counter, HybsterRules rules) {
     if (process.processes() != log.processes()) {
       throw new IllegalArgumentException(
           "the log is configured for "
@@ -86,7 +88,8 @@ public record Hybster(ByzantineLog log) {
               + process.processes()
               + " processes");
     }
-    return new ViewReplica(process, new Agreement(named(), process, machine, counter, rules));
+    return new ViewReplica(
+        process, new HybsterAgreement(named(), process, machine, counter, rules));
   }
 
   /**

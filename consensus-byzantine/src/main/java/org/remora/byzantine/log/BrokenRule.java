@@ -7,7 +7,7 @@ package org.remora.byzantine.log;
 public enum BrokenRule {
   /** The signatures of all actives but one make a certificate. */
   CERTIFY_WITHOUT_ONE(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         int signers(int actives) {
           return actives - 1;
@@ -15,7 +15,7 @@ public enum BrokenRule {
       }),
   /** An epoch begins with f inputs, not f + 1. */
   BEGIN_WITH_FEWER_INPUTS(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         int inputs(int faults) {
           return faults;
@@ -23,7 +23,7 @@ public enum BrokenRule {
       }),
   /** Marks and entries are read at one memory less than a majority. */
   READ_AT_A_MINORITY(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         int answers(int majority) {
           return majority - 1;
@@ -31,7 +31,7 @@ public enum BrokenRule {
       }),
   /** An epoch drops entries that only the previous leader has signed. */
   FORGET_THE_TAIL(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean adoptsTheTail() {
           return false;
@@ -39,7 +39,7 @@ public enum BrokenRule {
       }),
   /** The longest history wins, not that of the highest epoch. */
   PREFER_THE_LONGEST(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean prefersHigherEpochs() {
           return false;
@@ -47,7 +47,7 @@ public enum BrokenRule {
       }),
   /** A certificate decides at once, before a majority of the memories has it. */
   DECIDE_WITHOUT_MARK(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean awaitsMarks() {
           return false;
@@ -55,7 +55,7 @@ public enum BrokenRule {
       }),
   /** Positions of the ring are overwritten even if no mark covers their entries. */
   OVERWRITE_UNCOVERED(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean keepsUncovered() {
           return false;
@@ -63,7 +63,7 @@ public enum BrokenRule {
       }),
   /** A new leader writes entries before its first certificate is at a majority. */
   WRITE_BEFORE_MARKING(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean marksFirst() {
           return false;
@@ -71,7 +71,7 @@ public enum BrokenRule {
       }),
   /** Several writes to one register are in flight at a memory. */
   WRITE_TOGETHER(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean writesOneByOne() {
           return false;
@@ -79,7 +79,7 @@ public enum BrokenRule {
       }),
   /** Memories with an entry and memories with a mark beyond it are counted together. */
   COUNT_MARKS_WITH_ENTRIES(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean countsMarksApart() {
           return false;
@@ -87,7 +87,7 @@ public enum BrokenRule {
       }),
   /** A restarted process signs in an epoch in which its previous run signed. */
   SIGN_AGAIN(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean forgoesEarlierEpochs() {
           return false;
@@ -95,7 +95,7 @@ public enum BrokenRule {
       }),
   /** One signature makes a checkpoint stable. */
   TRUST_ONE_CHECKPOINT(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         int checkpointSigners(int all) {
           return 1;
@@ -103,7 +103,7 @@ public enum BrokenRule {
       }),
   /** Chunks of a state are accepted without a check. */
   TAKE_ANY_CHUNK(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean checksChunks() {
           return false;
@@ -111,7 +111,7 @@ public enum BrokenRule {
       }),
   /** A process discards entries as soon as it has made a checkpoint, stable or not. */
   FORGET_BEFORE_STABLE(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean forgetsOnlyStable() {
           return false;
@@ -119,7 +119,7 @@ public enum BrokenRule {
       }),
   /** Processes sign entries at any distance from the last stable checkpoint. */
   SIGN_WITHOUT_LIMIT(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean staysNear() {
           return false;
@@ -127,7 +127,7 @@ public enum BrokenRule {
       }),
   /** An epoch begins with all entries that its predecessor's leader has signed. */
   CARRY_EVERYTHING(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean cutsTheTail() {
           return false;
@@ -135,7 +135,7 @@ public enum BrokenRule {
       }),
   /** A leader appends entries as soon as it knows a stable checkpoint that allows them. */
   APPEND_BEFORE_MARKING_CHECKPOINTS(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean marksCheckpoints() {
           return false;
@@ -143,7 +143,7 @@ public enum BrokenRule {
       }),
   /** A read is answered at once, without reading the memories. */
   ANSWER_WITHOUT_LOOKING(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean looksBeforeAnswering() {
           return false;
@@ -151,7 +151,7 @@ public enum BrokenRule {
       }),
   /** A read checks the marks but not the leader's ring. */
   OVERLOOK_THE_RING(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean looksAtTheRing() {
           return false;
@@ -159,7 +159,7 @@ public enum BrokenRule {
       }),
   /** A client believes the first answer. */
   BELIEVE_ONE_ANSWER(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         int equalAnswers(int faults) {
           return 1;
@@ -167,7 +167,7 @@ public enum BrokenRule {
       }),
   /** A client's session that has ended begins anew when an old request of it arrives. */
   REOPEN_SESSIONS(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean endsSessionsForGood() {
           return false;
@@ -175,7 +175,7 @@ public enum BrokenRule {
       }),
   /** Requests take effect after the one that ends the log. */
   APPLY_AFTER_THE_END(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean endsForGood() {
           return false;
@@ -183,7 +183,7 @@ public enum BrokenRule {
       }),
   /** Every client can end the log. */
   END_FOR_ANY_CLIENT(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean endsForTheAdministrator() {
           return false;
@@ -191,7 +191,7 @@ public enum BrokenRule {
       }),
   /** Replicas answer reads from the state at the end of the log. */
   READ_AFTER_THE_END(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean leavesReadsToTheSuccessor() {
           return false;
@@ -199,7 +199,7 @@ public enum BrokenRule {
       }),
   /** A log begins with any certified state of its predecessor. */
   BEGIN_ANYWHERE(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean beginsWhereNamed() {
           return false;
@@ -207,7 +207,7 @@ public enum BrokenRule {
       }),
   /** The sessions of clients end with the log, and begin anew in its successor. */
   FORGET_SESSIONS(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean keepsSessions() {
           return false;
@@ -215,7 +215,7 @@ public enum BrokenRule {
       }),
   /** A memory answers a read in any epoch, as if the read had no tag. */
   READ_IN_ANY_EPOCH(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean fencesReads() {
           return false;
@@ -223,7 +223,7 @@ public enum BrokenRule {
       }),
   /** A memory accepts a write in any epoch, whatever its tag. */
   WRITE_IN_ANY_EPOCH(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean fencesWrites() {
           return false;
@@ -231,7 +231,7 @@ public enum BrokenRule {
       }),
   /** In a certificate, a signature over a history also counts for the prefixes of that history. */
   CERTIFY_PREFIXES(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean certifiesExactly() {
           return false;
@@ -239,7 +239,7 @@ public enum BrokenRule {
       }),
   /** A restarted process writes its mark without having read it. */
   MARK_WITHOUT_READING(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean recallsItsMark() {
           return false;
@@ -247,7 +247,7 @@ public enum BrokenRule {
       }),
   /** A mark is always written to the same register, although writes can tear. */
   MARK_IN_ONE_REGISTER(
-      new Rules() {
+      new ByzantineLogRules() {
         @Override
         boolean alternatesRegisters() {
           return false;
@@ -255,13 +255,13 @@ public enum BrokenRule {
       });
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state
-  private final Rules rules;
+  private final ByzantineLogRules rules;
 
-  BrokenRule(Rules rules) {
+  BrokenRule(ByzantineLogRules rules) {
     this.rules = rules;
   }
 
-  Rules rules() {
+  ByzantineLogRules rules() {
     return rules;
   }
 }

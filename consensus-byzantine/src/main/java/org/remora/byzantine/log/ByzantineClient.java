@@ -58,7 +58,7 @@ public final class ByzantineClient {
   private final long session;
   private final Clock clock;
   private final Connections connections;
-  private final Rules rules;
+  private final ByzantineLogRules rules;
   private final Proofs proofs;
 
   /** The number of the last request that is ordered in the log. */
@@ -101,7 +101,7 @@ public final class ByzantineClient {
       long session,
       Clock clock,
       Connections connections) {
-    this(log, number, signer, session, clock, connections, Rules.KEPT);
+    this(log, number, signer, session, clock, connections, ByzantineLogRules.KEPT);
   }
 
   ByzantineClient(
@@ -111,7 +111,7 @@ public final class ByzantineClient {
       long session,
       Clock clock,
       Connections connections,
-      Rules rules) {
+      ByzantineLogRules rules) {
     if (number < 1 || number > log.clients()) {
       throw new IllegalArgumentException(
           "the client number must be from 1 to " + log.clients() + ", not " + number);

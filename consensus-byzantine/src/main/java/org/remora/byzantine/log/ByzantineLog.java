@@ -496,7 +496,7 @@ public record ByzantineLog(
    * @throws IllegalStateException if the process has no signer
    */
   public ByzantineReplica join(ProcessContext process, StateMachine machine) {
-    return join(process, machine, Rules.KEPT);
+    return join(process, machine, ByzantineLogRules.KEPT);
   }
 
   /**
@@ -509,7 +509,7 @@ public record ByzantineLog(
    * @throws IllegalStateException if the process has no signer
    */
   public ByzantineReplica join(ProcessContext process, StateMachine machine, FinalState state) {
-    return join(process, machine, Rules.KEPT, state);
+    return join(process, machine, ByzantineLogRules.KEPT, state);
   }
 
   /** Starts a replica that breaks one safety rule. For testing checkers only. */
@@ -517,7 +517,7 @@ public record ByzantineLog(
     return join(process, machine, broken.rules());
   }
 
-  ByzantineReplica join(ProcessContext process, StateMachine machine, Rules rules) {
+  ByzantineReplica join(ProcessContext process, StateMachine machine, ByzantineLogRules rules) {
     return join(process, machine, rules, null);
   }
 
@@ -527,7 +527,10 @@ public record ByzantineLog(
    * @param beginning the final state of the predecessor; null if this log has none
    */
   ByzantineReplica join(
-      ProcessContext process, StateMachine machine, Rules rules, @Nullable FinalState beginning) {
+      ProcessContext process,
+      StateMachine machine,
+      ByzantineLogRules rules,
+      @Nullable FinalState beginning) {
     if (process.processes() != processes) {
       throw new IllegalArgumentException(
           "the log is configured for "

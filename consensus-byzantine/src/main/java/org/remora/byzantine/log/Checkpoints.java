@@ -316,7 +316,7 @@ final class Checkpoints {
       return;
     }
     // A replica that fetches a state asks the others in turns, and returns to this one after them.
-    long round = core.log.processes() * Transfer.turnNanos(core.log);
+    long round = core.log.processes() * StateTransfer.turnNanos(core.log);
     long since = core.process.clock().now() - Math.max(core.log.patienceNanos(), round);
     snapshots.headMap(newest.index()).keySet().removeIf(index -> !isFetched(index, since));
     forgetBefore(newest.index());

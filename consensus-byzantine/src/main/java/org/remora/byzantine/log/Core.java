@@ -44,7 +44,7 @@ final class Core {
   final ByzantineLog log;
   final ProcessContext process;
   final Region region;
-  final Rules rules;
+  final ByzantineLogRules rules;
   final int self;
   final int majority;
   final ActiveSets sets;
@@ -61,7 +61,7 @@ final class Core {
   final Fetcher fetcher;
   final Claims claims;
   final Checkpoints checkpoints;
-  final Transfer transfer;
+  final StateTransfer transfer;
   final Patience patience;
   final LeaderSpeed speed;
   private final EarlyMessages early;
@@ -85,7 +85,7 @@ final class Core {
       ByzantineLog log,
       ProcessContext process,
       StateMachine machine,
-      Rules rules,
+      ByzantineLogRules rules,
       @Nullable FinalState beginning) {
     this.beginning = beginning;
     this.log = log;
@@ -116,7 +116,7 @@ final class Core {
     fetcher = new Fetcher(this);
     claims = new Claims(this);
     checkpoints = new Checkpoints(this);
-    transfer = new Transfer(this);
+    transfer = new StateTransfer(this);
     patience = new Patience(this);
     speed = new LeaderSpeed(this);
     early = new EarlyMessages(log);

@@ -61,10 +61,10 @@ public final class FinalState {
                     new ActiveSets(log.processes(), log.faults()),
                     new Signatures(0, signer, log.number(), identity),
                     identity,
-                    Rules.KEPT),
+                    ByzantineLogRules.KEPT),
                 parts.get(0),
                 parts.subList(1, parts.size()),
-                Rules.KEPT);
+                ByzantineLogRules.KEPT);
     if (state == null) {
       throw new IllegalArgumentException(
           "these bytes are not the signed final snapshot of the given log: they are"
@@ -76,7 +76,7 @@ public final class FinalState {
 
   /** Checks a state; null if it is not the final one of that log. */
   static @Nullable FinalState of(
-      ByzantineLog log, Proofs proofs, Value proof, List<Value> chunks, Rules rules) {
+      ByzantineLog log, Proofs proofs, Value proof, List<Value> chunks, ByzantineLogRules rules) {
     Checkpoint checkpoint = proofs.stable(proof);
     if (checkpoint == null || chunks.size() != checkpoint.chunks()) {
       return null;

@@ -29,7 +29,7 @@ final class FinalStateFetcher {
 
   private final ByzantineLog log;
   private final Proofs proofs;
-  private final Rules rules;
+  private final ByzantineLogRules rules;
   private final Clock clock;
   private final Questions questions;
 
@@ -54,7 +54,7 @@ final class FinalStateFetcher {
   private final List<Value> chunks = new ArrayList<>();
 
   FinalStateFetcher(
-      ByzantineLog log, Proofs proofs, Rules rules, Clock clock, Questions questions) {
+      ByzantineLog log, Proofs proofs, ByzantineLogRules rules, Clock clock, Questions questions) {
     this.log = log;
     this.proofs = proofs;
     this.rules = rules;

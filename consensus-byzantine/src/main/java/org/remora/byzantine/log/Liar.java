@@ -68,7 +68,8 @@ public enum Liar {
    */
   public Function<Value, CompletableFuture<Value>> start(
       ByzantineLog log, ProcessContext process, Supplier<? extends StateMachine> machines) {
-    List<ByzantineReplica> replicas = replicas(log, process, machines, () -> Rules.KEPT);
+    List<ByzantineReplica> replicas =
+        replicas(log, process, machines, () -> ByzantineLogRules.KEPT);
     Calls calls = new Calls(process, why -> {}, Core::endOf);
     return switch (this) {
       case SILENT, CENSORS -> request -> new CompletableFuture<>();
@@ -95,7 +96,7 @@ public enum Liar {
       ByzantineLog log,
       ProcessContext process,
       Supplier<? extends StateMachine> machines,
-      Supplier<Rules> rules) {
+      Supplier<ByzantineLogRules> rules) {
     List<ByzantineReplica> replicas = new ArrayList<>();
     for (ProcessContext altered : altered(log, process)) {
       ByzantineReplica replica = log.join(altered, machines.get(), rules.get());

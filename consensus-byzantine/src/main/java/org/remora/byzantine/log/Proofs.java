@@ -22,18 +22,28 @@ final class Proofs {
   private final ActiveSets sets;
   private final Signatures signatures;
   private final Value identity;
-  private final Rules rules;
+  private final ByzantineLogRules rules;
   private final SignedTrees trees;
 
   /** The histories that are held. Only {@link BrokenRule#CERTIFY_PREFIXES} needs them. */
   private final History history;
 
   /** For a process that holds no histories. */
-  Proofs(ByzantineLog log, ActiveSets sets, Signatures signatures, Value identity, Rules rules) {
+  Proofs(
+      ByzantineLog log,
+      ActiveSets sets,
+      Signatures signatures,
+      Value identity,
+      ByzantineLogRules rules) {
     this(log, sets, signatures, new History(identity), rules);
   }
 
-  Proofs(ByzantineLog log, ActiveSets sets, Signatures signatures, History history, Rules rules) {
+  Proofs(
+      ByzantineLog log,
+      ActiveSets sets,
+      Signatures signatures,
+      History history,
+      ByzantineLogRules rules) {
     this.log = log;
     this.sets = sets;
     this.signatures = signatures;

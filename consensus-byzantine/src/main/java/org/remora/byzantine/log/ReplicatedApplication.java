@@ -91,8 +91,12 @@ public final class ReplicatedApplication {
     signatures = new Signatures(process.self(), process.signer(), log.number(), identity);
     proofs =
         new Proofs(
-            log, new ActiveSets(log.processes(), log.faults()), signatures, identity, Rules.KEPT);
-    state = new State(log, Rules.KEPT, machine, new Results(failed));
+            log,
+            new ActiveSets(log.processes(), log.faults()),
+            signatures,
+            identity,
+            ByzantineLogRules.KEPT);
+    state = new State(log, ByzantineLogRules.KEPT, machine, new Results(failed));
     counts = new int[log.clients() + 1];
     history = identity;
   }

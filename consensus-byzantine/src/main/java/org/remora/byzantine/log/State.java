@@ -27,7 +27,7 @@ final class State {
   static final int AHEAD_MAX = 1024;
 
   private final ByzantineLog log;
-  private final Rules rules;
+  private final ByzantineLogRules rules;
   private final StateMachine machine;
   private final Listener listener;
 
@@ -63,7 +63,7 @@ final class State {
     void failed(Error thrown);
   }
 
-  State(ByzantineLog log, Rules rules, StateMachine machine, Listener listener) {
+  State(ByzantineLog log, ByzantineLogRules rules, StateMachine machine, Listener listener) {
     this.log = log;
     this.rules = rules;
     this.machine = machine;

@@ -49,7 +49,7 @@ public record Pbft(ByzantineLog log) {
               + log.processes());
     }
     ViewProtocol.checkNewView(
-        log.processes(), Agreement.changeBytesMax(log), "a smaller entriesMax");
+        log.processes(), PbftAgreement.changeBytesMax(log), "a smaller entriesMax");
   }
 
   /**
@@ -86,10 +86,10 @@ public record Pbft(ByzantineLog log) {
    * @throws IllegalStateException if the process has no signer
    */
   public ViewReplica join(ProcessContext process, StateMachine machine) {
-    return join(process, machine, Rules.KEPT);
+    return join(process, machine, PbftRules.KEPT);
   }
 
-  ViewReplica join(ProcessContext process, StateMachine machine, Rules rules) {
+  ViewReplica join(ProcessContext process, StateMachine machine, PbftRules rules) {
     if (process.processes() != log.processes()) {
       throw new IllegalArgumentException(
           "the log is configured for "
@@ -98,7 +98,7 @@ public record Pbft(ByzantineLog log) {
               + process.processes()
               + " processes");
     }
-    return new ViewReplica(process, new Agreement(named(), process, machine, rules));
+    return new ViewReplica(process, new PbftAgreement(named(), process, machine, rules));
   }
 
   /**

@@ -49,7 +49,8 @@ final class Slot {
   final Map<Integer, Proposal> early = new LinkedHashMap<>();
 
   /** Records a vote, unless the process has already voted in that or a later view. */
-  static void vote(Map<Integer, Vote> votes, int process, long view, Value digest, Rules rules) {
+  static void vote(
+      Map<Integer, Vote> votes, int process, long view, Value digest, PbftRules rules) {
     Vote before = votes.get(process);
     if (before == null || before.view < view || !rules.votesOnce()) {
       votes.put(process, new Vote(view, digest));

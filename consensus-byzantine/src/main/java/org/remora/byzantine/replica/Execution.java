@@ -70,7 +70,7 @@ public final class Execution {
   private final Findings findings;
   private final Links links;
   private final int quorum;
-  private final Transfer transfer;
+  private final SnapshotTransfer transfer;
 
   /** The newest stable checkpoint; empty if there is none. */
   private Value stable = Value.EMPTY;
@@ -117,7 +117,7 @@ public final class Execution {
       told.add(new TreeMap<>());
     }
     links = process.links(CHANNEL, Packet::notation);
-    transfer = new Transfer(this);
+    transfer = new SnapshotTransfer(this);
   }
 
   /** Starts to take part. Asks for what the others have executed before this replica started. */

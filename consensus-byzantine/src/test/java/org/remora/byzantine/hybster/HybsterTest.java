@@ -34,11 +34,11 @@ class HybsterTest {
             .withPatienceNanos(100 * Clock.DELAY_NANOS)
             .withCheckpoints(every, most)
             .withChunkBytes(16),
-        Rules.KEPT);
+        HybsterRules.KEPT);
   }
 
   /** The counters outlive the processes. */
-  static Contender contender(ByzantineLog log, Rules rules) {
+  static Contender contender(ByzantineLog log, HybsterRules rules) {
     Hybster hybster = new Hybster(log);
     Map<Integer, TrustedCounter> counters = new TreeMap<>();
     return new Contender() {
@@ -132,7 +132,7 @@ class HybsterTest {
     assertThat(group.journals.get(1).applied).isEqualTo(commands);
     assertThat(group.journals.get(2).applied).isEqualTo(commands);
     for (int replica = 1; replica <= 3; replica++) {
-      assertThat(((Agreement) group.protocol(replica)).slots()).isLessThanOrEqualTo(8);
+      assertThat(((HybsterAgreement) group.protocol(replica)).slots()).isLessThanOrEqualTo(8);
     }
   }
 

@@ -79,7 +79,7 @@ class LargeBatchesTest {
         Hybster.of(0, REPLICAS, 1).log().withPatienceNanos(1_000 * Clock.DELAY_NANOS);
     Group group =
         new Group(
-            new OnProcesses(HybsterTest.contender(log, Rules.KEPT), Observed::new),
+            new OnProcesses(HybsterTest.contender(log, HybsterRules.KEPT), Observed::new),
             SimWorld.of(REPLICAS + 1, 0));
     ByzantineClient client = group.client(1);
     Value largest = Value.of("x".repeat(log.clientBytes()));

@@ -13,11 +13,11 @@ import org.remora.byzantine.contenders.Contender;
 import org.remora.byzantine.contenders.Group;
 import org.remora.byzantine.contenders.NarrowProcess;
 import org.remora.byzantine.contenders.OnProcesses;
+import org.remora.byzantine.hybster.HybsterViewChange.Content;
+import org.remora.byzantine.hybster.HybsterViewChange.Link;
+import org.remora.byzantine.hybster.HybsterViewChange.Purpose;
 import org.remora.byzantine.hybster.TrustedCounter.Certified;
 import org.remora.byzantine.hybster.TrustedCounter.Position;
-import org.remora.byzantine.hybster.ViewChange.Content;
-import org.remora.byzantine.hybster.ViewChange.Link;
-import org.remora.byzantine.hybster.ViewChange.Purpose;
 import org.remora.byzantine.log.ByzantineClient;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ClientLinks;
@@ -45,7 +45,7 @@ class ProgressTest {
           .withChunkBytes(16);
 
   /** Each test has counters of its own. */
-  private final Contender hybster = HybsterTest.contender(LOG, Rules.KEPT);
+  private final Contender hybster = HybsterTest.contender(LOG, HybsterRules.KEPT);
 
   /** A process that neither sends nor receives, except on one channel. */
   private static final class Silent extends ForwardingProcess {
@@ -81,7 +81,10 @@ class ProgressTest {
   }
 
   private static void leaveAlone(Group group, int replica) {
-    group.world.process(replica).execute(() -> ((Agreement) group.protocol(replica)).changeView(1));
+    group
+        .world
+        .process(replica)
+        .execute(() -> ((HybsterAgreement) group.protocol(replica)).changeView(1));
   }
 
   /** Replica 1 sends nothing but its view change, to replica 2 alone. */
@@ -97,14 +100,15 @@ class ProgressTest {
         new KeyedCounter(1, HybsterTest.KEY)
             .certify(new Position(view, 0), Purpose.LEAVE.message(digest));
     Value change =
-        new ViewChange(content, List.of(new Link(Purpose.LEAVE, digest, certified))).encode();
+        new HybsterViewChange(content, List.of(new Link(Purpose.LEAVE, digest, certified)))
+            .encode();
     return new Group(
         contender,
         SimWorld.of(5, 0),
         1,
         (process, journal) -> {
-          Links links = process.links(Agreement.CHANNEL, Packet::notation);
-          Value packet = new Packet(Agreement.VIEW_CHANGE, view, 1, change).encode();
+          Links links = process.links(HybsterAgreement.CHANNEL, Packet::notation);
+          Value packet = new Packet(HybsterAgreement.VIEW_CHANGE, view, 1, change).encode();
           process.execute(() -> links.send(2, packet));
           return contender.join(new Silent(ClientLinks.member(process, 3), 0), journal, true);
         });
@@ -146,7 +150,9 @@ class ProgressTest {
             2,
             (process, journal) ->
                 hybster.join(
-                    new Silent(ClientLinks.member(process, 3), Agreement.CHANNEL), journal, true));
+                    new Silent(ClientLinks.member(process, 3), HybsterAgreement.CHANNEL),
+                    journal,
+                    true));
     leaveAlone(group, 3);
     group.pass(10);
     assertThat(await(group, group.client(1).append(Value.of("a")))).isEqualTo(1);

@@ -16,14 +16,14 @@ class RandomRunsTest {
 
   private static final Worlds WORLDS = ContenderProgram.worlds(3);
 
-  private static Trial trial(Worlds worlds, Rules rules, Requirement... more) {
+  private static Trial trial(Worlds worlds, HybsterRules rules, Requirement... more) {
     return ContenderProgram.trial(
         worlds, n -> Hybster.of(0, n, 0).log(), log -> HybsterTest.contender(log, rules), more);
   }
 
   private static void run(int seeds) {
     ContenderProgram.Coverage coverage = new ContenderProgram.Coverage();
-    Trials.of(1, seeds).check(trial(WORLDS.processes(3, 4), Rules.KEPT, coverage));
+    Trials.of(1, seeds).check(trial(WORLDS.processes(3, 4), HybsterRules.KEPT, coverage));
     coverage.verify();
   }
 
@@ -38,14 +38,14 @@ class RandomRunsTest {
     run(Integer.getInteger("remora.campaign.schedules", 10_000));
   }
 
-  private static void isFound(Rules broken) {
+  private static void isFound(HybsterRules broken) {
     assertThat(trial(WORLDS, broken).find(1, SEARCHED_MAX)).isPresent();
   }
 
   @Test
   void toExecuteWithoutAQuorumIsFound() {
     isFound(
-        new Rules() {
+        new HybsterRules() {
           @Override
           boolean awaitsCommits() {
             return false;
@@ -56,7 +56,7 @@ class RandomRunsTest {
   @Test
   void toAcceptAViewChangeThatHidesBatchesIsFound() {
     isFound(
-        new Rules() {
+        new HybsterRules() {
           @Override
           boolean mustShowAll() {
             return false;
@@ -67,7 +67,7 @@ class RandomRunsTest {
   @Test
   void toContinueALowerViewIsFound() {
     isFound(
-        new Rules() {
+        new HybsterRules() {
           @Override
           boolean prefersHigherViews() {
             return false;

@@ -31,7 +31,8 @@ class CheckpointsTest {
   }
 
   /** All processes speak as the script says. */
-  private SimWorld world(ByzantineLog log, Rules rules, Talk.Script script, Fault... faults) {
+  private SimWorld world(
+      ByzantineLog log, ByzantineLogRules rules, Talk.Script script, Fault... faults) {
     SimWorld world = SimWorld.of(log.processes(), 3).faults(List.of(faults)).build();
     world.defineEverywhere(log.region());
     for (int p = 1; p <= log.processes(); p++) {
@@ -67,7 +68,7 @@ class CheckpointsTest {
   @Test
   void memoryDoesNotGrowWithTheLog() {
     ByzantineLog log = log(3);
-    SimWorld world = world(log, Rules.KEPT, (from, to, message, send) -> message);
+    SimWorld world = world(log, ByzantineLogRules.KEPT, (from, to, message, send) -> message);
     assertThat(append(world, 1, 300)).isTrue();
     assertThat(decided(1)).isEqualTo(300);
     for (ByzantineReplica replica : replicas) {
@@ -78,7 +79,7 @@ class CheckpointsTest {
 
   @Test
   void aFalseChunkIsRefusedAndTheNextReplicaAsked() {
-    assertThat(stateAfterFalseChunks(Rules.KEPT)).isEqualTo(journals.get(0).applied);
+    assertThat(stateAfterFalseChunks(ByzantineLogRules.KEPT)).isEqualTo(journals.get(0).applied);
     assertThat(journals.get(4).restored).isPositive();
     assertThat(replicas.get(4).core.findings()).extracting(Finding::process).containsExactly(1);
   }
@@ -94,7 +95,7 @@ class CheckpointsTest {
    * What replica 5 has applied when it has started again without its state, and caught up. It asks
    * process 1 first, which changes a byte of each chunk.
    */
-  private List<String> stateAfterFalseChunks(Rules rules) {
+  private List<String> stateAfterFalseChunks(ByzantineLogRules rules) {
     long restart = 2_000;
     SimWorld world =
         world(
@@ -127,7 +128,7 @@ class CheckpointsTest {
 
   @Test
   void whatAnotherReplicaMayMissIsKeptUntilACheckpointIsStable() {
-    assertThat(replica3CatchesUp(Rules.KEPT)).isTrue();
+    assertThat(replica3CatchesUp(ByzantineLogRules.KEPT)).isTrue();
   }
 
   @Test
@@ -139,7 +140,7 @@ class CheckpointsTest {
    * Process 1 leads and lies: it signs no checkpoint and ignores those of others, and replica 3
    * gets no entry of it. So only replica 2 can help.
    */
-  private boolean replica3CatchesUp(Rules rules) {
+  private boolean replica3CatchesUp(ByzantineLogRules rules) {
     Set<Kind> unsaid = EnumSet.of(Kind.CHECKPOINT, Kind.STABLE, Kind.HISTORY, Kind.CHUNK);
     SimWorld world =
         world(
@@ -159,7 +160,7 @@ class CheckpointsTest {
 
   @Test
   void nobodySignsFarBeyondTheLastCheckpoint() {
-    assertThat(decidedWithoutCheckpoints(Rules.KEPT)).isEqualTo(10);
+    assertThat(decidedWithoutCheckpoints(ByzantineLogRules.KEPT)).isEqualTo(10);
   }
 
   @Test
@@ -168,7 +169,7 @@ class CheckpointsTest {
   }
 
   /** How far the log comes while all that is said about checkpoints is on its way. */
-  private long decidedWithoutCheckpoints(Rules rules) {
+  private long decidedWithoutCheckpoints(ByzantineLogRules rules) {
     Set<Kind> slow = EnumSet.of(Kind.CHECKPOINT, Kind.STABLE);
     List<Runnable> late = new ArrayList<>();
     SimWorld world =

@@ -23,7 +23,7 @@ class ClientRunsTest {
 
   /** Each client appends and reads. */
   private static final class Load extends ClientsProgram {
-    Load(Rules rules) {
+    Load(ByzantineLogRules rules) {
       super(new Workload(true), rules, null);
     }
 
@@ -38,14 +38,14 @@ class ClientRunsTest {
     }
   }
 
-  private static Trial trial(Rules rules) {
+  private static Trial trial(ByzantineLogRules rules) {
     return ServiceProgram.trial(() -> new Load(rules))
         .worlds(ClientsProgram.worlds(3, CLIENTS))
         .eventsMax(ClientsProgram.EVENTS_MAX);
   }
 
   private static void run(int seeds) {
-    Trials.of(1, seeds).check(trial(Rules.KEPT));
+    Trials.of(1, seeds).check(trial(ByzantineLogRules.KEPT));
   }
 
   @Test

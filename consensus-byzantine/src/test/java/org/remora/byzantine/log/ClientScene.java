@@ -28,12 +28,12 @@ final class ClientScene {
   final SimWorld world;
   final List<Journal> journals = new ArrayList<>();
   final List<ByzantineReplica> replicas = new ArrayList<>();
-  private final Rules rules;
+  private final ByzantineLogRules rules;
   private final Mouth mouth;
   private final Guise guise;
   private final @Nullable FinalState beginning;
 
-  ClientScene(ByzantineLog log, SimWorld.Settings settings, Rules rules, Mouth mouth) {
+  ClientScene(ByzantineLog log, SimWorld.Settings settings, ByzantineLogRules rules, Mouth mouth) {
     this(log, settings, rules, mouth, process -> process, null);
   }
 
@@ -45,7 +45,7 @@ final class ClientScene {
   ClientScene(
       ByzantineLog log,
       SimWorld.Settings settings,
-      Rules rules,
+      ByzantineLogRules rules,
       Mouth mouth,
       Guise guise,
       @Nullable FinalState beginning) {
@@ -69,7 +69,7 @@ final class ClientScene {
   }
 
   /** Three replicas, of which none lies to the others, and two clients. */
-  static ClientScene of(Rules rules, Mouth mouth) {
+  static ClientScene of(ByzantineLogRules rules, Mouth mouth) {
     ByzantineLog log = Scene.LOG.withClients(2);
     return new ClientScene(log, SimWorld.of(5, 3), rules, mouth);
   }

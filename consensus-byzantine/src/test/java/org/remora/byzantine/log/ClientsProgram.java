@@ -20,13 +20,13 @@ abstract class ClientsProgram extends ServiceProgram {
   private static final int RESTLESS_EVENTS = 10_000;
   static final int EVENTS_MAX = RESTLESS_EVENTS + 600_000;
 
-  final Rules rules;
+  final ByzantineLogRules rules;
   private final @Nullable FinalState beginning;
   private final Map<Integer, ByzantineReplica> replicas = new TreeMap<>();
   private ByzantineLog log;
 
   /** {@code beginning} is the final state of the log's predecessor; null if it has none. */
-  ClientsProgram(Workload workload, Rules rules, @Nullable FinalState beginning) {
+  ClientsProgram(Workload workload, ByzantineLogRules rules, @Nullable FinalState beginning) {
     super(workload, RESTLESS_EVENTS);
     this.rules = rules;
     this.beginning = beginning;

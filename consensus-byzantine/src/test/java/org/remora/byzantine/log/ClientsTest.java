@@ -32,7 +32,7 @@ class ClientsTest {
 
   @Test
   void anAnswerTakesFiveDelaysAndAReadFour() {
-    ClientScene scene = ClientScene.of(Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     ByzantineClient client = scene.client(1, 1);
     assertThat(scene.await(client.append(Value.of("a"))).word()).isEqualTo(1);
     scene.pass(20);
@@ -51,7 +51,7 @@ class ClientsTest {
 
   @Test
   void aClientDoesNotCountAsAReplica() {
-    ClientScene scene = ClientScene.of(Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     for (int client : new int[] {4, 5}) {
       sendAsReplica(scene, client, Message.of(Message.Kind.WISH, 9, Value.EMPTY));
     }
@@ -61,7 +61,7 @@ class ClientsTest {
 
   @Test
   void forgedRequestsOfAReplicaCostOneCheck() {
-    ClientScene scene = ClientScene.of(Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     scene.pass(1_000); // the epoch has begun everywhere
     long before = scene.world.costs().verifications();
     Value signature = RequestSignature.single(Value.of(new byte[32])).encode();
@@ -78,7 +78,7 @@ class ClientsTest {
 
   @Test
   void requestsOfOneTurnTakeOneSignature() {
-    ClientScene scene = ClientScene.of(Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     ByzantineClient client = scene.client(1, 1);
     assertThat(scene.await(client.append(Value.of("a"))).word()).isEqualTo(1);
     scene.pass(20);
@@ -96,7 +96,7 @@ class ClientsTest {
 
   @Test
   void aLyingReplicaIsNotBelieved() {
-    ClientScene scene = ClientScene.of(Rules.KEPT, LIE);
+    ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, LIE);
     ByzantineClient client = scene.client(1, 1);
     assertThat(scene.await(client.append(Value.of("a"))).word()).isEqualTo(1);
     assertThat(scene.await(client.read(Value.EMPTY)).word()).isEqualTo(1);
@@ -113,7 +113,7 @@ class ClientsTest {
   @Test
   void replicasThatDisagreeAreAskedAgain() {
     List<Integer> asked = new ArrayList<>();
-    ClientScene scene = ClientScene.of(Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     var process = scene.world.process(4);
     ByzantineClient client =
         new ByzantineClient(
@@ -139,7 +139,7 @@ class ClientsTest {
   /** The answer to the first of two requests that were signed together closes the client. */
   @Test
   void aClosedClientSetsNoTimer() {
-    ClientScene scene = ClientScene.of(Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     List<Runnable> timers = new ArrayList<>();
     Clock clock =
         new Clock() {
@@ -174,7 +174,7 @@ class ClientsTest {
   @Test
   void aReplicaHasOneVoteHoweverOftenItAnswers() {
     List<Consumer<Value>> first = new ArrayList<>();
-    ClientScene scene = ClientScene.of(Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     var process = scene.world.process(4);
     ByzantineClient client =
         new ByzantineClient(
@@ -201,7 +201,8 @@ class ClientsTest {
     SimWorld.Settings settings =
         SimWorld.of(5, 3).faults(List.of(new Fault.ProcessCrash(1, 40 * Clock.DELAY_NANOS + 500)));
     ClientScene scene =
-        new ClientScene(Scene.LOG.withClients(2), settings, Rules.KEPT, ClientScene.HONEST);
+        new ClientScene(
+            Scene.LOG.withClients(2), settings, ByzantineLogRules.KEPT, ClientScene.HONEST);
     ByzantineClient client = scene.client(1, 1);
     List<String> commands = new ArrayList<>();
     for (int i = 1; i <= 40; i++) {
@@ -220,7 +221,7 @@ class ClientsTest {
         SimWorld.of(5, 3)
             .faults(List.of(new Fault.ProcessRestart(3, restart * Clock.DELAY_NANOS, 0)));
     ByzantineLog log = Scene.LOG.withCheckpoints(5, 10).withChunkBytes(64).withClients(1);
-    ClientScene scene = new ClientScene(log, settings, Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene = new ClientScene(log, settings, ByzantineLogRules.KEPT, ClientScene.HONEST);
     Value request = scene.signed(1, 1, 1, "once");
     assertThat(reply(scene.await(scene.ask(1, request))).content().word()).isEqualTo(1);
     for (int i = 0; i < 39; i++) {
@@ -237,7 +238,7 @@ class ClientsTest {
 
   @Test
   void ofTwoCommandsUnderOneNumberTheFirstInTheLogCounts() {
-    ClientScene scene = ClientScene.of(Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     scene.pass(20);
     long epoch = scene.replicas.get(0).core.epoch.number;
     CompletableFuture<Value> one = scene.ask(1, scene.signed(1, 1, 1, "one"));
@@ -262,7 +263,7 @@ class ClientsTest {
 
   @Test
   void aSessionThatHasEndedDoesNotBeginAnew() {
-    ClientScene scene = ClientScene.of(Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     assertThat(replayed(scene)).isEqualTo(Reply.ENDED);
     assertThat(scene.journals.get(0).applied).hasSize(1 + ByzantineClient.SESSIONS_MAX);
     assertThatThrownBy(() -> scene.await(scene.client(1, 1).append(Value.of("late"))))
@@ -284,7 +285,7 @@ class ClientsTest {
   /** Replica 2 knows a request that can no longer be applied. It must not wait for it. */
   @Test
   void aRequestOfAnEndedSessionEndsNoEpoch() {
-    ClientScene scene = ClientScene.of(Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     scene.pass(20);
     long epoch = scene.replicas.get(0).core.epoch.number;
     CompletableFuture<Value> low = scene.ask(2, scene.signed(1, 1, 1, "low"));
@@ -303,7 +304,7 @@ class ClientsTest {
 
   @Test
   void malformedAndForgedRequestsChangeNothing() {
-    ClientScene scene = ClientScene.of(Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     scene.pass(20);
     byte[] good = scene.signed(1, 1, 1, "command").toBytes();
     SplittableRandom random = new SplittableRandom(1);
@@ -333,7 +334,8 @@ class ClientsTest {
         SimWorld.of(5, 3)
             .faults(List.of(new Fault.ProcessCrash(1, 0), new Fault.ProcessCrash(3, 0)));
     ClientScene scene =
-        new ClientScene(Scene.LOG.withClients(2), settings, Rules.KEPT, ClientScene.HONEST);
+        new ClientScene(
+            Scene.LOG.withClients(2), settings, ByzantineLogRules.KEPT, ClientScene.HONEST);
     List<CompletableFuture<Value>> answers = new ArrayList<>();
     for (int session = 1; session <= 40; session++) {
       for (int number = 1; number <= 50; number++) {
@@ -349,7 +351,7 @@ class ClientsTest {
 
   @Test
   void aStateMachineThatThrowsAnswersClientsAlike() {
-    ClientScene scene = ClientScene.of(Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     ByzantineClient client = scene.client(1, 1);
     CompletableFuture<Value> answer = client.append(Journal.UNAPPLICABLE);
     assertThatThrownBy(() -> scene.await(answer))

@@ -30,7 +30,7 @@ class EarlierRequestsTest {
             },
             (from, to, message, send) ->
                 message.kind() == Kind.PROPOSE && message.epoch() == 1 ? null : message,
-            Rules.KEPT,
+            ByzantineLogRules.KEPT,
             new Fault.ProcessRestart(1, RESTART * Clock.DELAY_NANOS, 0));
     scene.pass(10);
     scene.append(1, "earlier");

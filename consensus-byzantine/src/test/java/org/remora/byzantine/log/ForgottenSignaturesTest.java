@@ -27,7 +27,7 @@ import org.remora.sim.TraceEvent;
  */
 class ForgottenSignaturesTest {
   /** What process 2 has signed for index 1 of epoch 1. */
-  private static Set<String> signed(Rules rules) {
+  private static Set<String> signed(ByzantineLogRules rules) {
     Set<String> signed = new TreeSet<>();
     SimWorld world =
         SimWorld.of(3, 3)
@@ -105,7 +105,7 @@ class ForgottenSignaturesTest {
 
   @Test
   void whoStartsAgainSignsNothingMoreInTheEpoch() {
-    assertThat(signed(Rules.KEPT)).hasSize(1);
+    assertThat(signed(ByzantineLogRules.KEPT)).hasSize(1);
   }
 
   @Test

@@ -122,7 +122,8 @@ class LargeCommandsTest {
   @Test
   void aClientCannotFillAReplicaOrBlockAnother() {
     ByzantineLog log = LOG.withClients(2);
-    ClientScene scene = new ClientScene(log, SimWorld.of(5, 3), Rules.KEPT, ClientScene.HONEST);
+    ClientScene scene =
+        new ClientScene(log, SimWorld.of(5, 3), ByzantineLogRules.KEPT, ClientScene.HONEST);
     String command = " ".repeat(log.clientBytes());
     for (int number = 1; number <= 100; number++) {
       var unused = scene.ask(3, scene.signed(1, 1, number, command));

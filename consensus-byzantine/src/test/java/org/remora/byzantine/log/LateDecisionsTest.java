@@ -41,7 +41,7 @@ class LateDecisionsTest {
                         && (message.kind() == Kind.PROPOSE || message.kind() == Kind.DECIDED)
                     ? null
                     : message,
-            Rules.KEPT);
+            ByzantineLogRules.KEPT);
     for (int epoch = 1; epoch <= last; epoch++) {
       scene.pass(20);
       for (int i = 0; i < RING && epoch % 3 == 1; i++) {
@@ -71,7 +71,7 @@ class LateDecisionsTest {
                 return memory > 1 && isMarkOfOthers(register) && register < 2 * Scene.LOG.share();
               }
             },
-            Rules.KEPT);
+            ByzantineLogRules.KEPT);
     scene.pass(20);
     for (int i = 1; i <= 5 * RING; i++) {
       var answer = scene.append(1, "command" + i);

@@ -19,15 +19,15 @@ class LongHistoriesTest {
 
   /** The index with which the last epoch begins at replica 2. */
   private static long beginning(boolean cutsTheTail) {
-    Rules rules =
-        new Rules() {
+    ByzantineLogRules rules =
+        new ByzantineLogRules() {
           @Override
           boolean cutsTheTail() {
             return cutsTheTail;
           }
         };
-    Rules lawless =
-        new Rules() {
+    ByzantineLogRules lawless =
+        new ByzantineLogRules() {
           @Override
           boolean cutsTheTail() {
             return cutsTheTail;

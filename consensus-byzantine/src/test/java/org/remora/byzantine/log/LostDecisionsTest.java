@@ -49,7 +49,7 @@ class LostDecisionsTest {
    * Only memory 1 has reached epoch 2 when processes 2 and 3 enter it. Leader 1 has not heard of
    * that epoch, and then decides an entry at memories 2 and 3.
    */
-  private static Applied earlyRead(Rules rules) {
+  private static Applied earlyRead(ByzantineLogRules rules) {
     boolean[] slow = {true};
     Delays.Script delays =
         new Delays.Script() {
@@ -76,7 +76,7 @@ class LostDecisionsTest {
 
   @Test
   void aReadWaitsUntilTheMemoryHasLeftTheOldEpoch() {
-    assertThat(earlyRead(Rules.KEPT))
+    assertThat(earlyRead(ByzantineLogRules.KEPT))
         .isEqualTo(new Applied(List.of("first", "second"), List.of("first", "second")));
     assertThat(earlyRead(BrokenRule.READ_IN_ANY_EPOCH.rules()))
         .isEqualTo(new Applied(List.of("first"), List.of("second")));
@@ -86,7 +86,7 @@ class LostDecisionsTest {
    * Leader 1 is cut off from the other processes, and the writes of its entry are slow. They reach
    * the memories after epoch 2 has decided another entry.
    */
-  private static Applied lateWrite(Rules rules) {
+  private static Applied lateWrite(ByzantineLogRules rules) {
     boolean[] cut = {false};
     List<Runnable> messages = new ArrayList<>();
     Talk.Script talk =
@@ -129,7 +129,7 @@ class LostDecisionsTest {
 
   @Test
   void aWriteOfAnOldEpochIsRefused() {
-    assertThat(lateWrite(Rules.KEPT))
+    assertThat(lateWrite(ByzantineLogRules.KEPT))
         .isEqualTo(new Applied(List.of("second", "first"), List.of("second", "first")));
     assertThat(lateWrite(BrokenRule.WRITE_IN_ANY_EPOCH.rules()))
         .isEqualTo(new Applied(List.of("first"), List.of("second")));
@@ -192,7 +192,7 @@ class LostDecisionsTest {
                         oneRing ? new OneRing(process, world.process(1)) : process,
                         late(Kind.PROPOSE)),
                     NO_DELAYS),
-            process -> Rules.KEPT);
+            process -> ByzantineLogRules.KEPT);
     scene.pass(20);
     await(scene, 1, "first");
     scene.endEpoch();
@@ -218,7 +218,7 @@ class LostDecisionsTest {
    * but its mark is slow. The Byzantine leader 2 puts this signature into a certificate for the
    * empty history, and writes that to its mark. Epoch 3 finds no other certificate of epoch 2.
    */
-  private static Applied shortCertificate(Rules rules) {
+  private static Applied shortCertificate(ByzantineLogRules rules) {
     Delays.Script delays =
         new Delays.Script() {
           @Override
@@ -261,7 +261,7 @@ class LostDecisionsTest {
 
   @Test
   void aSignatureCountsOnlyForTheSignedHistory() {
-    assertThat(shortCertificate(Rules.KEPT))
+    assertThat(shortCertificate(ByzantineLogRules.KEPT))
         .isEqualTo(new Applied(List.of("first", "second"), List.of("first", "second")));
     assertThat(shortCertificate(BrokenRule.CERTIFY_PREFIXES.rules()))
         .isEqualTo(new Applied(List.of("first"), List.of("second")));
@@ -297,7 +297,7 @@ class LostDecisionsTest {
    *
    * <p>The script calls {@code catchUp} and {@code show} in place of the timer that calls them.
    */
-  private static Applied forgottenMark(Rules rules) {
+  private static Applied forgottenMark(ByzantineLogRules rules) {
     boolean[] restarted = {false};
     Delays.Script delays =
         new SlowWrites(3, register -> register < Scene.LOG.firstRegister(3)) {
@@ -349,7 +349,7 @@ class LostDecisionsTest {
   @Test
   void aRestartedReplicaReadsItsMarkBeforeItWritesOne() {
     List<String> decided = List.of("first", "second", "third");
-    assertThat(forgottenMark(Rules.KEPT))
+    assertThat(forgottenMark(ByzantineLogRules.KEPT))
         .isEqualTo(new Applied(decided, List.of("first", "second", "third", "last")));
     assertThat(forgottenMark(BrokenRule.MARK_WITHOUT_READING.rules()))
         .isEqualTo(new Applied(decided, List.of("first", "second", "last")));
@@ -360,7 +360,7 @@ class LostDecisionsTest {
    * memories. The epoch ends in the middle of its next write to the mark, on memories that tear. No
    * process lies.
    */
-  private static Applied tornMark(Rules rules) {
+  private static Applied tornMark(ByzantineLogRules rules) {
     Delays.Script delays = new SlowWrites(1, register -> register < Scene.LOG.firstRegister(2));
     Scene scene =
         new Scene(
@@ -383,7 +383,7 @@ class LostDecisionsTest {
 
   @Test
   void aTornWriteLeavesThePreviousMark() {
-    assertThat(tornMark(Rules.KEPT))
+    assertThat(tornMark(ByzantineLogRules.KEPT))
         .isEqualTo(new Applied(List.of("first"), List.of("first", "second")));
     assertThat(tornMark(BrokenRule.MARK_IN_ONE_REGISTER.rules()))
         .isEqualTo(new Applied(List.of("first"), List.of("second")));

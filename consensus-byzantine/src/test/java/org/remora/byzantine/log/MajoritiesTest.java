@@ -40,7 +40,7 @@ class MajoritiesTest {
     }
   }
 
-  private static Scene run(Rules rules) {
+  private static Scene run(ByzantineLogRules rules) {
     Scene scene = new Scene(new Slow(), rules);
     var first = scene.append(1, "first");
     scene.world.run(() -> scene.replica(1).core.mark.shown().index() == 1, 10_000);
@@ -54,7 +54,7 @@ class MajoritiesTest {
 
   @Test
   void countedApartAllDecideTheSame() {
-    Scene scene = run(Rules.KEPT);
+    Scene scene = run(ByzantineLogRules.KEPT);
     assertThat(scene.decided(1, 1)).isEqualTo(scene.decided(3, 1));
   }
 

@@ -19,7 +19,7 @@ class MarkedCheckpointsTest {
   private static final ByzantineLog LOG = Scene.LOG.withCheckpoints(2, 4);
 
   /** Appends one entry more than the first limit allows, and then another one in epoch 2. */
-  private static Scene run(Rules rules) {
+  private static Scene run(ByzantineLogRules rules) {
     List<Runnable> late = new ArrayList<>();
     boolean[] slow = {true};
     Scene scene =
@@ -66,7 +66,7 @@ class MarkedCheckpointsTest {
 
   @Test
   void theNextEpochKnowsEveryDecidedEntry() {
-    Scene scene = run(Rules.KEPT);
+    Scene scene = run(ByzantineLogRules.KEPT);
     long beyond = LOG.entriesMax() + 1L;
     assertThat(scene.decided(1, beyond)).isEqualTo(scene.decided(3, beyond));
     assertThat(scene.replica(1).core.end()).isNull();

@@ -15,7 +15,7 @@ import org.remora.memory.Value;
  * entries from epoch 1. It hides that epoch 2 decided a different entry.
  */
 class OldHistoriesTest {
-  private static Scene run(Rules rules) {
+  private static Scene run(ByzantineLogRules rules) {
     Scene scene = new Scene(new Delays.Script() {}, rules);
     scene.pass(20);
     scene.endEpoch();
@@ -53,7 +53,7 @@ class OldHistoriesTest {
 
   @Test
   void theHighestEpochWins() {
-    Scene scene = run(Rules.KEPT);
+    Scene scene = run(ByzantineLogRules.KEPT);
     assertThat(scene.replica(3).core.end()).isNull();
     assertThat(scene.replica(3).core.decided.index).isEqualTo(1);
   }

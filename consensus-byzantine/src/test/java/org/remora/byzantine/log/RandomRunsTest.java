@@ -22,7 +22,7 @@ class RandomRunsTest {
       Stream.of(Liar.values()).flatMap(liar -> Stream.of(Liar.TWINS, liar)).toList();
 
   private static void run(int processes, int runs, List<Liar> liars) {
-    Trials.of(1, runs).check(ReplicasProgram.trial(processes, Rules.KEPT, liars));
+    Trials.of(1, runs).check(ReplicasProgram.trial(processes, ByzantineLogRules.KEPT, liars));
   }
 
   @ParameterizedTest(name = "{0} processes")
@@ -40,7 +40,7 @@ class RandomRunsTest {
   @ParameterizedTest(name = "{0} processes")
   @CsvSource({"3, 20", "5, 5"})
   void limitsInBytesDoNotStopTheLog(int processes, int runs) {
-    Trials.of(1, runs).check(ReplicasProgram.trial(processes, Rules.KEPT, LIARS, true));
+    Trials.of(1, runs).check(ReplicasProgram.trial(processes, ByzantineLogRules.KEPT, LIARS, true));
   }
 
   /** {@code remora.from} sets the first seed, {@code remora.campaign.schedules} their number. */

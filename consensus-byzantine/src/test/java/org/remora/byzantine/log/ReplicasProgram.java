@@ -45,7 +45,7 @@ final class ReplicasProgram implements Program {
   private static final Requirement LIVENESS =
       Requirement.of("liveness", run -> ((ReplicasProgram) run.program()).stall());
 
-  private final Rules rules;
+  private final ByzantineLogRules rules;
   private ByzantineLog log;
   private Set<Integer> liars;
   private final List<ByzantineReplica> correct = new ArrayList<>();
@@ -98,18 +98,18 @@ final class ReplicasProgram implements Program {
   /** Whether commands are so large that bytes limit the log, and not only numbers of entries. */
   private final boolean large;
 
-  private ReplicasProgram(Rules rules, boolean large) {
+  private ReplicasProgram(ByzantineLogRules rules, boolean large) {
     this.rules = rules;
     this.large = large;
   }
 
   /** The trial in which each Byzantine replica behaves as one of {@code kinds}. */
-  static Trial trial(int processes, Rules rules, List<Liar> kinds) {
+  static Trial trial(int processes, ByzantineLogRules rules, List<Liar> kinds) {
     return trial(processes, rules, kinds, false);
   }
 
   /** The same, with large commands if {@code large}. */
-  static Trial trial(int processes, Rules rules, List<Liar> kinds, boolean large) {
+  static Trial trial(int processes, ByzantineLogRules rules, List<Liar> kinds, boolean large) {
     List<Behaviour> behaviours = kinds.stream().<Behaviour>map(Lying::new).toList();
     return Trial.of(() -> new ReplicasProgram(rules, large))
         .worlds(
@@ -256,8 +256,10 @@ final class ReplicasProgram implements Program {
   }
 
   /** The liar's own rules: some liars append entries without a limit. */
-  private Rules lawless(Coin coin) {
-    return rules == Rules.KEPT && coin.flip() ? BrokenRule.SIGN_WITHOUT_LIMIT.rules() : rules;
+  private ByzantineLogRules lawless(Coin coin) {
+    return rules == ByzantineLogRules.KEPT && coin.flip()
+        ? BrokenRule.SIGN_WITHOUT_LIMIT.rules()
+        : rules;
   }
 
   private void lie(ProcessContext process, Liar liar) {

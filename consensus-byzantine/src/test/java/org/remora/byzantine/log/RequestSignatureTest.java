@@ -13,7 +13,7 @@ import org.remora.memory.Value;
  * signature would.
  */
 class RequestSignatureTest {
-  private final ClientScene scene = ClientScene.of(Rules.KEPT, ClientScene.HONEST);
+  private final ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
   private final Proofs client = scene.proofs(1);
   private final Proofs replica = scene.replicas.get(0).core.proofs;
 

@@ -25,16 +25,21 @@ final class Scene {
   final List<ByzantineReplica> replicas = new ArrayList<>();
   final List<Journal> journals = new ArrayList<>();
 
-  Scene(Delays.Script script, Rules rules) {
+  Scene(Delays.Script script, ByzantineLogRules rules) {
     this(LOG, script, (from, to, message, send) -> message, process -> rules);
   }
 
   /** A scene whose processes keep the rules, and whose messages follow a script. */
   Scene(ByzantineLog log, Talk.Script talk, Fault... faults) {
-    this(log, new Delays.Script() {}, talk, Rules.KEPT, faults);
+    this(log, new Delays.Script() {}, talk, ByzantineLogRules.KEPT, faults);
   }
 
-  Scene(ByzantineLog log, Delays.Script script, Talk.Script talk, Rules rules, Fault... faults) {
+  Scene(
+      ByzantineLog log,
+      Delays.Script script,
+      Talk.Script talk,
+      ByzantineLogRules rules,
+      Fault... faults) {
     this(log, script, talk, process -> rules, faults);
   }
 
@@ -43,7 +48,7 @@ final class Scene {
       ByzantineLog log,
       Delays.Script script,
       Talk.Script talk,
-      IntFunction<Rules> rules,
+      IntFunction<ByzantineLogRules> rules,
       Fault... faults) {
     this(
         log,
@@ -57,7 +62,7 @@ final class Scene {
       ByzantineLog log,
       SimWorld world,
       Function<ProcessContext, Delays> wrapper,
-      IntFunction<Rules> rules) {
+      IntFunction<ByzantineLogRules> rules) {
     this.log = log;
     this.world = world;
     world.defineEverywhere(log.region());

@@ -37,7 +37,12 @@ class SlowLeaderTest {
   private void start(ByzantineLog log, SimWorld.Settings world, IntBinaryOperator delays) {
     scene =
         new ClientScene(
-            log, world, Rules.KEPT, ClientScene.HONEST, process -> late(process, delays), null);
+            log,
+            world,
+            ByzantineLogRules.KEPT,
+            ClientScene.HONEST,
+            process -> late(process, delays),
+            null);
   }
 
   private static ProcessContext late(ProcessContext process, IntBinaryOperator delays) {

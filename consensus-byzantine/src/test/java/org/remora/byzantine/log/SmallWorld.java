@@ -11,7 +11,7 @@ import java.util.TreeSet;
 /**
  * A model of the log's protocol, small enough to try every execution: 3 processes, of which one may
  * lie, a ring of one entry, and few memories, epochs and entries. The model has no code in common
- * with the log, except its {@link Rules} and {@link ActiveSets}.
+ * with the log, except its {@link ByzantineLogRules} and {@link ActiveSets}.
  *
  * <ul>
  *   <li>A memory may move to the next epoch at any time, because one correct process may wish for
@@ -39,7 +39,7 @@ final class SmallWorld {
   private final int memories;
   private final int epochs;
   private final int entries;
-  private final Rules rules;
+  private final ByzantineLogRules rules;
   private final int majority;
   private final ActiveSets sets = new ActiveSets(PROCESSES, 1);
 
@@ -75,7 +75,7 @@ final class SmallWorld {
    * @param liar the lying process; 0 for none
    * @param entries how many entries a leader may append in an epoch
    */
-  SmallWorld(int liar, int memories, int epochs, int entries, Rules rules) {
+  SmallWorld(int liar, int memories, int epochs, int entries, ByzantineLogRules rules) {
     this.liar = liar;
     this.memories = memories;
     this.epochs = epochs;

@@ -15,14 +15,14 @@ import org.remora.byzantine.log.SmallWorld.Result;
 class SmallWorldTest {
   private static final int ANY_DEPTH = Integer.MAX_VALUE;
 
-  private static Result explore(int liar, int memories, int depth, Rules rules) {
+  private static Result explore(int liar, int memories, int depth, ByzantineLogRules rules) {
     return new SmallWorld(liar, memories, 2, 1, rules).explore(depth);
   }
 
   @ParameterizedTest(name = "liar {0}")
   @CsvSource({"0, 7462, 2", "1, 17141, 3", "2, 1966, 2", "3, 1701, 2"})
   void noExecutionDecidesTwoHistories(int liar, long states, int decided) {
-    assertThat(explore(liar, 1, ANY_DEPTH, Rules.KEPT))
+    assertThat(explore(liar, 1, ANY_DEPTH, ByzantineLogRules.KEPT))
         .isEqualTo(new Result(false, true, states, decided));
   }
 
@@ -30,7 +30,7 @@ class SmallWorldTest {
   @CsvSource({"0, 11, 36742, 1", "1, 14, 102677, 2", "2, 17, 211897, 2", "3, 18, 154971, 2"})
   void noShortExecutionWithThreeMemoriesDecidesTwoHistories(
       int liar, int depth, long states, int decided) {
-    assertThat(explore(liar, 3, depth, Rules.KEPT))
+    assertThat(explore(liar, 3, depth, ByzantineLogRules.KEPT))
         .isEqualTo(new Result(false, false, states, decided));
   }
 

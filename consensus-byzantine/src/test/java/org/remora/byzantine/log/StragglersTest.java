@@ -34,7 +34,7 @@ class StragglersTest {
     }
   }
 
-  private static Scene run(Rules rules) {
+  private static Scene run(ByzantineLogRules rules) {
     Scene scene = new Scene(new Slow(), rules);
     for (int i = 1; i <= 5; i++) {
       scene.append(1, "command" + i);
@@ -52,7 +52,7 @@ class StragglersTest {
 
   @Test
   void oneByOneAllDecideTheSame() {
-    Scene scene = run(Rules.KEPT);
+    Scene scene = run(ByzantineLogRules.KEPT);
     assertThat(scene.decided(1, 5)).isEqualTo(scene.decided(3, 5));
   }
 

@@ -47,7 +47,7 @@ class SuccessionRunsTest {
     private ByzantineLog nextLog;
     private @Nullable FinalState ended;
 
-    Predecessor(Rules rules) {
+    Predecessor(ByzantineLogRules rules) {
       super(new Workload(false), rules, null);
     }
 
@@ -130,7 +130,7 @@ class SuccessionRunsTest {
     }
   }
 
-  private static Trial trial(Rules rules) {
+  private static Trial trial(ByzantineLogRules rules) {
     return ServiceProgram.trial(
             () -> new Predecessor(rules),
             Requirement.of("succession", run -> ((Predecessor) run.program()).runSuccessor()))
@@ -141,7 +141,7 @@ class SuccessionRunsTest {
   }
 
   private static void run(int seeds) {
-    Trials.of(1, seeds).check(trial(Rules.KEPT));
+    Trials.of(1, seeds).check(trial(ByzantineLogRules.KEPT));
   }
 
   @Test

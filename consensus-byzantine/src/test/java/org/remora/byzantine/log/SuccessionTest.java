@@ -37,18 +37,18 @@ class SuccessionTest {
           .withClients(2)
           .withPredecessor(OLD, Value.EMPTY);
 
-  private static ClientScene old(Rules rules, Fault... faults) {
+  private static ClientScene old(ByzantineLogRules rules, Fault... faults) {
     return new ClientScene(
         OLD, SimWorld.of(5, 3).faults(List.of(faults)), rules, ClientScene.HONEST);
   }
 
-  private static ClientScene next(FinalState state, Rules rules) {
+  private static ClientScene next(FinalState state, ByzantineLogRules rules) {
     return new ClientScene(
         NEXT, SimWorld.of(7, 3), rules, ClientScene.HONEST, process -> process, state);
   }
 
   private static FinalState end(ClientScene scene) {
-    return end(scene, Rules.KEPT, List.of());
+    return end(scene, ByzantineLogRules.KEPT, List.of());
   }
 
   /**
@@ -57,7 +57,7 @@ class SuccessionTest {
    * @param shown what replica 1, which is asked first, shows as the final state; empty if it is
    *     correct
    */
-  private static FinalState end(ClientScene scene, Rules rules, List<Value> shown) {
+  private static FinalState end(ClientScene scene, ByzantineLogRules rules, List<Value> shown) {
     ProcessContext process = scene.world.process(OLD.processes() + ADMINISTRATOR);
     ByzantineClient administrator =
         new ByzantineClient(
@@ -95,7 +95,7 @@ class SuccessionTest {
 
   @Test
   void theSuccessorContinuesWhereTheLogHasEnded() {
-    ClientScene scene = old(Rules.KEPT);
+    ClientScene scene = old(ByzantineLogRules.KEPT);
     ByzantineClient client = scene.client(1, 1);
     assertThat(scene.await(client.append(Value.of("a"))).word()).isEqualTo(1);
     FinalState state = end(scene);
@@ -103,7 +103,7 @@ class SuccessionTest {
     assertThat(scene.await(client.ended())).isEqualTo(Value.of("in room 2"));
     assertThat(unanswered).isNotDone();
 
-    ClientScene next = next(state, Rules.KEPT);
+    ClientScene next = next(state, ByzantineLogRules.KEPT);
     ByzantineClient again = moved(client, next);
     assertThat(next.await(unanswered).word()).isEqualTo(2);
     assertThat(next.await(again.append(Value.of("c"))).word()).isEqualTo(3);
@@ -116,7 +116,7 @@ class SuccessionTest {
 
   @Test
   void aReplicaThatHasEndedTakesNoCommands() {
-    ClientScene scene = old(Rules.KEPT);
+    ClientScene scene = old(ByzantineLogRules.KEPT);
     end(scene);
     scene.pass(50);
     for (ByzantineReplica replica : scene.replicas) {
@@ -128,7 +128,7 @@ class SuccessionTest {
 
   @Test
   void aReadIsLeftToTheSuccessor() {
-    CompletableFuture<Value> answer = readAfterTheEnd(Rules.KEPT);
+    CompletableFuture<Value> answer = readAfterTheEnd(ByzantineLogRules.KEPT);
     assertThatThrownBy(answer::join).hasCauseInstanceOf(LogEndedException.class);
   }
 
@@ -138,7 +138,7 @@ class SuccessionTest {
   }
 
   /** The successor has answered a command when a replica of the old log gets a question. */
-  private static CompletableFuture<Value> readAfterTheEnd(Rules rules) {
+  private static CompletableFuture<Value> readAfterTheEnd(ByzantineLogRules rules) {
     ClientScene scene = old(rules);
     ClientScene next = next(end(scene), rules);
     assertThat(next.await(next.client(1, 1).append(Value.of("a"))).word()).isEqualTo(1);
@@ -150,7 +150,7 @@ class SuccessionTest {
 
   @Test
   void aCommandWhoseAnswerGotLostTakesEffectOnce() {
-    assertThat(appliedWithoutAnswer(Rules.KEPT)).containsExactly("a");
+    assertThat(appliedWithoutAnswer(ByzantineLogRules.KEPT)).containsExactly("a");
   }
 
   @Test
@@ -158,7 +158,7 @@ class SuccessionTest {
     assertThat(appliedWithoutAnswer(BrokenRule.FORGET_SESSIONS.rules())).containsExactly("a", "a");
   }
 
-  private static List<String> appliedWithoutAnswer(Rules rules) {
+  private static List<String> appliedWithoutAnswer(ByzantineLogRules rules) {
     ClientScene scene = old(rules);
     ProcessContext process = scene.world.process(4);
     ByzantineClient client =
@@ -182,7 +182,7 @@ class SuccessionTest {
 
   @Test
   void noCommandTakesEffectAfterTheEnd() {
-    assertThat(answersToACommandAfterTheEnd(Rules.KEPT))
+    assertThat(answersToACommandAfterTheEnd(ByzantineLogRules.KEPT))
         .containsExactly(Kind.SUCCEEDED, Kind.SUCCEEDED);
   }
 
@@ -193,7 +193,7 @@ class SuccessionTest {
   }
 
   /** The leader orders a command before it knows that the entry before it ends the log. */
-  private static List<Kind> answersToACommandAfterTheEnd(Rules rules) {
+  private static List<Kind> answersToACommandAfterTheEnd(ByzantineLogRules rules) {
     ClientScene scene = old(rules);
     scene.pass(50);
     Operation end =
@@ -210,7 +210,7 @@ class SuccessionTest {
 
   @Test
   void onlyTheAdministratorEndsTheLog() {
-    assertThat(isEndedByAnotherClient(Rules.KEPT)).isFalse();
+    assertThat(isEndedByAnotherClient(ByzantineLogRules.KEPT)).isFalse();
   }
 
   @Test
@@ -219,7 +219,7 @@ class SuccessionTest {
   }
 
   /** A Byzantine replica passes on the request that correct ones refuse. */
-  private static boolean isEndedByAnotherClient(Rules rules) {
+  private static boolean isEndedByAnotherClient(ByzantineLogRules rules) {
     ClientScene scene = old(rules);
     scene.pass(50);
     Operation end =
@@ -235,7 +235,7 @@ class SuccessionTest {
 
   @Test
   void theSuccessorDoesNotBeginWithAnEarlierState() {
-    assertThat(begunWith(SuccessionTest::earlier, Rules.KEPT)).hasSize(7);
+    assertThat(begunWith(SuccessionTest::earlier, ByzantineLogRules.KEPT)).hasSize(7);
   }
 
   @Test
@@ -245,7 +245,7 @@ class SuccessionTest {
 
   @Test
   void theSuccessorDoesNotBeginWithAStateThatOneReplicaHasSigned() {
-    assertThat(begunWith(SuccessionTest::forged, Rules.KEPT)).hasSize(7);
+    assertThat(begunWith(SuccessionTest::forged, ByzantineLogRules.KEPT)).hasSize(7);
   }
 
   @Test
@@ -259,8 +259,8 @@ class SuccessionTest {
    *
    * @param lie what replica 1 shows as the final state
    */
-  private static List<String> begunWith(Function<Core, List<Value>> lie, Rules rules) {
-    ClientScene scene = old(Rules.KEPT);
+  private static List<String> begunWith(Function<Core, List<Value>> lie, ByzantineLogRules rules) {
+    ClientScene scene = old(ByzantineLogRules.KEPT);
     ByzantineClient client = scene.client(1, 1);
     for (int i = 1; i <= 7; i++) {
       assertThat(scene.await(client.append(Value.of("command" + i))).word()).isEqualTo(i);
@@ -298,7 +298,7 @@ class SuccessionTest {
 
   @Test
   void aNewerProofWithoutItsStateHoldsNobodyUp() {
-    ClientScene scene = old(Rules.KEPT);
+    ClientScene scene = old(ByzantineLogRules.KEPT);
     List<Value> parts = end(scene).parts();
     Core liar = scene.replicas.get(0).core;
     Checkpoint last = Objects.requireNonNull(liar.checkpoints.stable());
@@ -307,7 +307,7 @@ class SuccessionTest {
     signatures.put(1, liar.proofs.sign(later));
     signatures.put(2, scene.replicas.get(1).core.proofs.sign(later));
     Value proof = new Certificate(later.encode(), signatures).encode();
-    FinalState state = end(scene, Rules.KEPT, List.of(proof, Value.EMPTY));
+    FinalState state = end(scene, ByzantineLogRules.KEPT, List.of(proof, Value.EMPTY));
     assertThat(state.parts().subList(1, parts.size())).isEqualTo(parts.subList(1, parts.size()));
   }
 
@@ -325,7 +325,7 @@ class SuccessionTest {
         new ClientScene(
             OLD,
             SimWorld.of(5, 3),
-            Rules.KEPT,
+            ByzantineLogRules.KEPT,
             ClientScene.HONEST,
             process -> new Talk(process, script),
             null);
@@ -354,7 +354,7 @@ class SuccessionTest {
 
   @Test
   void theSuccessorTakesEveryUnansweredRequest() {
-    ByzantineClient administrator = old(Rules.KEPT).client(ADMINISTRATOR, 1);
+    ByzantineClient administrator = old(ByzantineLogRules.KEPT).client(ADMINISTRATOR, 1);
     ByzantineLog smaller = NEXT.withEntryBytes(OLD.entryBytes() - 1);
     assertThatThrownBy(() -> administrator.end(smaller, Value.EMPTY, Value.EMPTY))
         .isInstanceOf(IllegalArgumentException.class)
@@ -364,9 +364,9 @@ class SuccessionTest {
   /** Else two clients would use the same numbers, and one would get the other's answers. */
   @Test
   void aSessionContinuesOnce() {
-    ClientScene scene = old(Rules.KEPT);
+    ClientScene scene = old(ByzantineLogRules.KEPT);
     ByzantineClient client = scene.client(1, 1);
-    ClientScene next = next(end(scene), Rules.KEPT);
+    ClientScene next = next(end(scene), ByzantineLogRules.KEPT);
     moved(client, next);
     assertThatThrownBy(() -> moved(client, next)).isInstanceOf(IllegalStateException.class);
   }
@@ -381,7 +381,7 @@ class SuccessionTest {
 
   @Test
   void aFinalStateIsCheckedWhereverItComesFrom() {
-    ClientScene scene = old(Rules.KEPT);
+    ClientScene scene = old(ByzantineLogRules.KEPT);
     FinalState state = end(scene);
     Signer signer = scene.world.process(1).signer();
     List<Value> parts = state.parts();
@@ -405,7 +405,7 @@ class SuccessionTest {
 
   @Test
   void aClosedClientStopsFetchingTheState() {
-    ClientScene scene = old(Rules.KEPT);
+    ClientScene scene = old(ByzantineLogRules.KEPT);
     ProcessContext process = scene.world.process(OLD.processes() + ADMINISTRATOR);
     List<Value> unanswered = new ArrayList<>();
     ByzantineClient administrator =
@@ -433,7 +433,7 @@ class SuccessionTest {
 
   @Test
   void onlyTheNamedSuccessorBeginsWithTheState() {
-    FinalState state = end(old(Rules.KEPT));
+    FinalState state = end(old(ByzantineLogRules.KEPT));
     ProcessContext process = SimWorld.of(5, 3).build().process(1);
     assertThatThrownBy(() -> NEXT.join(process, new Journal()))
         .hasMessageContaining("has a predecessor");
@@ -446,14 +446,14 @@ class SuccessionTest {
   @Test
   void theLogEndsWheneverItsLeaderCrashes() {
     for (int delays = 0; delays < 20; delays++) {
-      ClientScene scene = old(Rules.KEPT);
+      ClientScene scene = old(ByzantineLogRules.KEPT);
       assertThat(scene.await(scene.client(1, 1).append(Value.of("a"))).word()).isEqualTo(1);
       scene
           .world
           .process(4)
           .clock()
           .after(1 + delays * Clock.DELAY_NANOS, () -> scene.world.crashProcess(1));
-      ClientScene next = next(end(scene), Rules.KEPT);
+      ClientScene next = next(end(scene), ByzantineLogRules.KEPT);
       assertThat(next.await(next.client(1, 2).append(Value.of("b"))).word()).isEqualTo(2);
     }
   }
@@ -462,7 +462,7 @@ class SuccessionTest {
   void aReplicaThatRestartsAfterTheEndGetsTheFinalState() {
     long restart = 2_000;
     ClientScene scene =
-        old(Rules.KEPT, new Fault.ProcessRestart(3, restart * Clock.DELAY_NANOS, 0));
+        old(ByzantineLogRules.KEPT, new Fault.ProcessRestart(3, restart * Clock.DELAY_NANOS, 0));
     end(scene);
     assertThat(scene.world.delays()).isLessThan((double) restart);
     scene.world.run(

@@ -16,7 +16,7 @@ import org.remora.byzantine.contenders.OnProcesses;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ClientLinks;
 import org.remora.byzantine.log.ReplicatedApplication;
-import org.remora.byzantine.pbft.ViewChange.Known;
+import org.remora.byzantine.pbft.PbftViewChange.Known;
 import org.remora.byzantine.replica.Packet;
 import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
@@ -39,13 +39,13 @@ class LargeViewChangeTest {
     }
     TreeMap<Long, Known> slots = new TreeMap<>();
     slots.put(1L, new Known(-1, Value.EMPTY, accepted));
-    Value content = new ViewChange(Value.EMPTY, slots).encode();
+    Value content = new PbftViewChange(Value.EMPTY, slots).encode();
     ByzantineLog named = LOG.withRun(Value.of("PBFT "));
     Value signature =
         new ReplicatedApplication(named, process, new Journal(), failure -> {})
             .signatures()
             .sign(Kind.VIEW_CHANGE, 0, 1, content);
-    return new Packet(Agreement.VIEW_CHANGE, 1, 0, content, signature);
+    return new Packet(PbftAgreement.VIEW_CHANGE, 1, 0, content, signature);
   }
 
   @Test
@@ -57,13 +57,13 @@ class LargeViewChangeTest {
             1,
             (process, journal) -> {
               ProcessContext member = ClientLinks.member(process, 4);
-              Links links = process.links(Agreement.CHANNEL, Packet::notation);
+              Links links = process.links(PbftAgreement.CHANNEL, Packet::notation);
               process.execute(() -> links.send(2, viewChange(member).encode()));
               return PBFT.join(member, journal, true);
             });
     group.pass(10);
     for (int replica = 2; replica <= 4; replica++) {
-      Agreement agreement = (Agreement) group.protocol(replica);
+      PbftAgreement agreement = (PbftAgreement) group.protocol(replica);
       group.world.process(replica).execute(() -> agreement.changeView(1));
     }
     assertThat(group.await(group.client(1).append(Value.of("a")))).isEqualTo(1);

@@ -8,9 +8,9 @@ import org.remora.crash.log.StateMachine;
 import org.remora.memory.ProcessContext;
 
 /** Adapts PBFT, with given settings and rules, to the tests that it shares with Hybster. */
-record PbftContender(Pbft pbft, Rules rules) implements Contender {
+record PbftContender(Pbft pbft, PbftRules rules) implements Contender {
   PbftContender(ByzantineLog log) {
-    this(new Pbft(log), Rules.KEPT);
+    this(new Pbft(log), PbftRules.KEPT);
   }
 
   @Override

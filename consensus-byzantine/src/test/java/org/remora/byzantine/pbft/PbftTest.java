@@ -162,7 +162,7 @@ class PbftTest {
     }
     group.pass(20);
     for (int replica = 1; replica <= 4; replica++) {
-      assertThat(((Agreement) group.protocol(replica)).slots()).isLessThanOrEqualTo(8);
+      assertThat(((PbftAgreement) group.protocol(replica)).slots()).isLessThanOrEqualTo(8);
     }
   }
 

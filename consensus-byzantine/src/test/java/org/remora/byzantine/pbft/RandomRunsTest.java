@@ -11,12 +11,12 @@ import org.remora.testing.Trials;
 
 /**
  * Tests PBFT in random faulty runs. With a safety rule turned off, some run must fail. {@link
- * TwoBatchesTest} covers the rule {@link Rules#votesOnce}.
+ * TwoBatchesTest} covers the rule {@link PbftRules#votesOnce}.
  */
 class RandomRunsTest {
   private static final int SEARCHED_MAX = 3_000;
 
-  private static Trial trial(Rules rules, Requirement... more) {
+  private static Trial trial(PbftRules rules, Requirement... more) {
     return ContenderProgram.trial(
         ContenderProgram.worlds(4),
         n -> Pbft.of(0, n, 0).log(),
@@ -26,7 +26,7 @@ class RandomRunsTest {
 
   private static void run(int seeds) {
     ContenderProgram.Coverage coverage = new ContenderProgram.Coverage();
-    Trials.of(1, seeds).check(trial(Rules.KEPT, coverage));
+    Trials.of(1, seeds).check(trial(PbftRules.KEPT, coverage));
     coverage.verify();
   }
 
@@ -41,14 +41,14 @@ class RandomRunsTest {
     run(Integer.getInteger("remora.campaign.schedules", 10_000));
   }
 
-  private static void isFound(Rules broken) {
+  private static void isFound(PbftRules broken) {
     assertThat(trial(broken).find(1, SEARCHED_MAX)).isPresent();
   }
 
   @Test
   void toExecuteWithoutAQuorumOfCommitsIsFound() {
     isFound(
-        new Rules() {
+        new PbftRules() {
           @Override
           boolean awaitsCommits() {
             return false;
@@ -59,7 +59,7 @@ class RandomRunsTest {
   @Test
   void aNewViewThatIgnoresPreparedBatchesIsFound() {
     isFound(
-        new Rules() {
+        new PbftRules() {
           @Override
           boolean keepsPrepared() {
             return false;

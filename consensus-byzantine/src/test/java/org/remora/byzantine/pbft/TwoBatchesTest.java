@@ -41,7 +41,7 @@ class TwoBatchesTest {
         @Override
         public void broadcast(Value message) {
           Packet packet = Packet.decode(message);
-          if (packet != null && packet.kind() == Agreement.PRE_PREPARE && batches.size() < 2) {
+          if (packet != null && packet.kind() == PbftAgreement.PRE_PREPARE && batches.size() < 2) {
             batches.add(packet.body());
             if (batches.size() == 2) {
               contradict(links);
@@ -63,16 +63,16 @@ class TwoBatchesTest {
     }
 
     private static void propose(Links links, Value batch, int committing, int other) {
-      Value proposal = new Packet(Agreement.PRE_PREPARE, 0, 1, batch).encode();
+      Value proposal = new Packet(PbftAgreement.PRE_PREPARE, 0, 1, batch).encode();
       links.send(committing, proposal);
       links.send(other, proposal);
       Value digest = Statement.digest(batch);
-      links.send(committing, new Packet(Agreement.COMMIT, 0, 1, digest).encode());
+      links.send(committing, new Packet(PbftAgreement.COMMIT, 0, 1, digest).encode());
     }
   }
 
   /** The commands that replicas 2, 3 and 4 have applied at the end. */
-  private static List<List<String>> run(Rules rules) {
+  private static List<List<String>> run(PbftRules rules) {
     Pbft pbft = new Pbft(Pbft.of(0, 4, 2).log().withPatienceNanos(100 * Clock.DELAY_NANOS));
     Contender contender = new PbftContender(pbft, rules);
     Group group =
@@ -95,7 +95,7 @@ class TwoBatchesTest {
 
   @Test
   void onlyOneIsExecuted() {
-    List<List<String>> applied = run(Rules.KEPT);
+    List<List<String>> applied = run(PbftRules.KEPT);
     assertThat(applied.get(0)).containsExactlyInAnyOrder("c1", "c2");
     assertThat(applied).containsOnly(applied.get(0));
   }
@@ -105,7 +105,7 @@ class TwoBatchesTest {
   void bothAreExecutedIfAReplicaVotesTwice() {
     List<List<String>> applied =
         run(
-            new Rules() {
+            new PbftRules() {
               @Override
               boolean votesOnce() {
                 return false;

@@ -9,9 +9,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.Statement;
-import org.remora.byzantine.pbft.ViewChange.Beginning;
-import org.remora.byzantine.pbft.ViewChange.Known;
-import org.remora.byzantine.pbft.ViewChange.Signed;
+import org.remora.byzantine.pbft.PbftViewChange.Beginning;
+import org.remora.byzantine.pbft.PbftViewChange.Known;
+import org.remora.byzantine.pbft.PbftViewChange.Signed;
 import org.remora.memory.Value;
 
 /** Tests which batches a new PBFT view takes over from earlier views, with four replicas. */
@@ -26,20 +26,20 @@ class ViewChangeTest {
   }
 
   /** What each process knows about indexes 1, 2, … */
-  private static ViewChange change(Known... known) {
+  private static PbftViewChange change(Known... known) {
     TreeMap<Long, Known> slots = new TreeMap<>();
     for (int i = 0; i < known.length; i++) {
       slots.put(1L + i, known[i]);
     }
-    return new ViewChange(Value.EMPTY, slots);
+    return new PbftViewChange(Value.EMPTY, slots);
   }
 
-  private static @Nullable Beginning beginning(Rules rules, ViewChange... changes) {
-    return ViewChange.beginning(List.of(changes), 0, 3, 1, NONE, rules);
+  private static @Nullable Beginning beginning(PbftRules rules, PbftViewChange... changes) {
+    return PbftViewChange.beginning(List.of(changes), 0, 3, 1, NONE, rules);
   }
 
-  private static List<Value> digests(ViewChange... changes) {
-    Beginning beginning = beginning(Rules.KEPT, changes);
+  private static List<Value> digests(PbftViewChange... changes) {
+    Beginning beginning = beginning(PbftRules.KEPT, changes);
     return beginning == null ? List.of() : beginning.digests();
   }
 
@@ -47,39 +47,39 @@ class ViewChangeTest {
   @Test
   void theBatchOfTheHighestViewIsTakenNotTheFirst() {
     Known both = new Known(1, B, Map.of(A, 0L, B, 1L));
-    ViewChange old = change(new Known(0, A, Map.of(A, 0L)));
+    PbftViewChange old = change(new Known(0, A, Map.of(A, 0L)));
     assertThat(digests(old, change(both), change(both))).containsExactly(B);
     assertThat(digests(change(both), old, change(both))).containsExactly(B);
   }
 
   @Test
   void aGapGetsTheEmptyBatch() {
-    ViewChange change = change(NOTHING, prepared(0, A));
+    PbftViewChange change = change(NOTHING, prepared(0, A));
     assertThat(digests(change, change, change)).containsExactly(NONE, A);
   }
 
   @Test
   void indexesAfterTheLastBatchStayFree() {
-    ViewChange change = change(prepared(0, A), NOTHING, NOTHING);
+    PbftViewChange change = change(prepared(0, A), NOTHING, NOTHING);
     assertThat(digests(change, change, change)).containsExactly(A);
   }
 
   /** In view 1 the empty batch filled a gap, and a replica may have executed it. */
   @Test
   void anEmptyBatchThatWasPreparedKeepsItsIndex() {
-    ViewChange change = change(prepared(0, A), prepared(1, NONE), NOTHING);
+    PbftViewChange change = change(prepared(0, A), prepared(1, NONE), NOTHING);
     assertThat(digests(change, change, change)).containsExactly(A, NONE);
   }
 
   /** The second process alone claims a batch of a high view. */
   @Test
   void anInventedBatchIsNotTaken() {
-    ViewChange honest = change(prepared(0, A));
-    ViewChange liar = change(prepared(9, B));
-    assertThat(beginning(Rules.KEPT, honest, liar, honest)).isNull();
+    PbftViewChange honest = change(prepared(0, A));
+    PbftViewChange liar = change(prepared(9, B));
+    assertThat(beginning(PbftRules.KEPT, honest, liar, honest)).isNull();
     assertThat(digests(honest, liar, honest, honest)).containsExactly(A);
-    Rules credulous =
-        new Rules() {
+    PbftRules credulous =
+        new PbftRules() {
           @Override
           boolean checksClaims() {
             return false;
@@ -92,12 +92,12 @@ class ViewChangeTest {
 
   @Test
   void aViewChangeIsReadAsItWasWritten() {
-    ViewChange change = change(new Known(3, B, Map.of(A, 0L, B, 3L)), NOTHING);
-    assertThat(ViewChange.decode(change.encode())).isEqualTo(change);
+    PbftViewChange change = change(new Known(3, B, Map.of(A, 0L, B, 3L)), NOTHING);
+    assertThat(PbftViewChange.decode(change.encode())).isEqualTo(change);
     byte[] bytes = change.encode().toBytes();
     for (int length = 0; length < bytes.length; length++) {
       // Any prefix is safe to read. Some end between two indexes, and are valid.
-      ViewChange cut = ViewChange.decode(Value.of(bytes).slice(0, length));
+      PbftViewChange cut = PbftViewChange.decode(Value.of(bytes).slice(0, length));
       assertThat(cut).isNotEqualTo(change);
     }
   }
@@ -105,8 +105,8 @@ class ViewChangeTest {
   @Test
   void aProcessCountsOnce() {
     Signed signed = new Signed(change().encode(), Value.of("signature"));
-    Value one = ViewChange.encodeAll(Map.of(2, signed));
-    assertThat(ViewChange.decodeAll(one, 4)).isEqualTo(Map.of(2, signed));
+    Value one = PbftViewChange.encodeAll(Map.of(2, signed));
+    assertThat(PbftViewChange.decodeAll(one, 4)).isEqualTo(Map.of(2, signed));
     List<Byte> twice = new ArrayList<>();
     for (int i = 0; i < 2; i++) {
       for (byte each : one.toBytes()) {
@@ -117,6 +117,6 @@ class ViewChangeTest {
     for (int i = 0; i < bytes.length; i++) {
       bytes[i] = twice.get(i);
     }
-    assertThat(ViewChange.decodeAll(Value.of(bytes), 4)).isNull();
+    assertThat(PbftViewChange.decodeAll(Value.of(bytes), 4)).isNull();
   }
 }

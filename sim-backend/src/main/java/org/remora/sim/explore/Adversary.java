@@ -44,14 +44,14 @@ public final class Adversary {
    *     permission
    * @param needs the names of the signatures that must have been made before
    */
-  record Move(int process, Region region, Operation operation, List<String> needs) {
+  record Move(int process, Region region, MemoryOperation operation, List<String> needs) {
     /** Whether it is a write to this register. */
     boolean writes(int register) {
-      return operation instanceof Operation.Write write && write.register() == register;
+      return operation instanceof MemoryOperation.Write write && write.register() == register;
     }
 
     boolean isChange() {
-      return operation instanceof Operation.Change;
+      return operation instanceof MemoryOperation.Change;
     }
   }
 
@@ -76,21 +76,25 @@ public final class Adversary {
     if (moves.stream().noneMatch(m -> m.region().id() == region.id() && m.writes(register))) {
       with =
           with(
-              process, region, new Operation.Write(region.id(), register, Value.BOTTOM), List.of());
+              process,
+              region,
+              new MemoryOperation.Write(region.id(), register, Value.BOTTOM),
+              List.of());
     }
     return with.with(
         process,
         region,
-        new Operation.Write(region.id(), register, value),
+        new MemoryOperation.Write(region.id(), register, value),
         signatures.stream().map(IdealSignature::name).toList());
   }
 
   /** Returns an adversary that may also request a change of permission. */
   public Adversary mayChange(int process, Region region, Permission permission) {
-    return with(process, region, new Operation.Change(region.id(), permission), List.of());
+    return with(process, region, new MemoryOperation.Change(region.id(), permission), List.of());
   }
 
-  private Adversary with(int process, Region region, Operation operation, List<String> needs) {
+  private Adversary with(
+      int process, Region region, MemoryOperation operation, List<String> needs) {
     if (!processes.contains(process)) {
       throw new IllegalArgumentException("process " + process + " is not Byzantine");
     }
@@ -119,7 +123,7 @@ public final class Adversary {
   SortedSet<Integer> registers(int region) {
     SortedSet<Integer> registers = new TreeSet<>();
     for (Move move : moves) {
-      if (move.region().id() == region && move.operation() instanceof Operation.Write write) {
+      if (move.region().id() == region && move.operation() instanceof MemoryOperation.Write write) {
         registers.add(write.register());
       }
     }

@@ -109,7 +109,7 @@ final class Arrivals {
 
     /** Whether it is an effect that changes nothing. */
     boolean isReadEffect() {
-      return isEffect() && request().operation() instanceof Operation.Read;
+      return isEffect() && request().operation() instanceof MemoryOperation.Read;
     }
 
     /** Whether it is an effect that may change something. */

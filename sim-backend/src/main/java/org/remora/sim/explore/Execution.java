@@ -148,7 +148,7 @@ final class Execution {
         m -> {
           SortedSet<Integer> bottoms = new TreeSet<>();
           for (int i = 0; i < world.adversary.moves.size(); i++) {
-            if (world.adversary.moves.get(i).operation() instanceof Operation.Write write
+            if (world.adversary.moves.get(i).operation() instanceof MemoryOperation.Write write
                 && write.value().isBottom()) {
               bottoms.add(i);
             }
@@ -164,7 +164,7 @@ final class Execution {
     }
     for (int other :
         world.adversary.writes(
-            move.region().id(), ((Operation.Write) move.operation()).register())) {
+            move.region().id(), ((MemoryOperation.Write) move.operation()).register())) {
       holds(memory).remove(other);
     }
     holds(memory).add(number);

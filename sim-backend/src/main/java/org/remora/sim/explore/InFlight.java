@@ -21,9 +21,13 @@ sealed interface InFlight {
    * @param past for a read, other results that it may have had before now; see {@link PastAnswers}
    */
   record Request(
-      int process, int memory, int slot, Operation operation, List<Operation.Result> past)
+      int process,
+      int memory,
+      int slot,
+      MemoryOperation operation,
+      List<MemoryOperation.Result> past)
       implements InFlight {
-    Request(int process, int memory, int slot, Operation operation) {
+    Request(int process, int memory, int slot, MemoryOperation operation) {
       this(process, memory, slot, operation, List.of());
     }
 
@@ -37,7 +41,7 @@ sealed interface InFlight {
       return slot / SLOTS_PER_RUN;
     }
 
-    Answer answer(Operation.Result result) {
+    Answer answer(MemoryOperation.Result result) {
       return new Answer(process, memory, slot, operation, result);
     }
   }
@@ -51,7 +55,8 @@ sealed interface InFlight {
    * @param operation the operation of the request
    * @param result the result
    */
-  record Answer(int process, int memory, int slot, Operation operation, Operation.Result result)
+  record Answer(
+      int process, int memory, int slot, MemoryOperation operation, MemoryOperation.Result result)
       implements InFlight {
     /** The run of the process that it is for, from 0. */
     int run() {

@@ -52,9 +52,9 @@ final class MajorityReads {
     this.world = world;
     this.automaton = automaton;
     this.there = there;
-    Map<Operation, List<Integer>> byRange = new LinkedHashMap<>();
+    Map<MemoryOperation, List<Integer>> byRange = new LinkedHashMap<>();
     for (int i = 0; i < there.size(); i++) {
-      Operation range = range(there.get(i));
+      MemoryOperation range = range(there.get(i));
       if (range != null) {
         byRange.computeIfAbsent(range, r -> new ArrayList<>()).add(i);
       }
@@ -94,14 +94,14 @@ final class MajorityReads {
   }
 
   /** The range of a part of a majority read; null if the offer is no such part. */
-  private static @Nullable Operation range(Arrivals.Offer offer) {
-    Operation operation = null;
+  private static @Nullable MemoryOperation range(Arrivals.Offer offer) {
+    MemoryOperation operation = null;
     if (offer.moving() instanceof InFlight.Request request) {
       operation = request.operation();
     } else if (offer.moving() instanceof InFlight.Answer answer) {
       operation = answer.operation();
     }
-    return operation instanceof Operation.Read read && read.range() ? read : null;
+    return operation instanceof MemoryOperation.Read read && read.range() ? read : null;
   }
 
   boolean isPart(int offer) {

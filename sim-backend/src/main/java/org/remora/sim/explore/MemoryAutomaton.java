@@ -196,7 +196,8 @@ final class MemoryAutomaton {
     RegionTable table = table(from);
     SortedSet<Long> written = new TreeSet<>(from.written);
     moves.forEach(move -> apply(move, table, written));
-    Operation.Result result = submitted.operation().apply(table, runs.process(submitted.process()));
+    MemoryOperation.Result result =
+        submitted.operation().apply(table, runs.process(submitted.process()));
     note(submitted.operation(), written);
     int region = submitted.operation().region();
     int[] lasting = moves.stream().mapToInt(m -> m).filter(m -> !isWild(table, region)).toArray();
@@ -208,7 +209,7 @@ final class MemoryAutomaton {
             table,
             new Step(from, lasting, request),
             written,
-            from.greeted || submitted.operation() instanceof Operation.Greeting),
+            from.greeted || submitted.operation() instanceof MemoryOperation.Greeting),
         answer,
         moves.stream().mapToInt(m -> m).toArray(),
         needs,
@@ -217,16 +218,16 @@ final class MemoryAutomaton {
 
   /** The possible last writes of the adversary to the registers that an operation depends on. */
   private List<List<Integer>> choices(Content from, InFlight.Request submitted) {
-    Operation operation = submitted.operation();
+    MemoryOperation operation = submitted.operation();
     int region = operation.region();
     SortedSet<Integer> registers = adversary.registers(region);
     RegionTable table = table(from);
     if (registers.isEmpty() || !isWild(table, region)) {
       return List.of(List.of());
     }
-    if (operation instanceof Operation.Read read) {
+    if (operation instanceof MemoryOperation.Read read) {
       registers.removeIf(r -> r < read.first() || r >= read.first() + read.count());
-    } else if (operation instanceof Operation.Change) {
+    } else if (operation instanceof MemoryOperation.Change) {
       operation.apply(table, submitted.process());
       if (isWild(table, region)) {
         return List.of(List.of());
@@ -262,17 +263,17 @@ final class MemoryAutomaton {
 
   private void apply(int number, RegionTable table, SortedSet<Long> written) {
     Adversary.Move move = adversary.moves.get(number);
-    Operation.Write write = (Operation.Write) move.operation();
+    MemoryOperation.Write write = (MemoryOperation.Write) move.operation();
     if (!write.value().isBottom()) {
       write.apply(table, move.process());
       note(write, written);
     }
   }
 
-  private static void note(Operation operation, SortedSet<Long> written) {
-    if (operation instanceof Operation.Write write) {
+  private static void note(MemoryOperation operation, SortedSet<Long> written) {
+    if (operation instanceof MemoryOperation.Write write) {
       written.add(register(write.region(), write.register()));
-    } else if (operation instanceof Operation.Swap swap) {
+    } else if (operation instanceof MemoryOperation.Swap swap) {
       written.add(register(swap.region(), swap.register()));
     }
   }

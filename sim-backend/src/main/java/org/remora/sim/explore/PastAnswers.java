@@ -58,7 +58,7 @@ final class PastAnswers {
   private int with(
       int[] state, MemoryAutomaton.Content old, MemoryAutomaton.Content now, int number) {
     InFlight.Request read = (InFlight.Request) world.inFlight.get(number);
-    List<Operation.Result> past = new ArrayList<>();
+    List<MemoryOperation.Result> past = new ArrayList<>();
     for (MemoryAutomaton.Effect effect : world.memory.effects(old, number)) {
       if (world.haveSigned(state, effect.needs())) {
         past.add(result(effect));
@@ -70,13 +70,13 @@ final class PastAnswers {
         past.remove(result(effect));
       }
     }
-    past.sort(Comparator.comparing(Operation.Result::key));
+    past.sort(Comparator.comparing(MemoryOperation.Result::key));
     return world.inFlight.number(
         new InFlight.Request(
             read.process(), read.memory(), read.slot(), read.operation(), List.copyOf(past)));
   }
 
-  private Operation.Result result(MemoryAutomaton.Effect effect) {
+  private MemoryOperation.Result result(MemoryAutomaton.Effect effect) {
     return ((InFlight.Answer) world.inFlight.get(effect.answer())).result();
   }
 

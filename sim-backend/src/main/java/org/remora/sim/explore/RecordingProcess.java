@@ -127,7 +127,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
       return;
     }
     reads.remove(answer.request());
-    Consumer<Operation.Result> completion =
+    Consumer<MemoryOperation.Result> completion =
         ways.get(answer.memory() - 1).take(answer.operation(), answer.slot());
     completion.accept(answer.result());
     runTasks();
@@ -425,7 +425,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
     private final int number;
 
     /** The completions of the operations in flight; those of equal operations by slot. */
-    private final Map<Operation, TreeMap<Integer, Object>> completions = new HashMap<>();
+    private final Map<MemoryOperation, TreeMap<Integer, Object>> completions = new HashMap<>();
 
     /** The requests that wait for the answer to the greeting. Each has its completion above. */
     private final List<InFlight> held = new ArrayList<>();
@@ -451,20 +451,20 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
     @Override
     public void read(Region region, int register, ReadCompletion completion) {
       region.checkRegisters(register, 1);
-      submit(new Operation.Read(region.id(), register, 1, false), completion);
+      submit(new MemoryOperation.Read(region.id(), register, 1, false), completion);
     }
 
     @Override
     public void readRange(Region region, int first, int count, RangeCompletion completion) {
       region.checkRegisters(first, count);
-      submit(new Operation.Read(region.id(), first, count, true), completion);
+      submit(new MemoryOperation.Read(region.id(), first, count, true), completion);
     }
 
     @Override
     public void write(Region region, int register, Value value, Completion completion) {
       region.checkRegisters(register, 1);
       region.checkValue(value);
-      submit(new Operation.Write(region.id(), register, value), completion);
+      submit(new MemoryOperation.Write(region.id(), register, value), completion);
     }
 
     @Override
@@ -472,7 +472,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
         Region region, int register, long expected, long desired, WordCompletion completion) {
       region.checkRegisters(register, 1);
       region.checkWords();
-      submit(new Operation.Swap(region.id(), register, expected, desired), completion);
+      submit(new MemoryOperation.Swap(region.id(), register, expected, desired), completion);
     }
 
     @Override
@@ -482,10 +482,10 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
 
     @Override
     public void changePermission(Region region, Permission permission, Completion completion) {
-      submit(new Operation.Change(region.id(), permission), completion);
+      submit(new MemoryOperation.Change(region.id(), permission), completion);
     }
 
-    private void submit(Operation operation, Object completion) {
+    private void submit(MemoryOperation operation, Object completion) {
       TreeMap<Integer, Object> equal = completions.computeIfAbsent(operation, o -> new TreeMap<>());
       int slot = run * InFlight.SLOTS_PER_RUN;
       while (equal.containsKey(slot)) {
@@ -497,7 +497,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
         emitted.add(request);
       } else {
         if (held.isEmpty()) {
-          emitted.add(new InFlight.Request(self, number, 0, new Operation.Greeting()));
+          emitted.add(new InFlight.Request(self, number, 0, new MemoryOperation.Greeting()));
         }
         held.add(request);
       }
@@ -507,8 +507,8 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
     }
 
     /** Removes and returns the completion of an operation, which is then no longer in flight. */
-    Consumer<Operation.Result> take(Operation operation, int slot) {
-      if (operation instanceof Operation.Greeting) {
+    Consumer<MemoryOperation.Result> take(MemoryOperation operation, int slot) {
+      if (operation instanceof MemoryOperation.Greeting) {
         return result -> {
           connected = true;
           emitted.addAll(held);

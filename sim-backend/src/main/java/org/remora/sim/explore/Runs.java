@@ -11,11 +11,11 @@ package org.remora.sim.explore;
  * earlier run at any time, because others cannot tell a crashed run from a very slow one. The class
  * {@link World} has the full argument about crashes.
  *
- * <p><b>Memories.</b> The new run sends an {@link Operation.Greeting} to a memory before its first
- * operation there, just as a real process first opens a connection. Once the greeting has taken
- * effect, the memory drops the requests of the earlier run. So the greeting changes the memory's
- * state. It must be a separate request, because the first operation may be a read. The explorer's
- * partial-order reduction ({@link LazyOrders}) assumes that a read changes nothing.
+ * <p><b>Memories.</b> The new run sends an {@link MemoryOperation.Greeting} to a memory before its
+ * first operation there, just as a real process first opens a connection. Once the greeting has
+ * taken effect, the memory drops the requests of the earlier run. So the greeting changes the
+ * memory's state. It must be a separate request, because the first operation may be a read. The
+ * explorer's partial-order reduction ({@link LazyOrders}) assumes that a read changes nothing.
  *
  * <p><b>Links.</b> Messages to the process go to both runs. Once another process has received a
  * message of the new run, that receiver ignores the earlier run and stops sending to the earlier

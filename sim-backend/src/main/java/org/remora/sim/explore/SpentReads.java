@@ -78,7 +78,7 @@ final class SpentReads {
           read.memory(),
           read.slot(),
           read.operation(),
-          new Operation.Result(Outcome.ACK, this, 0));
+          new MemoryOperation.Result(Outcome.ACK, this, 0));
     }
 
     @Override

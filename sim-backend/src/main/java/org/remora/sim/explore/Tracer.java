@@ -45,10 +45,10 @@ final class Tracer {
     }
   }
 
-  private record Flight(long id, String text, Operation operation) {}
+  private record Flight(long id, String text, MemoryOperation operation) {}
 
   /** Identifies an operation in flight. */
-  private record Slot(int process, int memory, Operation operation, int slot) {}
+  private record Slot(int process, int memory, MemoryOperation operation, int slot) {}
 
   List<TraceEvent> trace() {
     return List.copyOf(trace);
@@ -80,13 +80,14 @@ final class Tracer {
   }
 
   void moved(int memory, Adversary.Move move) {
-    boolean tears = move.operation() instanceof Operation.Write write && write.value().isBottom();
+    boolean tears =
+        move.operation() instanceof MemoryOperation.Write write && write.value().isBottom();
     String text =
         tears
             ? "tears "
                 + name(move.operation())
                 + "["
-                + ((Operation.Write) move.operation()).register()
+                + ((MemoryOperation.Write) move.operation()).register()
                 + "]"
             : text(move.operation());
     add(TraceEvent.Kind.MARK, move.process(), 0, 0, text + " at m" + memory, "");
@@ -113,9 +114,9 @@ final class Tracer {
     }
   }
 
-  private static final Operation NO_OPERATION = new Operation.Read(0, 0, 1, false);
+  private static final MemoryOperation NO_OPERATION = new MemoryOperation.Read(0, 0, 1, false);
 
-  void effected(InFlight.Request request, Operation.Result result) {
+  void effected(InFlight.Request request, MemoryOperation.Result result) {
     Slot slot = new Slot(request.process(), request.memory(), request.operation(), request.slot());
     Flight flight = flights(slot).element();
     add(
@@ -154,20 +155,20 @@ final class Tracer {
     trace.add(new TraceEvent(nanos, kind, process, peer, id, text, outcome));
   }
 
-  private String text(Operation operation) {
-    if (operation instanceof Operation.Greeting) {
+  private String text(MemoryOperation operation) {
+    if (operation instanceof MemoryOperation.Greeting) {
       return "greeting";
     }
     String name = name(operation);
-    if (operation instanceof Operation.Read read) {
+    if (operation instanceof MemoryOperation.Read read) {
       int last = read.first() + read.count() - 1;
       return "read " + name + "[" + read.first() + (read.range() ? ".." + last : "") + "]";
     }
-    if (operation instanceof Operation.Write write) {
+    if (operation instanceof MemoryOperation.Write write) {
       String value = notation(operation).apply(write.value());
       return "write " + name + "[" + write.register() + "] = " + value;
     }
-    if (operation instanceof Operation.Swap swap) {
+    if (operation instanceof MemoryOperation.Swap swap) {
       return "swap "
           + name
           + "["
@@ -177,30 +178,30 @@ final class Tracer {
           + " → "
           + swap.desired();
     }
-    return "permission " + name + " " + ((Operation.Change) operation).permission();
+    return "permission " + name + " " + ((MemoryOperation.Change) operation).permission();
   }
 
-  private String text(Operation operation, Operation.Result result) {
+  private String text(MemoryOperation operation, MemoryOperation.Result result) {
     String outcome = result.outcome().name().toLowerCase(Locale.ROOT);
     if (result.outcome() != Outcome.ACK) {
       return outcome;
     }
-    if (operation instanceof Operation.Swap) {
+    if (operation instanceof MemoryOperation.Swap) {
       return outcome + " " + result.word();
     }
     List<String> values = result.values().stream().map(notation(operation)).toList();
-    if (operation instanceof Operation.Read read) {
+    if (operation instanceof MemoryOperation.Read read) {
       return outcome + " " + (read.range() ? values.toString() : values.get(0));
     }
     return outcome;
   }
 
-  private String name(Operation operation) {
+  private String name(MemoryOperation operation) {
     Region region = regions.get(operation.region());
     return region == null ? "region " + operation.region() : region.name();
   }
 
-  private Function<Value, String> notation(Operation operation) {
+  private Function<Value, String> notation(MemoryOperation operation) {
     Region region = regions.get(operation.region());
     return region == null ? Value::toString : region.notation();
   }

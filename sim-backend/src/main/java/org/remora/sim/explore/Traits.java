@@ -89,17 +89,17 @@ final class Traits {
   }
 
   /** The first and the last register that an operation accesses, packed into one number. */
-  private static int span(Operation operation) {
-    if (operation instanceof Operation.Read read) {
+  private static int span(MemoryOperation operation) {
+    if (operation instanceof MemoryOperation.Read read) {
       return span(read.first(), read.first() + read.count() - 1);
     }
-    if (operation instanceof Operation.Write write) {
+    if (operation instanceof MemoryOperation.Write write) {
       return span(write.register(), write.register());
     }
-    if (operation instanceof Operation.Swap swap) {
+    if (operation instanceof MemoryOperation.Swap swap) {
       return span(swap.register(), swap.register());
     }
-    if (operation instanceof Operation.Greeting) {
+    if (operation instanceof MemoryOperation.Greeting) {
       return GREETING;
     }
     return ALL; // a change of permission
@@ -113,11 +113,11 @@ final class Traits {
     InFlight moving = inFlight.get(number);
     long traits;
     if (moving instanceof InFlight.Request request) {
-      Operation operation = request.operation();
+      MemoryOperation operation = request.operation();
       traits =
           KNOWN
               | REQUEST
-              | (operation instanceof Operation.Read ? READ : 0)
+              | (operation instanceof MemoryOperation.Read ? READ : 0)
               | place(request.process(), request.memory())
               | (region(operation) & 0xFFFFFFFFL)
               | ((long) span(operation) << Integer.SIZE);
@@ -147,7 +147,7 @@ final class Traits {
     return (process << PROCESS_SHIFT) | (memory << MEMORY_SHIFT);
   }
 
-  private int region(Operation operation) {
+  private int region(MemoryOperation operation) {
     int region = regions.number(operation.region());
     if (region >= 1 << (Integer.SIZE - REGION_SHIFT)) {
       throw new IllegalStateException(

@@ -465,7 +465,7 @@ final class World {
                 moving instanceof InFlight.Answer answer
                     ? answer.run() < node(state, answer.process()).run()
                     : moving instanceof InFlight.Request request
-                        && request.operation() instanceof Operation.Read
+                        && request.operation() instanceof MemoryOperation.Read
                         && isOfEarlierRun(state, request));
   }
 

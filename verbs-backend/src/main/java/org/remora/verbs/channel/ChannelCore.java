@@ -57,7 +57,7 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
   private final @Nullable ServerCore server;
 
   private State state;
-  private @Nullable Wire wire;
+  private @Nullable ChannelWire wire;
   private @Nullable InetSocketAddress target;
   private @Nullable String failure;
   private long deadlineNanos;
@@ -208,7 +208,7 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
   }
 
   /** Called when the wire of an admitted connection exists. */
-  void admitted(Wire newWire) throws IOException {
+  void admitted(ChannelWire newWire) throws IOException {
     setDeadline(options.greetingMillis());
     state = State.GREETING;
     begin(newWire);
@@ -218,7 +218,7 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
   }
 
   /** Takes the first buffers and posts those for receiving, before the peer can send. */
-  private void begin(Wire newWire) throws IOException {
+  private void begin(ChannelWire newWire) throws IOException {
     wire = newWire;
     selector.wired(this);
     for (int i = 0; i < sendsMax(options); i++) {
@@ -242,7 +242,7 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
 
   /** Posts a buffer from the pool. Returns false if the wire broke, which any post may reveal. */
   private boolean postFresh() throws IOException {
-    Wire known = wire;
+    ChannelWire known = wire;
     if (known == null) {
       return false;
     }
@@ -412,7 +412,7 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
 
   /** Posts a buffer to receive into again, or returns it to the pool if there is no wire. */
   private void post(PooledBuffer buffer) {
-    Wire known = wire;
+    ChannelWire known = wire;
     if (known == null) {
       buffers.remove(buffer);
       selector.give(buffer);

@@ -13,7 +13,7 @@ interface Fabric extends BufferPool.Registrar {
    * Starts to connect. {@link ChannelCore#wireConnected} or {@link ChannelCore#wireBroke} reports
    * the result.
    */
-  Wire connect(ChannelCore channel, InetSocketAddress peer) throws IOException;
+  ChannelWire connect(ChannelCore channel, InetSocketAddress peer) throws IOException;
 
   /** Starts to listen. */
   Listener listen(ServerCore server, InetSocketAddress address, int backlog) throws IOException;

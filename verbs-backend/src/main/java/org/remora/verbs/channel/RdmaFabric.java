@@ -157,7 +157,7 @@ final class RdmaFabric implements Fabric {
   // Connections.
 
   @Override
-  public Wire connect(ChannelCore channel, InetSocketAddress peer) throws IOException {
+  public ChannelWire connect(ChannelCore channel, InetSocketAddress peer) throws IOException {
     long id =
         connections.resolveAddress(device.address(), peer, selector.options().greetingMillis());
     RdmaWire wire = new RdmaWire(this, channel, id);

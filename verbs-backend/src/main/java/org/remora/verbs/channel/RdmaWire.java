@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  * Carries the frames of one {@link RdmaChannel} over an RDMA queue pair: each frame is one SEND
  * into one posted buffer.
  */
-final class RdmaWire implements Wire {
+final class RdmaWire implements ChannelWire {
   private static final Logger LOG = LoggerFactory.getLogger(RdmaWire.class);
 
   final long id;

@@ -55,7 +55,7 @@ final class TcpFabric implements Fabric {
   }
 
   @Override
-  public Wire connect(ChannelCore channel, InetSocketAddress peer) throws IOException {
+  public ChannelWire connect(ChannelCore channel, InetSocketAddress peer) throws IOException {
     SocketChannel socket = SocketChannel.open();
     try {
       prepare(socket);

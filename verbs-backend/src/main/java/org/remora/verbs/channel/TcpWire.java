@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * straight into the channel's receive buffers. If a read also brings a part of the next frame, that
  * part is copied to the next buffer.
  */
-final class TcpWire implements Wire {
+final class TcpWire implements ChannelWire {
   /** Limits the reads of one channel per turn, so that it does not keep the others waiting. */
   private static final int READS_PER_TURN = 16;
 

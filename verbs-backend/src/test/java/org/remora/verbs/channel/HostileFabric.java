@@ -15,13 +15,13 @@ final class HostileFabric implements Fabric {
   /** A wire as mischief sees it. */
   static final class Sender {
     private final SelectorCore selector;
-    private final Wire wire;
+    private final ChannelWire wire;
     private final ChannelCore channel;
 
     /** How many frames the channel wanted to send so far, this one included. */
     int frames;
 
-    Sender(SelectorCore selector, Wire wire, ChannelCore channel) {
+    Sender(SelectorCore selector, ChannelWire wire, ChannelCore channel) {
       this.selector = selector;
       this.wire = wire;
       this.channel = channel;
@@ -59,10 +59,10 @@ final class HostileFabric implements Fabric {
   }
 
   @Override
-  public Wire connect(ChannelCore channel, InetSocketAddress peer) throws IOException {
-    Wire wire = fabric.connect(channel, peer);
+  public ChannelWire connect(ChannelCore channel, InetSocketAddress peer) throws IOException {
+    ChannelWire wire = fabric.connect(channel, peer);
     Sender sender = new Sender(selector, wire, channel);
-    return new Wire() {
+    return new ChannelWire() {
       @Override
       public void post(PooledBuffer buffer) {
         wire.post(buffer);

@@ -17,28 +17,29 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /** Tests the encoding of the messages between a process and a memory's host. */
-class WireTest {
+class HostMessagesTest {
   @Test
   void whatIsPutIsTaken() {
     Permission permission =
         new Permission(ProcessSet.of(1, 3), ProcessSet.none(), ProcessSet.of(2));
-    ByteBuffer buffer = ByteBuffer.allocate(Wire.BYTES_MAX);
-    Wire.putPermission(buffer, permission);
-    assertThat(Wire.takePermission(buffer.flip(), 3)).isEqualTo(permission);
+    ByteBuffer buffer = ByteBuffer.allocate(HostMessages.BYTES_MAX);
+    HostMessages.putPermission(buffer, permission);
+    assertThat(HostMessages.takePermission(buffer.flip(), 3)).isEqualTo(permission);
 
     Geometry geometry =
         new Geometry(
             7, 4, 72, false, 1L << 40, -5, 3, Geometry.READ, new Geometry.Fence(9, 2, 2, -6));
-    Wire.putGeometry(buffer.clear(), geometry);
-    assertThat(Wire.takeGeometry(buffer.flip())).isEqualTo(geometry);
+    HostMessages.putGeometry(buffer.clear(), geometry);
+    assertThat(HostMessages.takeGeometry(buffer.flip())).isEqualTo(geometry);
   }
 
   @Test
   void anEarlierHostDoesNotNumberRegistrations() {
-    ByteBuffer buffer = ByteBuffer.allocate(Wire.BYTES_MAX);
-    Wire.putGeometry(buffer, new Geometry(7, 4, 72, false, 1L << 40, -5, 3, Geometry.READ, null));
+    ByteBuffer buffer = ByteBuffer.allocate(HostMessages.BYTES_MAX);
+    HostMessages.putGeometry(
+        buffer, new Geometry(7, 4, 72, false, 1L << 40, -5, 3, Geometry.READ, null));
     buffer.flip().limit(buffer.limit() - Integer.BYTES);
-    assertThat(Wire.takeGeometry(buffer).registration()).isEqualTo(-5);
+    assertThat(HostMessages.takeGeometry(buffer).registration()).isEqualTo(-5);
   }
 
   @Test
@@ -49,29 +50,31 @@ class WireTest {
             new LegalChange.SoleWriterForOneself(3),
             new LegalChange.RevokeOnly(2))) {
       Region region = Region.of(7, "slots é", 4, 72, Permission.soleWriter(1, 3), policy);
-      Value descriptor = Wire.encode(region);
-      Region taken = Wire.takeRegion(descriptor.asBuffer(), 3);
-      assertThat(Wire.encode(taken)).isEqualTo(descriptor);
+      Value descriptor = HostMessages.encode(region);
+      Region taken = HostMessages.takeRegion(descriptor.asBuffer(), 3);
+      assertThat(HostMessages.encode(taken)).isEqualTo(descriptor);
       assertThat(taken.legalChange()).isEqualTo(policy);
       assertThat(taken.initial()).isEqualTo(region.initial());
       assertThat(taken.name()).isEqualTo(region.name());
       // For processes that the host does not have, it is none.
-      assertThatThrownBy(() -> Wire.takeRegion(descriptor.asBuffer(), 1))
+      assertThatThrownBy(() -> HostMessages.takeRegion(descriptor.asBuffer(), 1))
           .isInstanceOf(IllegalArgumentException.class);
       assertThatThrownBy(
-              () -> Wire.takeRegion(descriptor.slice(0, descriptor.length() - 1).asBuffer(), 3))
+              () ->
+                  HostMessages.takeRegion(
+                      descriptor.slice(0, descriptor.length() - 1).asBuffer(), 3))
           .isInstanceOfAny(BufferUnderflowException.class, IllegalArgumentException.class);
     }
     Region own =
         Region.of(1, "own", 1, 8, Permission.open(1), (requester, current, requested) -> true);
-    assertThatThrownBy(() -> Wire.encode(own)).isInstanceOf(IllegalArgumentException.class);
+    assertThatThrownBy(() -> HostMessages.encode(own)).isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
   void aPermissionOfStrangersIsRefused() {
-    ByteBuffer buffer = ByteBuffer.allocate(Wire.BYTES_MAX);
-    Wire.putPermission(buffer, Permission.open(4));
-    assertThatThrownBy(() -> Wire.takePermission(buffer.flip(), 3))
+    ByteBuffer buffer = ByteBuffer.allocate(HostMessages.BYTES_MAX);
+    HostMessages.putPermission(buffer, Permission.open(4));
+    assertThatThrownBy(() -> HostMessages.takePermission(buffer.flip(), 3))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
@@ -79,8 +82,8 @@ class WireTest {
   void aPermissionThatDoesNotFitIsAClearError() {
     assertThatThrownBy(
             () ->
-                Wire.putPermission(
-                    ByteBuffer.allocate(Wire.BYTES_MAX), Permission.soleWriter(2, 2_000)))
+                HostMessages.putPermission(
+                    ByteBuffer.allocate(HostMessages.BYTES_MAX), Permission.soleWriter(2, 2_000)))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("too many");
   }
@@ -90,19 +93,19 @@ class WireTest {
   void garbageIsRefused(@ForAll @Size(max = 64) byte[] garbage) {
     ByteBuffer in = ByteBuffer.wrap(garbage);
     try {
-      Permission taken = Wire.takePermission(in, 5);
+      Permission taken = HostMessages.takePermission(in, 5);
       assertThat(taken.readWrite().size()).isLessThanOrEqualTo(5);
     } catch (IllegalArgumentException refused) {
       assertThat(refused).isNotNull();
     }
     try {
-      Geometry taken = Wire.takeGeometry(ByteBuffer.wrap(garbage));
+      Geometry taken = HostMessages.takeGeometry(ByteBuffer.wrap(garbage));
       assertThat(taken.registers()).isNotNegative();
     } catch (BufferUnderflowException | IllegalArgumentException refused) {
       assertThat(refused).isNotNull();
     }
     try {
-      Region taken = Wire.takeRegion(ByteBuffer.wrap(garbage), 5);
+      Region taken = HostMessages.takeRegion(ByteBuffer.wrap(garbage), 5);
       assertThat(taken.registers()).isPositive();
     } catch (BufferUnderflowException | IllegalArgumentException refused) {
       assertThat(refused).isNotNull();

@@ -4,9 +4,9 @@ package org.remora.byzantine.pbft;
  * The rules that the safety of PBFT rests on, each with its reason. Tests disable each rule in
  * turn, and must then detect a safety violation.
  */
-class Rules {
+class PbftRules {
   /** No rule is broken. */
-  static final Rules KEPT = new Rules();
+  static final PbftRules KEPT = new PbftRules();
 
   /**
    * Whether a batch is executed only after a quorum has sent COMMIT. Otherwise the next view may

@@ -11,12 +11,12 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Statement;
+import org.remora.byzantine.hybster.HybsterViewChange.Content;
+import org.remora.byzantine.hybster.HybsterViewChange.Link;
+import org.remora.byzantine.hybster.HybsterViewChange.Prepared;
+import org.remora.byzantine.hybster.HybsterViewChange.Purpose;
 import org.remora.byzantine.hybster.TrustedCounter.Certified;
 import org.remora.byzantine.hybster.TrustedCounter.Position;
-import org.remora.byzantine.hybster.ViewChange.Content;
-import org.remora.byzantine.hybster.ViewChange.Link;
-import org.remora.byzantine.hybster.ViewChange.Prepared;
-import org.remora.byzantine.hybster.ViewChange.Purpose;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ReplicatedApplication;
 import org.remora.byzantine.replica.Packet;
@@ -58,7 +58,7 @@ import org.remora.memory.ValueWriter;
  * replica could prove those batches only by sending the VIEW_CHANGE messages of this view and of
  * all earlier views.
  */
-final class Agreement extends ViewProtocol {
+final class HybsterAgreement extends ViewProtocol {
   static final int CHANNEL = 4;
 
   private static final int PREPARE = 1;
@@ -94,7 +94,7 @@ final class Agreement extends ViewProtocol {
   private static final int ANSWERS_MAX = 64;
 
   private final TrustedCounter counter;
-  private final Rules rules;
+  private final HybsterRules rules;
 
   /** By index, after the stable checkpoint. */
   private final TreeMap<Long, Slot> slots = new TreeMap<>();
@@ -189,12 +189,12 @@ final class Agreement extends ViewProtocol {
     }
   }
 
-  Agreement(
+  HybsterAgreement(
       ByzantineLog log,
       ProcessContext process,
       StateMachine machine,
       TrustedCounter counter,
-      Rules rules) {
+      HybsterRules rules) {
     super(log, process, machine, quorum(log), CHANNEL);
     this.counter = counter;
     this.rules = rules;
@@ -535,7 +535,8 @@ final class Agreement extends ViewProtocol {
     // From here on the counter certifies nothing in lower views.
     chain.add(new Link(Purpose.LEAVE, digest, certify(new Position(to, 0), Purpose.LEAVE, digest)));
     Packet change =
-        new Packet(VIEW_CHANGE, to, self, new ViewChange(shown, List.copyOf(chain)).encode());
+        new Packet(
+            VIEW_CHANGE, to, self, new HybsterViewChange(shown, List.copyOf(chain)).encode());
     ownChange = change;
     joining = null;
     left(to);
@@ -578,7 +579,7 @@ final class Agreement extends ViewProtocol {
     if (encoded.length() > changeBytesMax(log)) {
       return null;
     }
-    ViewChange change = ViewChange.decode(encoded);
+    HybsterViewChange change = HybsterViewChange.decode(encoded);
     Content shown = change == null ? null : Content.decode(change.content());
     Value checkpoint = shown == null ? null : execution.proven(shown.proof());
     if (change == null || shown == null || checkpoint == null || process < 1) {
@@ -636,7 +637,7 @@ final class Agreement extends ViewProtocol {
   }
 
   /** Whether the sender's counter has certified nothing that the view change does not show. */
-  private boolean isWhole(int process, ViewChange change, Change result) {
+  private boolean isWhole(int process, HybsterViewChange change, Change result) {
     Position before = change.chain().get(0).certified().previous();
     if (before.view() != result.content.basis().view()
         || (before.step() - 1 > Math.max(result.stable, result.last()) && rules.mustShowAll())) {
@@ -703,7 +704,8 @@ final class Agreement extends ViewProtocol {
       Value digest = basis(view, current).digest();
       Certified certified = certify(position, Purpose.JOIN, digest);
       chain.add(new Link(Purpose.JOIN, digest, certified));
-      broadcast(new Packet(NEW_VIEW, view, 0, ViewChange.encodeAll(shown), certified.encode()));
+      broadcast(
+          new Packet(NEW_VIEW, view, 0, HybsterViewChange.encodeAll(shown), certified.encode()));
     }
   }
 
@@ -736,7 +738,7 @@ final class Agreement extends ViewProtocol {
     if (itsView < Math.max(1, view) || (itsView == view && (isActive || joining != null))) {
       return;
     }
-    SortedMap<Integer, Value> shown = ViewChange.decodeAll(packet.body(), log.processes());
+    SortedMap<Integer, Value> shown = HybsterViewChange.decodeAll(packet.body(), log.processes());
     List<Change> all = new ArrayList<>();
     if (shown != null) {
       shown.forEach(

@@ -28,7 +28,7 @@ import org.remora.memory.ValueWriter;
  *     view. In that case the chain also holds the certificates of the failed attempts. The last
  *     certificate is for this view change
  */
-record ViewChange(Value content, List<Link> chain) {
+record HybsterViewChange(Value content, List<Link> chain) {
   /** The purpose of a certificate. */
   enum Purpose {
     /** A batch at an index: its proposal by the leader, or the vote of another process. */
@@ -157,7 +157,7 @@ record ViewChange(Value content, List<Link> chain) {
   }
 
   /** Decodes a view change; null if the bytes encode none. Any input is safe. */
-  static @Nullable ViewChange decode(Value bytes) {
+  static @Nullable HybsterViewChange decode(Value bytes) {
     try {
       ValueReader reader = new ValueReader(bytes);
       Value content = reader.takeValue();
@@ -170,7 +170,7 @@ record ViewChange(Value content, List<Link> chain) {
         }
         chain.add(new Link(purpose, digest.toValue(), Certified.decode(reader.takeValue())));
       }
-      return content.isBottom() || chain.isEmpty() ? null : new ViewChange(content, chain);
+      return content.isBottom() || chain.isEmpty() ? null : new HybsterViewChange(content, chain);
     } catch (MalformedValueException garbage) {
       return null;
     }

@@ -5,9 +5,9 @@ package org.remora.byzantine;
  * rule is needed for termination ({@link #keepsServing}). A {@link Mutation} breaks exactly one
  * rule, and the checkers must detect the resulting violation.
  */
-class SafetyRules {
+class ByzantineRules {
   /** All rules kept. */
-  static final SafetyRules KEPT = new SafetyRules();
+  static final ByzantineRules KEPT = new ByzantineRules();
 
   /** The deviation from the algorithm, if the process is Byzantine. */
   Deviation deviation() {

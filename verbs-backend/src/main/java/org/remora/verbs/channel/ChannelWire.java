@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * frame is sent from a buffer and received into a buffer. The selector's lock is held during all
  * calls to this interface, and during its callbacks to the {@link ChannelCore}.
  */
-interface Wire {
+interface ChannelWire {
   /** Posts a buffer to receive into; {@link ChannelCore#arrived} returns it. */
   void post(PooledBuffer buffer);
 

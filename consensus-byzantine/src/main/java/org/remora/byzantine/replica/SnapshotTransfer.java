@@ -12,7 +12,7 @@ import org.remora.memory.Value;
  * class requests one chunk at a time from one process, and checks each chunk on arrival. After a
  * wrong chunk or a timeout, it asks the next process, and keeps the chunks that it has.
  */
-final class Transfer {
+final class SnapshotTransfer {
   private final Execution execution;
 
   /** The checkpoint whose snapshot is being fetched; null if there is none. */
@@ -29,7 +29,7 @@ final class Transfer {
 
   private Clock.@Nullable Timer timer;
 
-  Transfer(Execution execution) {
+  SnapshotTransfer(Execution execution) {
     this.execution = execution;
     asked = execution.process.self();
   }

@@ -22,7 +22,7 @@ import org.remora.memory.ValueWriter;
  * @param slots for each index after that checkpoint, the batch that the process prepared last, and
  *     the batches that it has accepted
  */
-record ViewChange(Value proof, SortedMap<Long, Known> slots) {
+record PbftViewChange(Value proof, SortedMap<Long, Known> slots) {
   /** In place of a digest: nothing was committed at this index. */
   private static final Value FREE = Value.EMPTY;
 
@@ -61,7 +61,7 @@ record ViewChange(Value proof, SortedMap<Long, Known> slots) {
   }
 
   /** Decodes a view change; null if the bytes encode none. Any input is safe. */
-  static @Nullable ViewChange decode(Value bytes) {
+  static @Nullable PbftViewChange decode(Value bytes) {
     try {
       ValueReader reader = new ValueReader(bytes);
       Value proof = reader.takeValue();
@@ -82,7 +82,7 @@ record ViewChange(Value proof, SortedMap<Long, Known> slots) {
         }
         slots.put(index, new Known(preparedView, prepared, accepted));
       }
-      return proof.isBottom() ? null : new ViewChange(proof, slots);
+      return proof.isBottom() ? null : new PbftViewChange(proof, slots);
     } catch (MalformedValueException garbage) {
       return null;
     }
@@ -143,9 +143,14 @@ record ViewChange(Value proof, SortedMap<Long, Known> slots) {
    * @return null if other view changes are needed, too
    */
   static @Nullable Beginning beginning(
-      List<ViewChange> changes, long stable, int quorum, int faults, Value none, Rules rules) {
+      List<PbftViewChange> changes,
+      long stable,
+      int quorum,
+      int faults,
+      Value none,
+      PbftRules rules) {
     long last = stable;
-    for (ViewChange change : changes) {
+    for (PbftViewChange change : changes) {
       last = change.slots.isEmpty() ? last : Math.max(last, change.slots.lastKey());
     }
     List<Value> digests = new ArrayList<>();
@@ -172,9 +177,9 @@ record ViewChange(Value proof, SortedMap<Long, Known> slots) {
 
   /** The batch to keep at an index; {@link #FREE}, or null if other view changes are needed. */
   private static @Nullable Value chosen(
-      List<ViewChange> changes, long index, int quorum, int faults, Rules rules) {
+      List<PbftViewChange> changes, long index, int quorum, int faults, PbftRules rules) {
     List<Known> all = new ArrayList<>();
-    for (ViewChange change : changes) {
+    for (PbftViewChange change : changes) {
       Known known = change.slots.get(index);
       all.add(known == null ? new Known(-1, Value.EMPTY, new LinkedHashMap<>()) : known);
     }

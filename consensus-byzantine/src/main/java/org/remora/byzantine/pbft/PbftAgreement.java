@@ -12,9 +12,9 @@ import org.remora.byzantine.Statement;
 import org.remora.byzantine.Statement.Kind;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ReplicatedApplication;
-import org.remora.byzantine.pbft.ViewChange.Beginning;
-import org.remora.byzantine.pbft.ViewChange.Known;
-import org.remora.byzantine.pbft.ViewChange.Signed;
+import org.remora.byzantine.pbft.PbftViewChange.Beginning;
+import org.remora.byzantine.pbft.PbftViewChange.Known;
+import org.remora.byzantine.pbft.PbftViewChange.Signed;
 import org.remora.byzantine.replica.Packet;
 import org.remora.byzantine.replica.ViewProtocol;
 import org.remora.crash.log.StateMachine;
@@ -43,10 +43,10 @@ import org.remora.memory.Value;
  *     the replica sends VIEW_CHANGE(v, prepared batches, accepted batches) to all
  *   the new leader sends NEW_VIEW(v, the VIEW_CHANGE messages of a quorum)
  *   from those messages, every replica computes the batches that v carries over from earlier views
- *     ({@link ViewChange#beginning}), and orders these batches again
+ *     ({@link PbftViewChange#beginning}), and orders these batches again
  * </pre>
  */
-final class Agreement extends ViewProtocol {
+final class PbftAgreement extends ViewProtocol {
   static final int CHANNEL = 3;
 
   static final int PRE_PREPARE = 1;
@@ -69,7 +69,7 @@ final class Agreement extends ViewProtocol {
 
   private static final Value NO_BATCH = Statement.digest(ReplicatedApplication.EMPTY_BATCH);
 
-  private final Rules rules;
+  private final PbftRules rules;
   private final Signatures signatures;
 
   /** By index, after the stable checkpoint. */
@@ -97,9 +97,9 @@ final class Agreement extends ViewProtocol {
   private final TreeMap<Long, Value> wanted = new TreeMap<>();
 
   /** A checked view change of a process. */
-  private record Change(long view, Signed signed, ViewChange content, Value checkpoint) {}
+  private record Change(long view, Signed signed, PbftViewChange content, Value checkpoint) {}
 
-  Agreement(ByzantineLog log, ProcessContext process, StateMachine machine, Rules rules) {
+  PbftAgreement(ByzantineLog log, ProcessContext process, StateMachine machine, PbftRules rules) {
     // More than (n + f) / 2 processes: two quorums share a correct one.
     super(log, process, machine, (log.processes() + log.faults()) / 2 + 1, CHANNEL);
     this.rules = rules;
@@ -350,7 +350,7 @@ final class Agreement extends ViewProtocol {
                 known.put(index, new Known(slot.preparedView, slot.prepared, slot.accepted));
               }
             });
-    Value content = new ViewChange(execution.proof(), known).encode();
+    Value content = new PbftViewChange(execution.proof(), known).encode();
     Value signature = signatures.sign(Kind.VIEW_CHANGE, 0, view, content);
     return new Packet(VIEW_CHANGE, view, 0, content, signature);
   }
@@ -360,7 +360,7 @@ final class Agreement extends ViewProtocol {
     if (signed.content().length() > changeBytesMax(log)) {
       return null;
     }
-    ViewChange content = ViewChange.decode(signed.content());
+    PbftViewChange content = PbftViewChange.decode(signed.content());
     Value checkpoint = content == null ? null : execution.proven(content.proof());
     if (content == null
         || checkpoint == null
@@ -413,7 +413,7 @@ final class Agreement extends ViewProtocol {
     announced = view;
     TreeMap<Integer, Signed> shown = new TreeMap<>();
     current.forEach((from, change) -> shown.put(from, change.signed));
-    Value body = ViewChange.encodeAll(shown);
+    Value body = PbftViewChange.encodeAll(shown);
     Value signature = signatures.sign(Kind.NEW_VIEW, 0, view, body);
     Packet begun = new Packet(NEW_VIEW, view, 0, body, signature);
     broadcast(begun);
@@ -421,7 +421,7 @@ final class Agreement extends ViewProtocol {
   }
 
   private @Nullable Beginning beginning(Iterable<Change> all) {
-    List<ViewChange> contents = new ArrayList<>();
+    List<PbftViewChange> contents = new ArrayList<>();
     long stable = 0;
     for (Change change : all) {
       contents.add(change.content);
@@ -429,7 +429,7 @@ final class Agreement extends ViewProtocol {
     }
     return contents.size() < quorum
         ? null
-        : ViewChange.beginning(contents, stable, quorum, log.faults(), NO_BATCH, rules);
+        : PbftViewChange.beginning(contents, stable, quorum, log.faults(), NO_BATCH, rules);
   }
 
   /** Whether this replica holds all batches with which a view begins. Asks for the others. */
@@ -462,7 +462,7 @@ final class Agreement extends ViewProtocol {
         leader(itsView), Kind.NEW_VIEW, 0, itsView, packet.body(), packet.signature())) {
       return;
     }
-    SortedMap<Integer, Signed> shown = ViewChange.decodeAll(packet.body(), log.processes());
+    SortedMap<Integer, Signed> shown = PbftViewChange.decodeAll(packet.body(), log.processes());
     List<Change> all = new ArrayList<>();
     if (shown != null) {
       shown.forEach(

@@ -15,7 +15,7 @@ import org.remora.memory.Value;
  * checks each chunk on arrival. After a wrong chunk or a timeout, it asks the next process, and
  * keeps the chunks that it has.
  */
-final class Transfer {
+final class StateTransfer {
   private static final int DOUBLINGS_MAX = 5;
 
   private final Core core;
@@ -36,7 +36,7 @@ final class Transfer {
 
   private Clock.@Nullable Timer timer;
 
-  Transfer(Core core) {
+  StateTransfer(Core core) {
     this.core = core;
     asked = core.self;
   }

@@ -49,7 +49,7 @@ import org.remora.memory.remote.RegionCodec;
  *
  * <p>The host checks every message. A malformed message ends the connection of its sender.
  */
-final class Wire {
+final class HostMessages {
   static final int BYTES_MAX = 4096;
   static final byte OPEN = 1;
   static final byte ASK = 2;
@@ -89,7 +89,7 @@ final class Wire {
     };
   }
 
-  private Wire() {}
+  private HostMessages() {}
 
   /** Reads the number of reads in OPENED, which an earlier release does not send. */
   static int takeReads(ByteBuffer in) {

@@ -4,9 +4,9 @@ package org.remora.byzantine.log;
  * The safety rules of the Byzantine log, each with its reason. To test the checkers, a {@link
  * BrokenRule} disables exactly one rule. The checkers must then detect a safety violation.
  */
-class Rules {
+class ByzantineLogRules {
   /** No rule is broken. */
-  static final Rules KEPT = new Rules();
+  static final ByzantineLogRules KEPT = new ByzantineLogRules();
 
   /**
    * How many of an epoch's actives must sign a certificate: all. Only then is one of the signers

@@ -11,7 +11,7 @@ import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 
 /** An operation on a memory, as an immutable value for the explorer (the model checker). */
-sealed interface Operation {
+sealed interface MemoryOperation {
   /** The id of its region. */
   int region();
 
@@ -50,7 +50,7 @@ sealed interface Operation {
   }
 
   /** A read of one register, or of a range of several. */
-  record Read(int region, int first, int count, boolean range) implements Operation {
+  record Read(int region, int first, int count, boolean range) implements MemoryOperation {
     @Override
     public String key() {
       return "r " + region + " " + first + " " + count + " " + range;
@@ -63,7 +63,7 @@ sealed interface Operation {
   }
 
   /** A write. */
-  record Write(int region, int register, Value value) implements Operation {
+  record Write(int region, int register, Value value) implements MemoryOperation {
     @Override
     public String key() {
       return "w " + region + " " + register + " " + HexFormat.of().formatHex(value.toBytes());
@@ -76,7 +76,7 @@ sealed interface Operation {
   }
 
   /** A compare-and-swap. */
-  record Swap(int region, int register, long expected, long desired) implements Operation {
+  record Swap(int region, int register, long expected, long desired) implements MemoryOperation {
     @Override
     public String key() {
       return "s " + region + " " + register + " " + expected + " " + desired;
@@ -92,7 +92,7 @@ sealed interface Operation {
   }
 
   /** The first contact of a new run with a memory; see {@link Runs}. It accesses no region. */
-  record Greeting() implements Operation {
+  record Greeting() implements MemoryOperation {
     @Override
     public int region() {
       return -1;
@@ -110,7 +110,7 @@ sealed interface Operation {
   }
 
   /** A change of permission. */
-  record Change(int region, Permission permission) implements Operation {
+  record Change(int region, Permission permission) implements MemoryOperation {
     @Override
     public String key() {
       return "c " + region + " " + permission;

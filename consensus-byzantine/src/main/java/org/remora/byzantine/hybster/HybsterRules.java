@@ -5,9 +5,9 @@ package org.remora.byzantine.hybster;
  * counters. Each rule comes with its reason. Besides these rules, safety needs a correct {@link
  * TrustedCounter}. Tests break the rules one by one, and must find a violation each time.
  */
-class Rules {
+class HybsterRules {
   /** No rule is broken. */
-  static final Rules KEPT = new Rules();
+  static final HybsterRules KEPT = new HybsterRules();
 
   /**
    * Whether a batch is executed only after a quorum has certified it. Otherwise the next view may
