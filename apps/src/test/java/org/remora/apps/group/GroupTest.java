@@ -237,8 +237,10 @@ class GroupTest {
         .isEqualTo(
             new Ran(
                 0,
-                "The log is not blocked by lost data, so there is no loss to accept.\n"
-                    + "Nothing was changed.\n",
+                """
+                The log is not blocked by lost data, so there is no loss to accept.
+                Nothing was changed.
+                """,
                 ""));
     end(running.remove(1));
     end(running.remove(0));
