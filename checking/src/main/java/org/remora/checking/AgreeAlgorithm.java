@@ -406,9 +406,10 @@ public sealed interface AgreeAlgorithm {
       return 2 * spokenFor > processes
           ? ""
           : String.format(
-              "%s needs a majority, but only %d of %d processes are alive and can reach all their"
-                  + " memories (%d if their graph neighbours, which also count, are included)",
-              NAME, speakers.length, processes, spokenFor);
+              "%s needs the working processes and their graph neighbours to be a majority, but"
+                  + " together they are only %d of %d processes. A process is working if it is"
+                  + " alive and can reach all its memories (working now: %d)",
+              NAME, spokenFor, processes, speakers.length);
     }
 
     private boolean reachesAll(int process, NavigableSet<Integer> crashedMemories) {

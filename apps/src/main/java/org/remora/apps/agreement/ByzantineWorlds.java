@@ -14,7 +14,11 @@ import org.remora.checking.LinksWorld;
 import org.remora.memory.Names;
 import org.remora.sim.explore.Explorer;
 
-/** Creates the {@link ExploredWorld} of an algorithm for Byzantine faults. */
+/**
+ * Sets up small systems that run the Byzantine fault-tolerant algorithms, so that {@code remora
+ * check --exhaustive} can try all their executions. Each system is an {@link ExploredWorld}: a few
+ * processes and memories that run one algorithm, or one part of it.
+ */
 final class ByzantineWorlds {
   private ByzantineWorlds() {}
 

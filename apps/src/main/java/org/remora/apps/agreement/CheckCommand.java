@@ -86,17 +86,18 @@ public final class CheckCommand implements Callable<Integer> {
             + " --crash-process P@0 crashes process P before it starts. The scenario depends on"
             + " the algorithm:",
         "  crash-only Paxos    Two processes propose competing values.",
-        "  hybrid-ben-or       Explores two rounds on the graph from --graph,",
-        "                      with every outcome of the coin flips.",
-        "                      With 3 or 4 live processes, explores one round.",
+        "  hybrid-ben-or       Explores the algorithm's first two rounds on the",
+        "                      graph from --graph, with every outcome of the",
+        "                      coin flips. If more than 2 processes are alive,",
+        "                      only the algorithm's first round is explored.",
         "  robust-backup       Explores only the broadcast step, not the whole",
         "                      algorithm. Process 1 is Byzantine.",
         "  preferential-paxos  Explores only the step that chooses among the",
         "                      inputs. Process 1 is Byzantine.",
         "  cheap-quorum        Explores all steps of the algorithm.",
         "                      --faulty-processes must be 0 or 1.",
-        "  log                 Two replicas act as leader at the same time.",
-        "                      Each leader appends one entry for a client."
+        "  log                 Explores the replicated log with two competing",
+        "                      leaders. Each appends one entry for a client."
       })
   private boolean exhaustive;
 

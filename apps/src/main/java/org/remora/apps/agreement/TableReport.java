@@ -43,7 +43,12 @@ record TableReport(
     List<String[]> cells = new ArrayList<>();
     cells.add(
         new String[] {
-          "algorithm", "faults", "processes", "memories", "delays", "if half were a majority"
+          "algorithm",
+          "faults",
+          "processes",
+          "memories",
+          "delays",
+          "unsafe variant with 50% quorums"
         });
     rows.forEach(row -> cells.add(cells(row)));
     lines(cells, i -> i == 0 ? List.of() : note(rows.get(i - 1)), text);

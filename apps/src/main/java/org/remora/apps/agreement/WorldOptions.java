@@ -29,8 +29,9 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 
 /**
- * The options that {@code agree} and {@code check} share: the algorithm, its processes and
- * memories, their proposals and their faults. Values are null if they are not given.
+ * Holds the command-line options common to the commands {@code remora agree} and {@code remora
+ * check}. The options describe the system to run: the algorithm, the processes and memories, the
+ * proposed values and the faults. The value of an option is null if the option is not given.
  */
 final class WorldOptions {
   private static final int COUNT_MAX = 1_000;
@@ -75,17 +76,19 @@ final class WorldOptions {
         "  aligned-paxos           n+m >= 2f+1, where f counts crashed processes",
         "                          and crashed memories together",
         "  hybrid-ben-or           (live processes + their neighbours) > n/2;",
-        "                          crashed neighbours in the graph count too;",
+        "                          this sum includes each crashed process that",
+        "                          has a live neighbour in the graph;",
         "                          no memory may crash",
         "The following algorithms tolerate f Byzantine processes and g crashed memories, if n >="
             + " 2f+1 and m >= 2g+1:",
         "  robust-backup           Paxos in which a receiver validates a message",
-        "                          by re-running the sender's steps",
+        "                          by re-running the sender's steps.",
         "  preferential-paxos      like robust-backup, but inputs have priorities:",
-        "                          the decision is one of the top f+1 inputs",
-        "  cheap-quorum            decides in one round trip, or aborts",
+        "                          the decision is one of the f+1 inputs with",
+        "                          the highest priorities.",
+        "  cheap-quorum            decides in one round trip, or aborts.",
         "  fast-and-robust         decides in one round trip, or falls back to",
-        "                          preferential-paxos"
+        "                          preferential-paxos."
       })
   private @Nullable String algorithm;
 
@@ -140,8 +143,9 @@ final class WorldOptions {
       names = "--coin",
       paramLabel = "KIND",
       description =
-          "For hybrid-ben-or: shared, one coin for all processes (the default), or local, one coin"
-              + " per process, which is slow with many processes.",
+          "For hybrid-ben-or: the kind of random coin. With 'shared' (the default), all processes"
+              + " use one coin. With 'local', each process flips its own coin, which is slow with"
+              + " many processes.",
       converter = CoinConverter.class)
   private @Nullable Coin coin;
 

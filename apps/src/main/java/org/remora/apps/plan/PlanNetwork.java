@@ -20,7 +20,11 @@ import org.remora.topology.PlanRequest;
 import org.remora.topology.QueuePairs;
 import picocli.CommandLine.Option;
 
-/** The options of {@code remora plan --network}, with its report and its output files. */
+/**
+ * Implements {@code remora plan --network}, which plans which hosts of a physical network share
+ * memory. This class holds the options, reads the cabling file and has {@link NetworkPlan} make the
+ * plan. It then adds the results for the network to the report, and writes the requested files.
+ */
 final class PlanNetwork implements PlanText.Extra {
   private static final int MEMORY_PORT = 7101;
   private static final int REPLICA_PORT = 7201;
@@ -121,19 +125,20 @@ final class PlanNetwork implements PlanText.Extra {
     if (made.plan().degree() < allowed) {
       PlanText.line(
           out,
-          "           the plan uses only %d of the %d allowed links per host, because with all of"
-              + " them one device failure could stop consensus. When a host is lost, its memory is"
-              + " lost too, and every host that uses that memory is blocked",
+          "           the plan uses only %d of the %d allowed links per host. A host that fails or"
+              + " is cut off blocks every host that is linked to its memory. With %d links per"
+              + " host, the failure of a single host or switch could therefore block enough hosts"
+              + " to stop consensus",
           made.plan().degree(),
+          allowed,
           allowed);
     }
     Network.Capacity capacity = made.network().capacity();
     if (capacity != null) {
       PlanText.line(
           out,
-          "capacity   the highest oversubscription is %.1f to 1, at switch %s; if %s fails, some"
-              + " switch"
-              + " keeps only %.0f%% of its uplink capacity",
+          "capacity   of the uplinks: the highest oversubscription is %.1f to 1, at switch %s; if"
+              + " %s fails, some switch keeps only %.0f%% of its uplink capacity",
           capacity.oversubscription(),
           capacity.at(),
           capacity.worst(),
@@ -141,7 +146,8 @@ final class PlanNetwork implements PlanText.Extra {
     }
     PlanText.line(
         out,
-        "ports      links at the busiest port: %d; queue pairs needed there: %d%s",
+        "ports      each carry at most %d of the plan's links; queue pairs needed at the busiest"
+            + " port: %d%s",
         made.connections().busiestPort(),
         made.connections().busiestPort() * ports.perLink(),
         ports.budget() > 0 ? " of the allowed " + ports.budget() : "");

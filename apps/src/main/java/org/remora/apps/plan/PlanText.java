@@ -89,7 +89,10 @@ final class PlanText {
         s.lambda());
     ZoneReport zones = plan.zoneReport();
     if (zones != null) {
-      line(out, "zones      links between nodes of the same zone: %d", zones.innerEdges());
+      line(
+          out,
+          "zones      are groups of nodes, such as racks; links with both ends in one zone: %d",
+          zones.innerEdges());
       line(
           out,
           "           the most neighbours that a node has in a single other zone: %d; with"
@@ -98,8 +101,8 @@ final class PlanText {
           zones.neighboursInOneZoneIdeal());
       line(
           out,
-          "           consensus survives the loss of all processes in any %s%s",
-          count(zones.lossesSurvived(), "zone"),
+          "           consensus survives if up to %d of the zones lose all their processes%s",
+          zones.lossesSurvived(),
           zones.lossesFatal() > 0
               ? ", but losing " + count(zones.lossesFatal(), "zone") + " can stop consensus"
               : "");
@@ -133,13 +136,13 @@ final class PlanText {
     }
     line(
         out,
-        "in the worst known case, %s can stop consensus: %s and all %s neighbours, even crashed"
-            + " ones, are then only %d of %d nodes, which is not a majority",
+        "in the worst known case, %s can stop consensus. The surviving nodes and their neighbours"
+            + " (crashed or not) must together be a majority, but are then only %d of %d nodes"
+            + " (survivors: %d)",
         crashes(plan.tolerance().refuted()),
-        "the " + count(survivors.size(), "surviving node"),
-        survivors.size() == 1 ? "its" : "their",
         reached(plan, stuck),
-        n);
+        n,
+        survivors.size());
     line(out, "           stuck:   %s", some(survivors));
     line(out, "           crashed: %s", some(names(plan, stuck, false)));
   }
@@ -151,13 +154,14 @@ final class PlanText {
     }
     line(
         out,
-        "to survive any %s, add %s%s; the method '%s' proves that this is enough; %s",
-        crashes(reinforcement.tolerance()),
-        links.size() == 1 ? "the link " : links.size() + " links: ",
+        "to raise the proved crash tolerance to %d, link these nodes: %s (new links: %d); the"
+            + " method '%s' proves that this is enough; %s",
+        reinforcement.tolerance(),
         String.join(", ", links),
+        links.size(),
         reinforcement.certifiedBy().text(),
         reinforcement.fewest()
-            ? "fewer new links cannot raise the crash tolerance"
+            ? "this is the smallest number of new links that raises the crash tolerance"
             : "fewer new links might give the same crash tolerance");
   }
 

@@ -70,9 +70,9 @@ class AgreeOverGraphTest {
     assertThat(ran.code()).isEqualTo(1);
     assertThat(ran.out())
         .contains(
-            "decision   none: hybrid-ben-or needs a majority, but only 1 of 5 processes are alive"
-                + " and can reach all their memories (2 if their graph neighbours, which also"
-                + " count, are included)\n");
+            "decision   none: hybrid-ben-or needs the working processes and their graph neighbours"
+                + " to be a majority, but together they are only 2 of 5 processes. A process is"
+                + " working if it is alive and can reach all its memories (working now: 1)\n");
   }
 
   @Test
@@ -82,8 +82,8 @@ class AgreeOverGraphTest {
     assertThat(ran.code()).isEqualTo(1);
     assertThat(ran.out())
         .contains(
-            "only 0 of 5 processes are alive and can reach all their memories (0 if their graph"
-                + " neighbours, which also count, are included)\n");
+            "together they are only 0 of 5 processes. A process is working if it is alive and can"
+                + " reach all its memories (working now: 0)\n");
   }
 
   @Test

@@ -78,11 +78,11 @@ class PlanCommandTest {
                 file("a.svg")))
         .isZero();
     assertThat(out)
-        .contains("links between nodes of the same zone: 0", "the most links at one node: 6")
+        .contains("links with both ends in one zone: 0", "the most links at one node: 6")
         .containsPattern("with their memories: survives the loss of any \\d of 8 zones");
     assertThat(Files.readString(folder.resolve("a.svg"))).startsWith("<svg");
     assertThat(remora("plan", "--graph", file("a.dot"))).isZero();
-    assertThat(out).contains("links between nodes of the same zone: 0");
+    assertThat(out).contains("links with both ends in one zone: 0");
   }
 
   @Test
@@ -120,12 +120,12 @@ class PlanCommandTest {
     assertThat(remora("plan", "--graph", file("a.csv"), "--picture", file("a.svg"))).isZero();
     assertThat(out)
         .contains(
-            "4 crashes can stop consensus: the 1 surviving node and all its neighbours, even"
-                + " crashed ones, are then"
-                + " only 2 of 5 nodes")
+            "4 crashes can stop consensus. The surviving nodes and their neighbours (crashed or"
+                + " not) must together be a majority, but are then only 2 of 5 nodes"
+                + " (survivors: 1)")
         .contains(
-            "to survive any 4 crashes, add the link a - e; the method 'exact' proves that this is"
-                + " enough")
+            "to raise the proved crash tolerance to 4, link these nodes: a - e (new links: 1); the"
+                + " method 'exact' proves that this is enough")
         .contains("note: 2 nodes have fewer than 2 links\n");
     assertThat(Files.readString(folder.resolve("a.svg"))).contains("add these links");
     assertThat(remora("plan", "--graph", file("a.csv"), "--json")).isZero();
