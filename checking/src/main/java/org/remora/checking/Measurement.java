@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.sim.explore.Report;
 
 /**
- * The measured fault tolerance and costs of one consensus algorithm.
+ * The measured fault tolerance and costs of one consensus algorithm. Fault tolerance is measured by
+ * simulating runs with more and more faults, until a run violates safety or does not terminate.
  *
  * @param claim the claimed values that the measured values are compared with
  * @param processes how many of n processes may fail. The failures are Byzantine if the claim is
@@ -17,13 +18,13 @@ import org.remora.sim.explore.Report;
  * @param memories how many of m memories may crash; null if the algorithm uses none
  * @param agents how many processes and memories may crash in any combination; null if the algorithm
  *     has no common bound for processes and memories
- * @param byzantine how many Byzantine processes an algorithm survives although it is designed for
- *     crashes only; null if the algorithm is designed for Byzantine faults, because {@link
- *     #processes()} then holds this limit
- * @param both the evidence that the algorithm survives failures of processes and of memories
- *     together. Each run combines the largest tolerated number of faulty processes with the largest
- *     tolerated number of crashed memories. Null if such a run violated safety or did not
- *     terminate, or if the algorithm has no separate bounds for processes and memories
+ * @param byzantine the result of testing a crash-only algorithm beyond its claim: whether it
+ *     survives one Byzantine process that lies about the decision. Null for a Byzantine algorithm,
+ *     whose limit is in {@link #processes()}
+ * @param both the result of runs in which processes and memories fail together. In these runs, the
+ *     number of faulty processes and the number of crashed memories are both at their measured
+ *     limits. Null if such a run violated safety or did not terminate, or if the algorithm has no
+ *     separate bounds for processes and memories
  * @param forced a counterexample that shows why the algorithm needs a majority. To tolerate more
  *     faults, the algorithm would have to reduce its quorums from a majority to exactly half. The
  *     counterexample is a run with such quorums in which processes disagree. Null if no such run

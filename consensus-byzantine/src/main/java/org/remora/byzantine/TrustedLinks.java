@@ -114,7 +114,9 @@ final class TrustedLinks {
   void local(Value what) {
     if (!own().local(what)) {
       throw new IllegalArgumentException(
-          "the consensus protocol rejects this input from its own process: " + what);
+          "internal error: this process passed an invalid or repeated event, such as a second"
+              + " proposal, to its consensus protocol: "
+              + what);
     }
     tell(new Event.Local(what));
   }

@@ -36,9 +36,12 @@ import org.remora.memory.Region;
  * every agent that knew the process before the restart has restarted too or does not answer in
  * time. A memory knows the process only if the process has written to it. After an undetected
  * restart, two values may be decided. In Paxos this needs a majority of the processes to be
- * restarted or silent; in Aligned Paxos one silent process can be enough. The process cannot simply
- * refuse to vote. It cannot tell such a restart from a first start while a minority is down, and in
- * that case its vote is needed.
+ * restarted or silent; in Aligned Paxos one silent process can be enough.
+ *
+ * <p>The process cannot avoid this risk by refusing to vote whenever some agents are silent. It may
+ * really be starting for the first time, and the silent agents may have crashed. To the process,
+ * the two situations look the same. But after a real first start, the live agents may need its vote
+ * to form a majority.
  *
  * <p>A memory that restarts without its contents counts as crashed for good. A process that is
  * started afterwards cannot detect the loss, and must not join a consensus instance that used the

@@ -48,7 +48,7 @@ public record Hybster(ByzantineLog log) {
     ViewProtocol.checkNewView(
         HybsterAgreement.quorum(log),
         HybsterAgreement.changeBytesMax(log),
-        "a smaller entryBytes or entriesMax");
+        "Reduce entryBytes or entriesMax");
   }
 
   /**

@@ -17,16 +17,27 @@ import org.remora.memory.ValueWriter;
  * The message of a process that leaves a view (a period with one leader). It lists every batch that
  * the process may have helped to commit.
  *
- * <p>The process's {@link TrustedCounter} issues a certificate for each proposal, vote and view
- * change of the process. Each certificate names the counter's previous value, so the certificates
- * form a chain in which any gap is visible. An unbroken chain proves that no batch is left out.
+ * <p>A Byzantine process cannot leave out such a batch, because of its {@link TrustedCounter}. The
+ * counter issues a certificate for each proposal, vote and view change of the process. Each
+ * certificate names the counter's new value and its previous value. For a proposal or vote, the new
+ * value encodes the view and the index of the batch.
  *
- * @param content the encoded {@link Content}: those batches, and the stable checkpoint of the
+ * <p>For example, a process votes for batches 1 to 7 in view 3, and then asks for view 4. The
+ * certificate for this view change names "view 3, batch 7" as the previous value. So the receiver
+ * rejects the message unless it covers all batches up to 7, by listing them or by a checkpoint. The
+ * certificates of the votes themselves need not be sent.
+ *
+ * <p>If view 4 fails to begin, the process asks for view 5. The new certificate names only a value
+ * of view 4, which says nothing about batches. So the process also sends its certificates for view
+ * 4. Together they form a chain that leads back to "view 3, batch 7", and in which any gap is
+ * visible.
+ *
+ * @param content the encoded {@link Content}: the batches, and the stable checkpoint of the
  *     process. It stays the same until the process joins a later view
- * @param chain all certificates that the counter has issued since the process left the last view
- *     that it had joined successfully. A view change can fail, and the process then tries the next
- *     view. In that case the chain also holds the certificates of the failed attempts. The last
- *     certificate is for this view change
+ * @param chain the certificates, oldest first. The first is for the view change with which the
+ *     process left its last working view (view 3 in the example). All certificates that the counter
+ *     has issued since then follow. The last is for this view change. On a first attempt, that is
+ *     the only one
  */
 record HybsterViewChange(Value content, List<Link> chain) {
   /** The purpose of a certificate. */

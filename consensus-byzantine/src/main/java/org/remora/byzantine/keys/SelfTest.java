@@ -71,7 +71,7 @@ final class SelfTest {
         return "its signature differs from the test vector in RFC 8032";
       }
       if (!candidate.verify(PUBLIC_KEY, MESSAGE, SIGNATURE)) {
-        return "it refuses a valid signature from RFC 8032";
+        return "the provider rejects a valid test signature from RFC 8032";
       }
       byte[] changed = SIGNATURE.clone();
       changed[40] ^= 1;

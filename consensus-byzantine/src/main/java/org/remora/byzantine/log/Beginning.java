@@ -10,9 +10,21 @@ import org.remora.byzantine.log.History.Node;
 import org.remora.memory.ProcessSet;
 
 /**
- * Computes the prefix of the log that a new leader must start from. When a process enters that
- * leader's epoch (its period as leader), the process sends a report, an {@link Input}. The prefix
- * is computed from these reports. All processes compute the same prefix from the same reports.
+ * Computes the prefix of the log that a new leader must start from. The leader's period in office
+ * is called an epoch.
+ *
+ * <p>When a process enters the epoch, it sends the leader a report of how far the log got in
+ * earlier epochs (class {@link Input}). The report holds the highest certificate that the process
+ * has found. A certificate consists of f + 1 signatures over a prefix of the log, all from one
+ * epoch. Certificates are ranked by epoch, then by the length of the prefix. The report also names
+ * the last of any further entries that only the leader of the certificate's epoch is known to have
+ * signed.
+ *
+ * <p>The new leader takes f + 1 reports and picks the highest certificate in them. It extends that
+ * certificate's prefix by the longest reported sequence of further entries from the same epoch,
+ * because the old leader may have decided those entries alone. The new leader then sends the
+ * reports to the other processes that sign in its epoch. They repeat the computation to check it:
+ * the same reports always give the same prefix.
  */
 final class Beginning {
   private Beginning() {}

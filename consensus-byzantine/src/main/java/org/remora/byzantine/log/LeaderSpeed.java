@@ -9,11 +9,12 @@ import org.remora.memory.Outcome;
  * always safe.
  *
  * <p>While requests wait, a follower samples the age of the oldest one, {@value #SAMPLES} times per
- * timeout. A sample is late if that age exceeds the <em>allowed delay</em>. A counter tracks how
- * far the late samples outnumber the others: it goes up by one for each late sample, and down by
- * one for any other sample, but not below zero. The follower votes when the counter reaches the
- * threshold {@value #LEAD_TO_VOTE}. So a single pause of the leader is not enough, and the leader
- * gains nothing by ordering some requests quickly.
+ * timeout. A sample is late if that age exceeds the <em>allowed delay</em>. Only the oldest request
+ * counts, so a leader cannot hide the delay of one request by ordering others quickly.
+ *
+ * <p>A counter goes up by one for each late sample, and down by one for any other sample, but not
+ * below zero. The follower votes when the counter reaches {@value #LEAD_TO_VOTE}. That takes
+ * several timeouts, so a single short pause of the leader does not cause a vote.
  *
  * <p>Three rules protect correct leaders:
  *

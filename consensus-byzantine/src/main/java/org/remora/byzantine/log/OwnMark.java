@@ -16,8 +16,10 @@ import org.remora.memory.Value;
  * highest certificate, and the proof of its newest stable checkpoint.
  *
  * <p>A certificate has f + 1 signatures over a prefix of the log, all from one epoch (a period with
- * one leader). A prefix is decided once a majority of the memories hold certificates that cover it,
- * that is, for this prefix or a longer one. These certificates must all be from the same epoch.
+ * one leader). A certificate from a later epoch is higher. Within an epoch, the one for the longer
+ * prefix is higher. A prefix is decided once a majority of the memories hold certificates that
+ * cover it, that is, for this prefix or a longer one. These certificates must all be from the same
+ * epoch.
  *
  * <p>A checkpoint identifies the state after one log entry. It is stable once enough processes have
  * signed it, and their signatures are its proof (see {@link Checkpoints}). Each stable checkpoint
@@ -26,10 +28,11 @@ import org.remora.memory.Value;
  * the memories.
  *
  * <p>A process never replaces the checkpoint in its mark by an older one, even after a restart. The
- * reason is that the next epoch depends on the marks. At its start, the processes read the marks,
- * take the newest checkpoint that they know, and discard all entries beyond its limit. If the
- * leader had overwritten its checkpoint with an older one, they might compute too low a limit and
- * discard decided entries.
+ * reason is the way in which a new epoch begins. The processes read the marks and take the newest
+ * checkpoint that they know. They then discard all entries that lie beyond that checkpoint's limit
+ * and have no certificate. A leader can decide entries before they have a certificate. So if the
+ * previous leader had overwritten its checkpoint with an older one, the processes might compute too
+ * low a limit and discard decided entries.
  *
  * <p>At each memory at most one write is in flight, across all epochs. The mark has two registers,
  * which are written in turn: if a write leaves one register partly written, the other register

@@ -25,10 +25,14 @@ import org.remora.memory.Value;
  *
  * <p>Each other process and each client has a quota of {@link ByzantineLog#waitingBytes} bytes for
  * the pending requests that arrive from it. Once the quota is full, further requests from that
- * source are refused. A forwarded request is charged to the quota of the forwarding process. So a
- * Byzantine sender cannot fill its quota at the leader in order to have the forwarded request
- * refused. This process limits its own outstanding requests to half a quota, and sends more as
- * earlier ones are applied.
+ * source are refused. This process limits its own outstanding requests to half a quota, and sends
+ * more as earlier ones are applied.
+ *
+ * <p>A forwarded request is charged to the quota of the forwarding process, not to that of the
+ * original sender. Otherwise a Byzantine sender could make a correct leader look faulty. It would
+ * fill its own quota at the leader, and then give one more request to a follower. The follower
+ * would forward that request, and the leader would refuse it. The follower would then wait in vain
+ * and suspect the leader.
  */
 final class Requests {
   private static final int SPREADS_APART_MAX = 16;

@@ -13,12 +13,18 @@ import org.remora.memory.Value;
  * them. The signatures are verified only when the certificate is made. For each log index, only the
  * first signature from each process counts.
  *
- * <p>To bound memory use, signatures are kept only for indexes near the last <em>settled</em> entry
- * ({@link Epoch#settled}). An entry is settled if it is decided, has a certificate, or was carried
- * over from earlier epochs. With R as the capacity of the leader's ring buffer, the range is from R
- * entries before the last settled entry to 3·R entries after it. Older signatures are not needed,
- * because a correct leader is at most R entries ahead of the other signers. A process that lags by
- * more than 3·R entries catches up faster by reading certificates from the memories.
+ * <p>The leader writes log entries to a ring buffer of R entries in the memories. It may decide an
+ * entry before the entry has a certificate, but it may overwrite the entry only once a certificate
+ * covers it. So signatures can still be needed for an entry that is already decided.
+ *
+ * <p>To bound memory use, signatures are kept only for a window of indexes. Let S be the highest
+ * index that this process knows to be decided, covered by a certificate, or carried over from
+ * earlier epochs ({@link Epoch#settled}). The window runs from S − R to S + 3·R.
+ *
+ * <p>Signatures before the window are not needed: a correct leader writes entry S only after a
+ * certificate covers entry S − R, whose place in the ring it takes. Signatures after the window
+ * arrive only if this process lags far behind, or if their sender is Byzantine. A process that lags
+ * so far catches up faster by reading certificates from the memories.
  */
 final class Shares {
   private final Core core;

@@ -49,7 +49,7 @@ public record Pbft(ByzantineLog log) {
               + log.processes());
     }
     ViewProtocol.checkNewView(
-        log.processes(), PbftAgreement.changeBytesMax(log), "a smaller entriesMax");
+        log.processes(), PbftAgreement.changeBytesMax(log), "Reduce entriesMax");
   }
 
   /**

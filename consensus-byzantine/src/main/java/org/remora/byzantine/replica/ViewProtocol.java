@@ -86,7 +86,7 @@ public abstract class ViewProtocol implements Execution.Protocol {
               + MESSAGE_BYTES_MAX
               + " bytes, because it contains the VIEW_CHANGE messages of "
               + changes
-              + " replicas. Choose "
+              + " replicas. "
               + remedy);
     }
   }

@@ -108,6 +108,6 @@ class LargeBatchesTest {
         .hasMessageContaining("entriesMax");
     assertThatThrownBy(() -> new Hybster(log.withEntryBytes(Integer.MAX_VALUE)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("a smaller entryBytes");
+        .hasMessageContaining("Reduce entryBytes");
   }
 }

@@ -178,6 +178,6 @@ class PbftTest {
     ByzantineLog log = Pbft.of(0, ByzantineLog.PROCESSES_MAX, 1).log();
     assertThatThrownBy(() -> new Pbft(log.withCheckpoints(2_048, 8_192)))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageContaining("Choose a smaller entriesMax");
+        .hasMessageContaining("Reduce entriesMax");
   }
 }
