@@ -39,23 +39,26 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The detector can adapt to the load. It then keeps a timeout for each monitored process ({@link
  * #patience}). The score of that process no longer falls point by point. It drops to 0 once the
- * counter has stood still for the timeout, and the process is then suspected. A time in which a
- * counter stands still is called a <em>pause</em>. Long pauses raise the timeout. After an interval
- * without long pauses, the timeout falls again. That interval is called the <em>calm time</em>, and
- * setting it ({@link Settings#calm}) turns the adaptation on. The rules are:
+ * counter has stood still for the timeout, and the process is then suspected.
+ *
+ * <p>A time in which a counter stands still is called a <em>pause</em>. Long pauses raise the
+ * timeout. The <em>calm time</em> is a setting ({@link Settings#calm}): it says how long a process
+ * must run without a long pause before its timeout falls again. The detector adapts only if a calm
+ * time is set. The rules are:
  *
  * <ul>
- *   <li>The shortest timeout, in periods, is the highest score minus the lower threshold. The
- *       longest timeout is {@value #PATIENCE_MAX} times the shortest.
+ *   <li>The shortest timeout, in periods, is the maximum score minus the lower threshold: by
+ *       default 15 − 2 = 13 periods. The longest timeout is {@value #PATIENCE_MAX} times the
+ *       shortest.
  *   <li>The timeout for a process starts as the longest one, also after a restart of that process:
  *       a JVM often pauses before its JIT compiler has warmed up.
  *   <li>When a live process has paused, its timeout grows to twice the length of the pause, but at
  *       most to twice its previous value. If this process's own timer fires late, that counts as a
  *       pause of all others too, because they often run on the same computer.
- *   <li>Each time a calm time passes in which the timeout has not grown, the timeout halves. But it
- *       does not fall below twice the longest pause in that time.
- *   <li>Each monitored process has its own calm time, which starts at the configured value. It
- *       doubles with each false suspicion of that process, at most {@value #MISTAKES_MAX} times.
+ *   <li>When the timeout has stayed the same for the calm time, it halves. But it does not fall
+ *       below twice the longest pause in that time.
+ *   <li>Each false suspicion of a process doubles the calm time for that process only, at most
+ *       {@value #MISTAKES_MAX} times.
  * </ul>
  *
  * <p>So there are few false suspicions on a busy machine, and on an idle machine a silent process

@@ -27,14 +27,14 @@ import org.slf4j.LoggerFactory;
  *   p sends Hello(a random number) to the other processes, and reads its slot at every memory
  *   each process answers whether it has already received a Hello with another number from p
  *   if a process has, or if one of p's slots is not empty, p ran before and never votes
- *   otherwise p starts to vote when both conditions hold:
- *     quorum − 1 other agents have answered
- *     the other processes and enough memories have answered, or WAIT_NANOS has passed
+ *   otherwise p waits in two steps, and then starts to vote:
+ *     1. without a time limit, until quorum − 1 other agents have answered
+ *     2. until all other processes have answered and at most quorum − 2 memories are silent,
+ *        but only until WAIT_NANOS has passed since the check began
  * </pre>
  *
- * <p>In the last condition, enough memories have answered if at most quorum − 2 are still silent.
- * Also, p does not wait for a process that had already been unreachable for {@link #WAIT_NANOS}
- * when the check began.
+ * <p>In step 2, p does not wait for a process that had already been unreachable for {@link
+ * #WAIT_NANOS} when the check began.
  *
  * <p>Safety. An agent <i>knows</i> a run if it is a process that has received the run's Hello, or a
  * memory in which the run has written its slot. The claim: if a vote of an earlier run mattered,
@@ -49,7 +49,10 @@ import org.slf4j.LoggerFactory;
  *       each of them knows the run.
  * </ul>
  *
- * <p>So one answer from an agent that knows the earlier run is enough to detect the restart.
+ * <p>So one answer from an agent that knows the earlier run is enough to detect the restart. Step 2
+ * waits for such an answer. In the first case, the proposer could be any other process, so p waits
+ * for all of them. In the second case, quorum − 1 agents know the run. If at most quorum − 2 agents
+ * are silent, at least one of those that know the run has answered.
  *
  * <p>In Paxos, a minority of failures cannot defeat the check. Suppose that an earlier run voted.
  * Then the check can miss that run only if a majority of the processes has restarted or is silent.

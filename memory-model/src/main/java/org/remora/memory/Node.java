@@ -3,10 +3,10 @@ package org.remora.memory;
 import java.util.Optional;
 
 /**
- * One running process of a group, over any transport. An algorithm runs on a node through the
- * methods of {@link ProcessContext}, and defines its memory regions through the methods of {@link
- * Machine}. Other implementations of {@code Machine} can contain several processes; a node contains
- * exactly one. Thread-safe.
+ * One running process of a group, over any transport. A node is both a {@link ProcessContext} and a
+ * {@link Machine}. An algorithm uses the {@code ProcessContext} methods to send messages and access
+ * memories, and the {@code Machine} methods to define the memory regions that it needs. In general
+ * a {@code Machine} can run several processes in this JVM; a node runs exactly one. Thread-safe.
  */
 public interface Node extends ProcessContext, Machine, AutoCloseable {
   /**

@@ -4,8 +4,10 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * A {@link Machine} whose processes all run in this JVM, in real time. The caller can crash its
- * processes and memories, and read their costs. Thread-safe.
+ * A group of processes that all run in this JVM, in real time, together with the memories that they
+ * use. The caller installs algorithms on it through the methods of {@link Machine}. The caller can
+ * also crash processes and memories, and read how many memory operations, messages and signatures
+ * each process has used ({@link Costs}). Thread-safe.
  */
 public interface RunningMachine extends Machine, AutoCloseable {
   /** Crashes process {@code number}: it takes no further step. */

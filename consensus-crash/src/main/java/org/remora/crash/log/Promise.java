@@ -9,11 +9,16 @@ import org.remora.memory.ValueWriter;
  * A leader's Paxos promise. Each memory reserves a slot for the promise of each process. The leader
  * writes its promise to a memory before it writes log entries there.
  *
+ * <p>The promise also tells the next leader how far to read. The entries at a memory can have gaps,
+ * because a leader has up to {@link LogSettings#window} writes in flight, and they may complete in
+ * any order. From the index {@code from} on, every gap is shorter than that window. So when the
+ * next leader finds a whole window of missing entries in a row there, it knows that this leader
+ * wrote nothing beyond them ({@link Stream}).
+ *
  * @param proposal the proposal number of the leader's term
  * @param from the index from which the leader writes to this memory; all entries before it are
- *     decided. Between this index and the leader's highest entry at this memory, the memory never
- *     lacks more than {@link LogSettings#window} consecutive entries. If the leader skips entries
- *     at a slow memory, it first writes a new promise with a higher index
+ *     decided. If the leader skips entries at a slow memory, it first writes a new promise with a
+ *     higher index
  */
 record Promise(long proposal, long from) {
   static final int BYTES = 2 * Long.BYTES;

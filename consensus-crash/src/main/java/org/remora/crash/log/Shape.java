@@ -8,6 +8,14 @@ import org.remora.memory.ValueWriter;
  * The layout of the log's region. The region is the area of each memory that holds the log. A
  * special log entry can change the layout, which moves the log to a new region ({@link Resizing}).
  *
+ * <p>A process without saved state looks for the log in the first region. But after a move, that
+ * region may become empty: the memories may restart one after the other and lose their contents,
+ * and new entries go only to the new region. The process would then conclude that there is no log,
+ * and begin a second one. To prevent this, a leader writes a marker to the first region of a memory
+ * before it writes entries to that memory. The marker says that all entries up to the index {@code
+ * firstEnd} are decided. A leader that was added to the group later cannot write the marker; {@link
+ * Resizing#left} covers that case.
+ *
  * @param generation the number of the region: 0 for the log's first region. Each change moves the
  *     log to a region with a higher number; numbers may be skipped
  * @param ring the size of the ring buffer: it keeps at least this many recent entries
@@ -15,8 +23,7 @@ import org.remora.memory.ValueWriter;
  * @param entryBytes the maximum size of an entry
  * @param processes the number of slots for Paxos promises, one per process
  * @param firstEnd the index of the last entry in the log's first region; 0 while the log still uses
- *     that region. A process without saved state looks for the log in the first region. So leaders
- *     record this index there, to show that the log exists
+ *     that region
  */
 record Shape(int generation, int ring, int window, int entryBytes, int processes, long firstEnd) {
   static final int BYTES = 5 * Integer.BYTES + Long.BYTES;

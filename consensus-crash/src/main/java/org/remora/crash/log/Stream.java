@@ -30,29 +30,31 @@ import org.remora.memory.Value;
  * <p>At most W entries (the window) are in flight: a leader submits entry i only when the memory
  * has acknowledged all entries from the start index to i − W. The ring has at least 2W positions.
  *
- * <p>To overwrite entry i, a leader must submit entry i + S. By the rule above, the memory must
- * first have acknowledged entry i + S − W, unless the start index is above i + S − W. We write D
- * for S − W. For example, with S = 8 and W = 2, D is 6. Entry 9 overwrites entry 1, and is
- * submitted only after entry 1 + D = 7 was acknowledged.
- *
  * <p>Let c be the last entry that a new leader knows to be decided. The new leader needs the
- * entries from c + 1 on. If the memory has advanced beyond entry c + D, some of them may be
- * overwritten. The new leader is then <em>behind</em>, and must give up. A new leader with the
- * proposal number b takes over as follows:
+ * entries from c + 1 on. An earlier leader overwrites entry c + 1 when it writes entry c + 1 + S.
+ * By the rule above, the memory must first have acknowledged entry k = c + 1 + S − W, unless the
+ * start index is above k. So entry k is a warning sign: if the memory has reached it, entries that
+ * the new leader needs may be overwritten. The new leader is then <em>behind</em>, and must give
+ * up.
+ *
+ * <p>The example throughout this comment has S = 8, W = 2 and c = 0, so k is 7. Entry 9 overwrites
+ * entry 1, and is submitted only after entry 7 was acknowledged.
+ *
+ * <p>A new leader takes over as follows:
  *
  * <pre>
  * 1. wait until all operations of this process's earlier term have ended at this memory
  * 2. change the permission, so that this process is the sole writer
  * 3. read, in any order:
  *    a. the promises of all processes
- *         give up if one has the proposal number b or above
- *         give up as behind if one has a start index above c + 1 + D
- *    b. the positions of the indices c + D to c + S
- *         give up as behind if one holds an index above c + D
+ *         give up if one has the new leader's proposal number or a higher one
+ *         give up as behind if one has a start index above k
+ *    b. the W + 1 positions of the entries k − 1 to k + W − 1 (in the example: 6, 7 and 8)
+ *         give up as behind if one holds entry k or a later entry
  *    c. the ring from index c + 1 on, until W entries in a row are missing
  *         ignore missing entries below the highest start index found in step 3a
- *         give up if an entry has the proposal number b or above
- * 4. write its own promise (b, c + 1);  give up if the memory refuses the write
+ *         give up if an entry has the new leader's proposal number or a higher one
+ * 4. write its own promise, with the start index c + 1; give up if the memory refuses the write
  * </pre>
  *
  * <p>The promise is written last, for two reasons. First, its acknowledgement shows that nobody
@@ -68,30 +70,33 @@ import org.remora.memory.Value;
  * stop before that highest entry.
  *
  * <p><b>Claim 2:</b> if an earlier leader has overwritten an entry after c, the new leader sees
- * that it is behind. If the earlier leader's start index is above c + 1 + D, step 3a shows this.
- * Otherwise the memory acknowledged entry c + 1 + D before the overwriting began. Call that index
- * k. We show that step 3b, which reads the W + 1 positions of k − 1 to c + S, finds an index of at
- * least k. In the example, with c = 0, k is 7, and step 3b reads the positions of the entries 6, 7
- * and 8.
+ * that it is behind. If the earlier leader's start index is above k, step 3a shows this. Otherwise
+ * the memory acknowledged entry k before the overwriting began. It remains to show that step 3b
+ * finds entry k or a later entry.
  *
- * <p>A position is <em>torn</em> if an interrupted write has left it half-written. At most W
- * positions in a row are torn, starting at the lowest unacknowledged index. There are three cases:
+ * <p>The difficulty is that an interrupted write can leave a position half-written, or
+ * <em>torn</em>, so that it holds no readable entry. At most W positions in a row are torn,
+ * starting at the lowest unacknowledged index. There are three cases:
  *
  * <ul>
- *   <li>The position of k is not torn. Then it holds entry k or a later entry.
- *   <li>The position of k is torn, but one of the next positions up to that of c + S is not. Entry
- *       k itself was acknowledged, so the interrupted write was that of entry k + S or a later
- *       entry. Before that write began, the memory had acknowledged all entries from k to k + D.
- *       These include entry c + S, because D is at least W. The position that is not torn therefore
- *       holds an index above k.
- *   <li>All W positions of k to c + S are torn. Then the position before them, that of k − 1, holds
- *       the entry that was acknowledged last. As in the second case, the first interrupted write
- *       was that of entry k + S or a later entry. So the entry acknowledged last has at least the
- *       index k + S − 1.
+ *   <li>The position of entry k is not torn. Then it holds entry k or a later entry. In the
+ *       example, it holds entry 7, or 15, or 23, and so on.
+ *   <li>The position of entry k is torn, but one of the next W − 1 positions is not. Entry k itself
+ *       was acknowledged, so the interrupted write was that of entry k + S or a later entry. Before
+ *       that write began, the memory had acknowledged all entries from k to k + S − W. These
+ *       include the W − 1 entries after k, because S is at least 2W. So the position that is not
+ *       torn holds an entry later than k. In the example, the write of entry 15 has torn the
+ *       position of entry 7. Entries 7 to 13 were acknowledged before that, so step 3b finds entry
+ *       8 or a later one.
+ *   <li>The position of entry k and the next W − 1 positions are all torn. Then the position before
+ *       them, that of entry k − 1, holds the entry that was acknowledged last. As in the second
+ *       case, the first interrupted write was that of entry k + S or a later entry. So the entry
+ *       acknowledged last is entry k + S − 1 or a later one. In the example, the writes of entries
+ *       15 and 16 have torn the positions of entries 7 and 8. Step 3b finds entry 14 at the
+ *       position of entry 6.
  * </ul>
  *
- * <p>In each case step 3b reads an index of at least k, which is above c + D. So the new leader
- * sees that it is behind.
+ * <p>In each case step 3b finds entry k or a later entry. So the new leader sees that it is behind.
  *
  * <p>An operation with outcome UNKNOWN is submitted again. That is safe because the first
  * submission cannot take effect any more, and this process has nothing else in flight for the same

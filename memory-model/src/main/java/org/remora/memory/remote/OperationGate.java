@@ -7,8 +7,9 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * The checks that a backend makes before it submits a memory operation of one process. Each method
- * {@code admits...} takes these steps, in this order:
+ * The checks that a backend makes before it submits a memory operation of one process. There is one
+ * method for each kind of operation, such as {@link #admitsRead} and {@link #admitsWrite}. Each of
+ * these methods takes the following steps, in this order:
  *
  * <ol>
  *   <li>If the process has an event loop, it throws unless the caller runs on that loop and has

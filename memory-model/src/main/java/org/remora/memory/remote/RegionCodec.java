@@ -32,8 +32,9 @@ import org.remora.memory.ValueWriter;
  *   policy       kind (1) | number of processes (4) | number of faults (4)
  * </pre>
  *
- * <p>The word flag says whether each register is an 8-byte word. The number of faults is present
- * only in a {@link LegalChange.Fenced} policy.
+ * <p>The word flag says whether each register is an 8-byte word. The policy says which changes to
+ * the region's permission are allowed ({@link LegalChange}). Only one kind of policy, {@link
+ * LegalChange.Fenced}, has the field "number of faults": how many processes may be Byzantine.
  *
  * <p>LISTS has a short form for the set of all processes 1 to n, if n is in 1024..{@value
  * #PROCESSES_MAX}: the single number -n. A list of 1024 or more processes does not fit in a

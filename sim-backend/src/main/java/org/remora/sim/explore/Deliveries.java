@@ -12,10 +12,16 @@ import org.jspecify.annotations.Nullable;
  * answers and messages can arrive. The other holds the possible results of a read that waits for
  * the answers of a majority of the memories.
  *
- * <p>The key is an {@code int} array that describes what is in flight. It has two numbers for each
- * pending request of the process, and for each answer or message on its way to the process. The
- * first number identifies that item. For a request, the second number identifies the answers that
- * the addressed memory could give now. For an answer or a message, the second number is a constant.
+ * <p>Each cache is a map. Its key lists the items in flight that the cached result depends on, as
+ * an {@code int} array with one pair of numbers per item:
+ *
+ * <ul>
+ *   <li>A request that a memory has not executed yet is the pair (id of the request, id of the set
+ *       of answers that the memory could give now). The second number is needed because the answers
+ *       depend on the memory's current content.
+ *   <li>An answer or a message on its way to the process is the pair (its id, a constant). Its
+ *       content is already fixed, so the constant only fills the pair.
+ * </ul>
  *
  * <p>Thread-safe. Look-ups take no lock.
  */
