@@ -8,8 +8,10 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * The algorithm under test. One object serves all processes of a run, so it must not hold the state
- * of a single process. It may record facts for the requirements to check.
+ * The algorithm under test. One object serves all processes of a simulated run, so it must not hold
+ * the state of a single process. It may, however, record what the processes do. The test's
+ * assertions ({@link Requirement}) can then get this object from {@link Run#program} and check
+ * those records.
  */
 public interface Program {
   /** The regions to define at every memory, for the given numbers of processes and memories. */

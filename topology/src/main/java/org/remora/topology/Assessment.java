@@ -133,8 +133,8 @@ public record Assessment(
         || !split.separates(graph)
         || tolerance.certified() >= tolerance.refuted()) {
       throw new IllegalStateException(
-          "internal error: a counterexample from the search is invalid for this graph,"
-              + " or needs no more crashes than the graph is proved to tolerate");
+          "internal error: the search found a counterexample that is invalid for this graph,"
+              + " or that contradicts the graph's proved crash tolerance");
     }
     return new Assessment(tolerance, certificates, witness, split, spectrum);
   }

@@ -62,12 +62,11 @@ public sealed interface Construction {
       }
       if (!choices.isEmpty() && choices.size() != permutations + matchings) {
         throw new BadGraphException(
-            "the list 'choices' in the plan's 'construction' has "
+            "the length of the plan's list 'construction.choices' is "
                 + choices.size()
-                + (choices.size() == 1 ? " entry" : " entries")
-                + ", but must be empty or have "
+                + ", but must be 0 or "
                 + (permutations + matchings)
-                + ", the sum of the fields 'permutations' and 'matchings'");
+                + " ('permutations' + 'matchings')");
       }
     }
 

@@ -232,7 +232,6 @@ final class Layers {
       }
     }
     throw new IllegalStateException(
-        "internal error: the number of nodes is odd, but a random matching"
-            + " leaves no node without a partner");
+        "internal error: a random matching paired all nodes, although their number is odd");
   }
 }

@@ -4,17 +4,17 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The result of a search for device failures that stop consensus. The search stops at two
- * simultaneous failures, so a network may survive more than is reported. The devices are the
- * switches, hosts and racks of the network.
+ * The result of a search for device failures that stop consensus. The devices are the switches,
+ * hosts and racks of the network. The search tries each single failure, and then each pair of
+ * failures. It never tries three at once, so a network that survives all pairs may survive more.
  *
  * @param devices the number of devices
  * @param survived how many devices may fail, no matter which; at most 2, and proved by trying every
  *     combination
- * @param isExact true if the search found {@code survived + 1} failures that stop consensus, or if
- *     it tried all single failures and all pairs and none stopped consensus. If false, the search
- *     ran out of its work budget: it tried only some combinations of {@code survived + 1} failures,
- *     and none of them stopped consensus
+ * @param isExact whether the search finished within its work budget. If true, it either found
+ *     {@code survived + 1} failures that stop consensus, or showed that no single failure and no
+ *     pair does. If false, it tried only some combinations of {@code survived + 1} failures, and
+ *     none of them stopped consensus
  * @param tried how many combinations the search tried in its last stage: single failures in the
  *     first stage, pairs of failures in the second
  * @param fatal the names of devices whose combined loss stops consensus, empty if none are known

@@ -67,9 +67,10 @@ public final class PlanVerifier {
     check(
         "on this graph, no consensus algorithm can tolerate " + tolerance.impossible() + " crashes",
         split.separates(graph) && split.crashes(n) == tolerance.impossible(),
-        "to show that so many crashes can stop every algorithm, the plan gives two groups of "
+        "the plan names two groups of "
             + count(split.size(), "node", "nodes")
-            + " each, with no memory accessible to both");
+            + " each that can access no common memory; if all other nodes crash,"
+            + " the two groups may decide different values");
     int universal = UniversalBound.tolerance(n, graph.maxDegree());
     check(
         "no graph of this degree tolerates more than " + tolerance.universal() + " crashes",
@@ -199,11 +200,11 @@ public final class PlanVerifier {
             + count(claimed.innerEdges(), "link has", "links have")
             + " both ends in the same zone",
         found.equals(claimed),
-        "recomputed: survives the loss of any "
+        "recomputed: consensus survives the loss of any "
             + count(found.lossesSurvived(), "zone", "zones")
             + "; "
-            + count(found.innerEdges(), "link lies", "links lie")
-            + " inside a zone");
+            + count(found.innerEdges(), "link has", "links have")
+            + " both ends in the same zone");
   }
 
   private static String count(int number, String singular, String plural) {

@@ -155,9 +155,10 @@ public final class VerbsNode implements Node {
     public Settings hostsAfter(int processes) {
       if (processes < 1) {
         throw new IllegalArgumentException(
-            "the argument of hostsAfter() must be positive, not "
+            "hostsAfter(n) gives the memory hosts the member numbers after n, so n must be"
+                + " positive, not "
                 + processes
-                + "; pass the number of processes that the memory hosts were first configured for");
+                + "; pass the number of processes that the hosts were started with");
       }
       hostsAfter = processes;
       return this;

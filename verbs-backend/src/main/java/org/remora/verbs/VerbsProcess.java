@@ -48,13 +48,17 @@ import org.slf4j.LoggerFactory;
  * A process that accesses remote memories through an RDMA card. It connects to all of them, and
  * reconnects whenever a connection breaks.
  *
- * <p>Each start of a process is a {@link Run}, with an epoch number that orders it after the
- * earlier runs. The process presents this number to each memory's host when it connects. A host
- * admits the run unless it has already admitted a run of this process that is ordered after it. In
- * that case the host reports that run's number, and a process that is still starting up raises its
- * own number above it. The number is final once a majority of the hosts have admitted the run, or
- * after a time limit. Only then does the process send operations and messages. If a host later
- * admits a newer run of the same process, this run stops.
+ * <p>Each start of a process begins a new {@link Run}. The hosts that serve the memories must tell
+ * the newest run from older ones, so each run chooses an epoch number, at first from the wall
+ * clock. The run presents its epoch to each host when it connects. If the host has already admitted
+ * a run of this process with a higher epoch, the host refuses the connection and reports that
+ * epoch. A random number breaks ties between equal epochs.
+ *
+ * <p>A new run may be refused, for example because the clock was set back. If the run is still
+ * starting up, it then chooses an epoch above the reported one and connects again. The epoch is
+ * final once a majority of the hosts have admitted the run, or after a time limit. Only then does
+ * the process send operations and messages. If a host later admits a newer run of the same process,
+ * this run stops.
  */
 final class VerbsProcess implements ProcessContext {
   private static final Logger LOG = LoggerFactory.getLogger(VerbsProcess.class);

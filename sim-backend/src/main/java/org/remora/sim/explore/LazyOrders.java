@@ -45,9 +45,11 @@ import java.util.List;
  * effects at different registers, unless one of them changes a permission.
  *
  * <p>After these moves, an effect that was postponed all the way to the arrival of its answer
- * counts as part of that arrival. So one step can contain the effects of several writes. Now
- * consider the execution up to and including its first significant event. That prefix has one of
- * two forms:
+ * counts as part of that arrival. A step can contain several arrivals, each with its effect. For
+ * example, a step in which three writes are acknowledged can also execute those three writes.
+ *
+ * <p>Now consider the reordered execution up to and including its first significant event. That
+ * prefix has one of two forms:
  *
  * <ul>
  *   <li>The significant event is an effect. Only effects of reads precede it. These reads are at
@@ -60,16 +62,21 @@ import java.util.List;
  *       happened. Such a prefix is called a <em>delivery</em>. See {@link Delivery}.
  * </ul>
  *
- * <p>Each step of the search is one such prefix: an early effect or a delivery. In a delivery all
- * effects of reads come before the other effects, and any two of those other effects commute. An
- * execution with another order of effects is found too, as an early effect followed by a delivery.
+ * <p>Each step of the search is one such prefix: an early effect or a delivery. The search builds
+ * only those deliveries in which the effects of reads come first, and any two of the remaining
+ * effects commute. This restriction loses nothing. The search finds any other order of effects in
+ * separate steps, as an early effect followed by a delivery.
  *
  * <p>The same argument applies to the rest of the execution after this step. So, by induction, the
  * search finds every decision of every execution.
  *
- * <p>The search also reaches every memory state that matters. A memory state matters if it leads to
- * a decision, or to an answer whose arrival is not silent. It also matters if a request to that
- * memory would have had a different result in the previous state.
+ * <p>The search also reaches every state of a memory that meets one of these conditions:
+ *
+ * <ul>
+ *   <li>The state leads to a decision, or to an answer whose arrival is not silent.
+ *   <li>The change that produced the state alters the result of a pending request to that memory.
+ *       For example, a write changes a register while a read of that register is pending.
+ * </ul>
  *
  * <p><b>Further savings.</b> In a <em>majority read</em>, a process sends a read to several
  * memories and waits until a majority of the memories has answered. If {@link

@@ -20,20 +20,22 @@ import org.remora.memory.Value;
  * spent read delays nothing else.
  *
  * <p>Claim: the explorer misses no outcome if every spent read completes at once. For the proof,
- * take an execution in which a spent read A completes later, or never. Let B be the read that waits
- * for A. Change the execution so that A completes at once. The outcome stays the same:
+ * take an execution in which a spent read A completes later, or never. Change the execution so that
+ * A completes at once. This affects only the read that waits for A, if there is one. Call that read
+ * B. It is now submitted sooner. There are two cases:
  *
- * <ul>
- *   <li>B is the only operation that A delayed. B is now submitted sooner, but can still take
- *       effect at the same time as in the original execution.
- *   <li>In the original execution, a newer read C may have replaced B while B was waiting, so that
- *       B was never submitted. In the changed execution B is already in flight when C starts, so C
- *       waits for B instead of A. B is spent too, because the process started C only when it no
- *       longer needed B. Let B complete at the time at which A originally completed. Then C is
- *       submitted at the same time as before.
- *   <li>In everything else the process continues as before. So do the other processes, because a
- *       read changes nothing.
- * </ul>
+ * <ol>
+ *   <li><b>The original execution submitted B too.</b> A read may stay in flight for any length of
+ *       time. So let B take effect and complete at the same times as in the original execution.
+ *   <li><b>The original execution never submitted B.</b> If B just waited for ever, let it now stay
+ *       in flight for ever. Otherwise a newer read C replaced B, and then C waited for A. In the
+ *       changed execution B is already in flight when C starts, so C waits for B. The process
+ *       started C only when it no longer needed B, so B is spent and can take the role of A. Let B
+ *       complete when A originally did. Then C is submitted at the same time as before.
+ * </ol>
+ *
+ * <p>In both cases the process otherwise continues as before. So do the other processes, because a
+ * read changes nothing. The outcome is therefore the same.
  *
  * <p>After this change, B may be a spent read that completes late. If so, apply the same argument
  * to B, and so on, until every spent read completes at once.

@@ -41,12 +41,14 @@ import org.remora.memory.Value;
  *       The next event is neither the arrival of its answer nor an effect at its memory, so the two
  *       commute. Move the effect later until an event of one of these two kinds follows it. If
  *       there is no such event, no process learns of the effect. Then drop it: the execution
- *       reaches the same decisions without it. Neither change separates a later effect from the
- *       event that must directly follow it. So only earlier effects can still break the rule, and
- *       repeating this procedure ends. The search also still reaches every content that a memory
- *       can have. Moving an effect does not change the sequence of its memory's contents. Dropping
- *       an effect can remove a content from this one execution. But the search reaches that content
- *       in another execution, in which the answer to the effect arrives.
+ *       reaches the same decisions without it. Neither moving nor dropping the effect makes a
+ *       later effect break the rule, because each later effect keeps the event that directly
+ *       follows it. So only earlier effects can still break the rule, and repeating this procedure
+ *       ends.
+ *       <p>This rule also loses no content that a memory can have. Moving an effect does not change
+ *       the sequence of its memory's contents. Dropping an effect can remove a content from this
+ *       one execution. But the search reaches that content in another execution, in which the
+ *       answer to the effect arrives.
  *   <li><b>An effect is not separated from its answer by an effect that commutes with it.</b> This
  *       rule applies only if exactly two requests, A and B, are pending at a memory, and they
  *       commute given its present content ({@link MemoryAutomaton#commute} tests this). The search
@@ -54,15 +56,16 @@ import org.remora.memory.Value;
  *       effects, and then move the effect of A later as in rule 2.
  * </ol>
  *
- * <p>A state in which all live processes have made their last decision has no successors.
+ * <p>A process may decide up to {@link Explorer#decisionsMax} times, by default once. A state in
+ * which all live processes have decided that often has no successors.
  *
  * <p><b>Crashes.</b> Take an execution with crashes and remove the crashes. A crashed process then
  * sends all requests and messages of its last step, and takes no further step. The requests and
  * answers of a crashed memory stay in flight for ever. All other processes receive the same inputs
  * as before, and every decision is still made. Such an execution exists in a world without crash
- * events, because in that world any request, answer or message may be delayed for ever. So that
- * world contains every decision that is possible with crashes of any number of processes and
- * memories at any point. The same holds for the contents of memories.
+ * events, because in that world any request, answer or message may be delayed for ever. A world
+ * without crash events therefore contains every decision that is possible with crashes of any
+ * number of processes and memories at any point. The same holds for the contents of memories.
  *
  * <p>Crash events exist for users who do not want to rely on this argument. With them a process may
  * crash within any step, between any two requests or messages that it sends. A crash between two

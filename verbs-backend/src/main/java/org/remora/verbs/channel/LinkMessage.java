@@ -12,9 +12,10 @@ import org.remora.memory.remote.Authentication;
 
 /**
  * The wire messages on a connection between two processes ({@link ChannelLinks}). Each end first
- * names itself with HELLO, then authenticates itself with PROOF, and then sends DATA and ACK. If a
- * process has restarted and its old instance still connects, the old instance gets REPLACED in
- * place of PROOF.
+ * names itself with HELLO, then authenticates itself with PROOF, and then sends DATA and ACK. An
+ * old instance of a restarted process may still try to connect. If the other end has already
+ * admitted the newer instance, it refuses the old one: it sends the message REPLACED instead of
+ * PROOF.
  */
 sealed interface LinkMessage {
   /** The length of a nonce. */
