@@ -137,7 +137,7 @@ final class PlanNetwork implements PlanText.Extra {
     if (capacity != null) {
       PlanText.line(
           out,
-          "capacity   of the uplinks: the highest oversubscription is %.1f to 1, at switch %s; if"
+          "capacity   the highest oversubscription is %.1f to 1, at switch %s; if"
               + " %s fails, some switch keeps only %.0f%% of its uplink capacity",
           capacity.oversubscription(),
           capacity.at(),
@@ -146,8 +146,8 @@ final class PlanNetwork implements PlanText.Extra {
     }
     PlanText.line(
         out,
-        "ports      each carry at most %d of the plan's links; queue pairs needed at the busiest"
-            + " port: %d%s",
+        "ports      the busiest port carries %d of the plan's links; queue pairs needed there:"
+            + " %d%s",
         made.connections().busiestPort(),
         made.connections().busiestPort() * ports.perLink(),
         ports.budget() > 0 ? " of the allowed " + ports.budget() : "");

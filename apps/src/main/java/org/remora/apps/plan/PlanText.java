@@ -89,10 +89,7 @@ final class PlanText {
         s.lambda());
     ZoneReport zones = plan.zoneReport();
     if (zones != null) {
-      line(
-          out,
-          "zones      are groups of nodes, such as racks; links with both ends in one zone: %d",
-          zones.innerEdges());
+      line(out, "zones      links with both ends in one zone: %d", zones.innerEdges());
       line(
           out,
           "           the most neighbours that a node has in a single other zone: %d; with"

@@ -45,7 +45,7 @@ class ByzantineStoreTest {
     client(0, "put colour red");
     assertThat(client(0, "get colour")).isEqualTo("red\n");
     client(0, "cas colour red blue");
-    assertThat(client(1, "cas colour red green")).contains("the value is blue");
+    assertThat(client(1, "cas colour red green")).contains("its value is blue");
     client(1, "get size");
 
     // The leader is killed, and somebody with its certificate answers clients in its place.

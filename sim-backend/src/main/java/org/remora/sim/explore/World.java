@@ -41,10 +41,9 @@ import org.remora.memory.Value;
  *       The next event is neither the arrival of its answer nor an effect at its memory, so the two
  *       commute. Move the effect later until an event of one of these two kinds follows it. If
  *       there is no such event, no process learns of the effect. Then drop it: the execution
- *       reaches the same decisions without it. Neither moving nor dropping the effect makes a
- *       later effect break the rule, because each later effect keeps the event that directly
- *       follows it. So only earlier effects can still break the rule, and repeating this procedure
- *       ends.
+ *       reaches the same decisions without it. Neither moving nor dropping the effect makes a later
+ *       effect break the rule, because each later effect keeps the event that directly follows it.
+ *       So only earlier effects can still break the rule, and repeating this procedure ends.
  *       <p>This rule also loses no content that a memory can have. Moving an effect does not change
  *       the sequence of its memory's contents. Dropping an effect can remove a content from this
  *       one execution. But the search reaches that content in another execution, in which the

@@ -147,8 +147,10 @@ class OperatorFaultsTest {
       cluster.clientOf(2, PATIENCE).set("shape", "round");
       assertThat(cluster.runClient(0, "accept-loss"))
           .isEqualTo(
-              "The log is not blocked by lost data, so there is no loss to accept.\n"
-                  + "Nothing was changed.\n");
+              """
+              The log is not blocked by lost data, so there is no loss to accept.
+              Nothing was changed.
+              """);
 
       StoreCluster.kill(cluster.replica(2));
       StoreCluster.kill(cluster.memory(1));
