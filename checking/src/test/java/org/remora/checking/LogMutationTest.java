@@ -31,18 +31,41 @@ class LogMutationTest {
     throw new AssertionError("no violation in " + SCHEDULES_MAX + " schedules");
   }
 
-  /** A rule's first seed only saves time: earlier seeds find nothing. */
+  /** Asserts that one of these seeds of {@code remora check} finds the broken rule. */
+  private static void assertCaught(LogMutation mutation, long first, long limit) {
+    LogHunt broken = LOG.breaking(mutation);
+    Optional<Plan> failing =
+        LongStream.rangeClosed(first, limit)
+            .mapToObj(broken::plan)
+            .filter(plan -> !broken.violation(plan).isEmpty())
+            .findFirst();
+    assertThat(failing).as("a violation in seeds %d to %d", first, limit).isPresent();
+    assertThat(LOG.violation(failing.get())).as("%s", failing.get()).isEmpty();
+  }
+
+  /**
+   * A seed up to the limit of docs/VERIFICATION.md must fail. Starting at a later seed than 1 only
+   * saves time.
+   */
   @ParameterizedTest
   @CsvSource({
-    "DECIDE_ON_MINORITY, TAKEOVER, 1",
-    "READ_BEFORE_PERMISSION, GROWN, 1",
-    "IGNORE_HIGHER_PROPOSAL, RIVALS, 1000",
-    "ADOPT_FIRST, RIVALS, 1",
-    "REUSE_UNDECIDED, FAULTS, 1",
-    "READ_BEFORE_ADOPTED, RIVALS, 1",
-    "APPLY_AGAIN, FAULTS, 1",
-    "FORGET_SESSIONS, GROWN, 1",
-    "CONFUSE_INCARNATIONS, TAKEOVER, 1",
+    "DECIDE_ON_MINORITY, 1, 20",
+    "READ_BEFORE_PERMISSION, 1, 20",
+    "IGNORE_HIGHER_PROPOSAL, 2300, 2400",
+    "ADOPT_FIRST, 1, 80",
+    "REUSE_UNDECIDED, 350, 360",
+    "READ_BEFORE_ADOPTED, 1, 250",
+    "APPLY_AGAIN, 1, 10",
+    "FORGET_SESSIONS, 1, 10",
+    "CONFUSE_INCARNATIONS, 1, 40",
+  })
+  void isCaughtByTheSeedsOfCheck(LogMutation mutation, long first, long limit) {
+    assertCaught(mutation, first, limit);
+  }
+
+  /** Each of these rules needs one kind of plan. A rule's first seed only saves time. */
+  @ParameterizedTest
+  @CsvSource({
     "KEEP_OLD_MEMBERS, RESIZED, 1",
     "RETRY_FAILED, REFUSING, 1",
     "END_WITH_APPLY, REFUSING, 1",
@@ -68,15 +91,9 @@ class LogMutationTest {
     "FORGET_STRAGGLERS, 5400",
   })
   void isCaughtWithinALimit(LogMutation mutation, int seedsMax) {
-    LogHunt broken = LOG.breaking(mutation);
-    Optional<Plan> first =
-        LongStream.rangeClosed(1, seedsMax)
-            .mapToObj(broken::plan)
-            .filter(plan -> !broken.violation(plan).isEmpty())
-            .findFirst();
-    assertThat(first).isPresent();
-    assertThat(LOG.violation(first.get())).as("%s", first.get()).isEmpty();
+    assertCaught(mutation, 1, seedsMax);
 
+    LogHunt broken = LOG.breaking(mutation);
     int plans = 400;
     long found =
         LongStream.rangeClosed(1, plans)

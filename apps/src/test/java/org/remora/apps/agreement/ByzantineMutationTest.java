@@ -12,23 +12,25 @@ import org.junit.jupiter.params.provider.CsvSource;
  * the lower bound: no consensus over static permissions is 2-deciding [ABGMZ19, section 6].
  */
 class ByzantineMutationTest {
-  private static final int SCHEDULES_MAX = 20_000;
-
-  /** A first seed, and a limit on events, only save time. */
+  /**
+   * A seed up to the limit of docs/VERIFICATION.md must fail. Starting at a later seed than 1, and
+   * the option {@code --events}, only save time.
+   */
   @ParameterizedTest
   @CsvSource({
-    "fast-and-robust --processes 3 --faulty-processes 0 --mutation panic-without-revoking, 80",
+    "fast-and-robust --processes 3 --faulty-processes 0 --mutation panic-without-revoking, 80, 110",
     "fast-and-robust --processes 3 --memories 1 --faulty-processes 0"
-        + " --mutation read-before-revoking, 800",
-    "fast-and-robust --processes 3 --byzantine 3:false-unanimity --mutation believe-priority, 1",
+        + " --mutation read-before-revoking, 800, 840",
+    "fast-and-robust --processes 3 --byzantine 3:false-unanimity"
+        + " --mutation believe-priority, 1, 50",
     "fast-and-robust --processes 3 --byzantine 3:silent --events 100000"
-        + " --mutation stop-serving, 4",
-    "robust-backup --processes 3 --byzantine 1:lie-in-history --mutation history-unchecked, 1",
-    "robust-backup --processes 2 --memories 1 --mutation too-few-processes, 1",
-    "fast-and-robust --processes 3 --faulty-processes 0 --ignore-permissions, 1",
+        + " --mutation stop-serving, 4, 10",
+    "robust-backup --processes 3 --byzantine 1:lie-in-history --mutation history-unchecked, 1, 10",
+    "robust-backup --processes 2 --memories 1 --mutation too-few-processes, 1, 40",
+    "fast-and-robust --processes 3 --faulty-processes 0 --ignore-permissions, 1, 120",
   })
-  void isCaught(String broken, long first) {
+  void isCaught(String broken, long first, long limit) {
     HuntOptions options = HuntOptions.parse(List.of(("--algorithm " + broken).split(" ")));
-    assertThat(options.hunt().sample(first, SCHEDULES_MAX).failure()).isPresent();
+    assertThat(options.hunt().sample(first, limit - first + 1).failure()).isPresent();
   }
 }

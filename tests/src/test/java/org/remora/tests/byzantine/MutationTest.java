@@ -24,7 +24,7 @@ class MutationTest {
   @Test
   void unanimityOfAllButOne() {
     Trial mutant = SplitLeader.trial(Mutation.UNANIMITY_OF_ALL_BUT_ONE);
-    Counterexample found = mutant.find(1, 200).orElseThrow();
+    Counterexample found = mutant.find(1, 10).orElseThrow();
     assertThat(found.requirement()).isEqualTo("agreement");
     assertThat(mutant.counterexample(mutant.parse(found.plan().toString())).orElseThrow().wrong())
         .isEqualTo(found.wrong());

@@ -19,7 +19,6 @@ import org.remora.testing.Plan;
  */
 class HybridBenOrRandomTest {
   private static final int SCHEDULES = 8_000;
-  private static final int HUNT_MAX = 60_000;
   private static final Hunt HUNT = Hunt.of(AgreeAlgorithm.Hybrid.NAME);
 
   @Test
@@ -35,16 +34,17 @@ class HybridBenOrRandomTest {
     assertThat(several).isGreaterThan(SCHEDULES / 20);
   }
 
+  /** The seeds from 1 on find each broken rule within the limit of docs/VERIFICATION.md. */
   @ParameterizedTest
   @CsvSource({
-    "DECIDE_ON_HALF, 4",
-    "OVERWRITE_OBJECTS, 4",
-    "SKIP_PHASE_P, 5",
-    "FLIP_ANYWAY, 5",
-    "INVENT_VALUES, 4"
+    "DECIDE_ON_HALF, 4, 890",
+    "OVERWRITE_OBJECTS, 4, 9100",
+    "SKIP_PHASE_P, 5, 190",
+    "FLIP_ANYWAY, 5, 5900",
+    "INVENT_VALUES, 4, 10"
   })
-  void aMutationIsCaught(Mutation mutation, int nodes) {
-    hunt(HUNT.with(Given.of(nodes, new TreeMap<>())).breaking(mutation));
+  void aMutationIsCaught(Mutation mutation, int nodes, int limit) {
+    hunt(HUNT.with(Given.of(nodes, new TreeMap<>())).breaking(mutation), limit);
   }
 
   /** Two triangles: in each, three processes speak nine times for three. */
@@ -52,15 +52,16 @@ class HybridBenOrRandomTest {
   void countingMessagesIsCaught() {
     hunt(
         HUNT.with(Given.over(SmallGraph.twoTriangles().neighbourhoods()))
-            .breaking(Mutation.COUNT_MESSAGES));
+            .breaking(Mutation.COUNT_MESSAGES),
+        2_100);
   }
 
-  private static void hunt(Hunt mutant) {
+  private static void hunt(Hunt mutant, int limit) {
     long seed = 1;
-    while (seed <= HUNT_MAX && holds(mutant.run(mutant.plan(seed)))) {
+    while (seed <= limit && holds(mutant.run(mutant.plan(seed)))) {
       seed++;
     }
-    assertThat(seed).as("schedules without a violation").isLessThanOrEqualTo(HUNT_MAX);
+    assertThat(seed).as("the first seed with a violation").isLessThanOrEqualTo(limit);
   }
 
   private static boolean holds(Execution run) {

@@ -1,9 +1,11 @@
 package org.remora.tests.crash;
 
+import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
@@ -20,10 +22,45 @@ import org.remora.sim.SimWorld;
 
 /**
  * Without any one of the safety rules, random schedules find a disagreement. So the tests notice if
- * a rule is lost. Each search runs the same seeds every time, and ends at the first disagreement.
+ * a rule is lost. Each search runs the seeds of {@code remora check} from 1 on, and must find a
+ * disagreement within the limit that docs/VERIFICATION.md lists.
  */
 class MutationTest {
-  private static final int SCHEDULES_MAX = 60_000;
+  /** The limit for the rules of a new algorithm, until they are in {@link #LIMITS}. */
+  private static final int UNMEASURED_LIMIT = 60_000;
+
+  /** The number of seeds within which each broken rule must be found. */
+  private static final Map<String, Integer> LIMITS =
+      Map.ofEntries(
+          entry("PAXOS SKIP_PHASE_1", 230),
+          entry("PAXOS DECIDE_ON_MINORITY", 50),
+          entry("PAXOS KEEP_OWN_VALUE", 70),
+          entry("PAXOS VOTE_AGAIN", 550),
+          entry("DISK_PAXOS SKIP_PHASE_1", 160),
+          entry("DISK_PAXOS DECIDE_ON_MINORITY", 70),
+          entry("DISK_PAXOS KEEP_OWN_VALUE", 50),
+          entry("DISK_PAXOS IGNORE_HIGHER_PROPOSAL", 200),
+          entry("DISK_PAXOS SKIP_FINAL_READ", 170),
+          entry("DISK_PAXOS SKIP_PHASE_1_AGAIN", 60),
+          entry("DISK_PAXOS FORGET_EARLIER_RUNS", 160),
+          entry("DISK_PAXOS PROMISE_ALONE", 2_400),
+          entry("PROTECTED_MEMORY_PAXOS SKIP_PHASE_1", 2_900),
+          entry("PROTECTED_MEMORY_PAXOS DECIDE_ON_MINORITY", 240),
+          entry("PROTECTED_MEMORY_PAXOS KEEP_OWN_VALUE", 400),
+          entry("PROTECTED_MEMORY_PAXOS READ_BEFORE_PERMISSION", 1_200),
+          entry("PROTECTED_MEMORY_PAXOS ACCEPT_UNPREPARED", 2_000),
+          entry("PROTECTED_MEMORY_PAXOS SKIP_PHASE_1_AGAIN", 60),
+          entry("PROTECTED_MEMORY_PAXOS FORGET_EARLIER_RUNS", 160),
+          entry("PROTECTED_MEMORY_PAXOS PROMISE_ALONE", 1_800),
+          entry("ALIGNED_PAXOS SKIP_PHASE_1", 1_600),
+          entry("ALIGNED_PAXOS DECIDE_ON_MINORITY", 1_500),
+          entry("ALIGNED_PAXOS KEEP_OWN_VALUE", 260),
+          entry("ALIGNED_PAXOS READ_BEFORE_PERMISSION", 6_600),
+          entry("ALIGNED_PAXOS ACCEPT_UNPREPARED", 7_500),
+          entry("ALIGNED_PAXOS SKIP_PHASE_1_AGAIN", 60),
+          entry("ALIGNED_PAXOS FORGET_EARLIER_RUNS", 1_100),
+          entry("ALIGNED_PAXOS PROMISE_ALONE", 2_700),
+          entry("ALIGNED_PAXOS VOTE_AGAIN", 11_000));
 
   /**
    * Rules without which random schedules show no disagreement in this time. Tests below and the
@@ -56,14 +93,16 @@ class MutationTest {
   @ParameterizedTest(name = "{0} {1}")
   @MethodSource("rules")
   void isCaught(CrashAlgorithm algorithm, Mutation mutation) {
-    hunt(Hunt.of(algorithm.commandName()).breaking(mutation), 1);
+    hunt(
+        Hunt.of(algorithm.commandName()).breaking(mutation),
+        LIMITS.getOrDefault(algorithm + " " + mutation, UNMEASURED_LIMIT));
   }
 
   /** The lower bound: no consensus over static permissions is 2-deciding [ABGMZ19, section 6]. */
   @ParameterizedTest
-  @CsvSource({"PROTECTED_MEMORY_PAXOS", "ALIGNED_PAXOS"})
-  void aMemoryThatIgnoresPermissionsIsCaught(CrashAlgorithm algorithm) {
-    hunt(Hunt.of(algorithm.commandName()).ignoringPermissions(), 1);
+  @CsvSource({"PROTECTED_MEMORY_PAXOS, 1200", "ALIGNED_PAXOS, 4700"})
+  void aMemoryThatIgnoresPermissionsIsCaught(CrashAlgorithm algorithm, int limit) {
+    hunt(Hunt.of(algorithm.commandName()).ignoringPermissions(), limit);
   }
 
   /**
@@ -75,7 +114,7 @@ class MutationTest {
         Hunt.of(CrashAlgorithm.DISK_PAXOS.commandName())
             .with(Given.size(3, 3, 150))
             .breaking(Mutation.FORGET_STRAGGLERS),
-        1);
+        26_000);
   }
 
   /** On memories that tear, an overwritten block must not take the promised number with it. */
@@ -86,18 +125,18 @@ class MutationTest {
         seed ->
             hunt.deceive(
                 hunt.plan(seed).withTearing(SimWorld.Tearing.FRAMED), OneRegisterPerSlot::of),
-        1);
+        24_000);
   }
 
-  private static void hunt(Hunt hunt, long first) {
-    hunt(seed -> hunt.run(hunt.plan(seed)), first);
+  private static void hunt(Hunt hunt, int limit) {
+    hunt(seed -> hunt.run(hunt.plan(seed)), limit);
   }
 
-  private static void hunt(LongFunction<Execution> execution, long first) {
-    int schedules = 0;
-    while (schedules < SCHEDULES_MAX && execution.apply(first + schedules).agreement()) {
-      schedules++;
+  private static void hunt(LongFunction<Execution> execution, int limit) {
+    long seed = 1;
+    while (seed <= limit && execution.apply(seed).agreement()) {
+      seed++;
     }
-    assertThat(schedules).as("schedules without a disagreement").isLessThan(SCHEDULES_MAX);
+    assertThat(seed).as("the first seed with a disagreement").isLessThanOrEqualTo(limit);
   }
 }
