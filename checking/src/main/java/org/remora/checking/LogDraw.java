@@ -72,17 +72,25 @@ final class LogDraw {
      * The next term decides another entry at that index. Then the leader may change again, to a
      * process that has not learned that entry.
      */
-    DEPOSED
+    DEPOSED,
+    /**
+     * Like {@link #RIVALS}, but more commands wait at a leader than the ring holds. The leader
+     * hardly waits for replicas that lag, so only the window keeps it from overwriting entries.
+     */
+    CROWDED
   }
 
   /** The plan of a seed. */
   Plan random(long seed, Given given) {
     SplittableRandom random = new SplittableRandom(seed);
     Kind[] kinds = Kind.values();
-    // The last kind has a share of its own. The others share the rest equally.
-    Kind kind = kinds[random.nextInt(kinds.length - 1)];
+    // The last two kinds have shares of their own. The others share the rest equally.
+    Kind kind = kinds[random.nextInt(kinds.length - 2)];
     if (random.nextInt(DEPOSED_ONE_IN) == 0) {
       kind = Kind.DEPOSED;
+    } else if ((kind == Kind.REFUSING || kind == Kind.SICK) && random.nextBoolean()) {
+      // These two kinds are nearly the same, so one share is enough for both.
+      kind = Kind.CROWDED;
     }
     return random(given.leavesFaults() ? kind : Kind.FAULTS, seed, given);
   }
@@ -147,6 +155,7 @@ final class LogDraw {
       case REFUSING -> faults(size, random).withSetting(LogPlan.REFUSING, "yes");
       case SICK -> sick(size, random);
       case DEPOSED -> deposed(size, random);
+      case CROWDED -> crowded(size, random);
     };
   }
 
@@ -258,6 +267,13 @@ final class LogDraw {
         ring(plan, 2 + random.nextInt(3), window, window),
         1 + random.nextInt(3),
         2 + random.nextInt(3));
+  }
+
+  private static Plan crowded(Size size, SplittableRandom random) {
+    // Each command fills an entry, and the leader does not wait for more commands.
+    Plan plan = ring(rivals(size, random), 2, 1 + random.nextInt(2), 64);
+    plan = Setting.HOLD.set(Setting.ENTRY.set(plan, 64), DELAY);
+    return inTime(Setting.CLIENTS.set(plan, 8), 3);
   }
 
   /** The inputs of processes that join at these times. */

@@ -105,6 +105,11 @@ class LogPropertyTest {
     check(Kind.DEPOSED, seed);
   }
 
+  @Property(tries = 100, edgeCases = EdgeCasesMode.NONE)
+  void holdsWhileMoreCommandsWaitThanTheRingHolds(@ForAll long seed) {
+    check(Kind.CROWDED, seed);
+  }
+
   /** Commands fail, at all replicas or at one alone. */
   @Property(tries = 200, edgeCases = EdgeCasesMode.NONE)
   void holdsWhileCommandsFail(@ForAll long seed) {
