@@ -28,7 +28,9 @@ import org.remora.sim.explore.Property;
  * certificate.
  *
  * <p>Process 1 is Byzantine. It has two candidates for the one message that it sends: an honest
- * message and a lie. At any time it may write any of these values to its registers:
+ * message, which the algorithm allows, and a lie, which the algorithm does not allow. The explorer
+ * checks that the lie misleads no correct process, and that the honest message is accepted in some
+ * execution. At any time process 1 may write any of these values to its registers:
  *
  * <ul>
  *   <li>either of the two messages;

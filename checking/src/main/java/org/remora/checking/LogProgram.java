@@ -44,13 +44,13 @@ import org.remora.testing.Run;
 
 /**
  * Runs the replicated log in the testing kit, in simulated runs without Byzantine processes. Each
- * process runs a replica and some clients, which send commands and reads to that replica.
+ * process runs a replica and some clients, which send random commands and reads to that replica.
+ * The {@link Plan} that describes the run can also script further requests for a process.
  *
  * <p>The kit expects a consensus algorithm, in which each process has an input value and decides.
- * Here a process "decides" when all of its clients have their answers. The input value serves only
- * as a switch for the clients, and its content is ignored. If the plan of the run gives a process
- * no input value, its clients are off. That process then sends only the requests that the plan
- * lists.
+ * Here a process "decides" when all of its requests are answered. The input value serves only as a
+ * switch, and its content is ignored: a process without an input value sends no random requests,
+ * only the scripted ones.
  *
  * <p>{@link #safety} requires that all replicas apply prefixes of one sequence. That sequence
  * contains every acknowledged command, no command twice, and no command that was not sent. Commands

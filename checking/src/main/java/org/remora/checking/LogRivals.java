@@ -39,7 +39,8 @@ import org.remora.sim.explore.Property;
  *
  * <p>The model checker expects each process to reach a decision, but a log has no single decision.
  * So each process reports, as its "decision", a text that lists everything that its client has seen
- * so far.
+ * so far. These texts need not be equal. Properties such as {@link #distinctSessions} and {@link
+ * #readsAreLinearizable} search them for results that a correct log cannot give.
  *
  * <p>Disagreement between replicas can be detected with the log's simplest command, which opens a
  * client session and returns its id. In some worlds the clients send only that command. A correct

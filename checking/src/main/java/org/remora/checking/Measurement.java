@@ -16,19 +16,19 @@ import org.remora.sim.explore.Report;
  * @param processes how many of n processes may fail. The failures are Byzantine if the claim is
  *     about Byzantine faults, and crashes otherwise
  * @param memories how many of m memories may crash; null if the algorithm uses none
- * @param agents how many processes and memories may crash in any combination; null if the algorithm
- *     has no common bound for processes and memories
+ * @param agents how many processes and memories may crash in total, in any combination; null unless
+ *     the algorithm has one common bound for processes and memories
  * @param byzantine the result of testing a crash-only algorithm beyond its claim: whether it
  *     survives one Byzantine process that lies about the decision. Null for a Byzantine algorithm,
  *     whose limit is in {@link #processes()}
- * @param both the result of runs in which processes and memories fail together. In these runs, the
- *     number of faulty processes and the number of crashed memories are both at their measured
- *     limits. Null if such a run violated safety or did not terminate, or if the algorithm has no
+ * @param both evidence that the algorithm survives the faults of {@code processes} and of {@code
+ *     memories} at the same time: a summary of such runs, and the command that repeats them. Null
+ *     if one of these runs violated safety or did not terminate, or if the algorithm has no
  *     separate bounds for processes and memories
- * @param forced a counterexample that shows why the algorithm needs a majority. To tolerate more
- *     faults, the algorithm would have to reduce its quorums from a majority to exactly half. The
- *     counterexample is a run with such quorums in which processes disagree. Null if no such run
- *     was found, or if the algorithm has no such variant
+ * @param forced a counterexample that shows why the algorithm needs a majority. Some algorithms
+ *     have a deliberately weakened variant that tries to tolerate more faults, with quorums of
+ *     exactly half. The counterexample is a run of that variant in which processes disagree. Null
+ *     if the algorithm has no such variant, or if no such run was found
  * @param common the reports of runs without faults, with their costs, for systems of several sizes
  * @param explored the result of trying all executions with two processes and at most one memory;
  *     null if that is not done for this algorithm

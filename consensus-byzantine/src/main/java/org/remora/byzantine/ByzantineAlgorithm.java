@@ -33,7 +33,8 @@ import org.remora.memory.Value;
  * </ul>
  *
  * <p>A memory that restarts without its contents counts as crashed for good. A process that is
- * started after such a restart cannot detect the loss, and must not join the instance.
+ * started after such a restart cannot detect the loss, even in its first run. The caller must
+ * therefore ensure that such a process does not join the instance.
  */
 public enum ByzantineAlgorithm {
   /** Robust Backup [ABGMZ19]: n ≥ 2·f + 1, m ≥ 2·f_M + 1. */

@@ -9,7 +9,8 @@ import org.remora.memory.Value;
 
 /**
  * Fast &amp; Robust [ABGMZ19, section 4.2]: Byzantine agreement that decides in 2 message delays in
- * the common case. It needs n ≥ 2·f + 1 processes.
+ * the common case. It uses signatures and shared memories with write permissions, and therefore
+ * needs only n ≥ 2·f + 1 processes.
  *
  * <p>It first runs {@link CheapQuorum}, a fast path in which one process is the leader and the
  * others are followers. A process may give up on the fast path ("panic"), for example after a
@@ -24,7 +25,8 @@ import org.remora.memory.Value;
  *              if it aborts with (value, priority, evidence): run Preferential Paxos on that
  * </pre>
  *
- * <p><b>Agreement.</b> Suppose a correct process decided v in Cheap Quorum.
+ * <p><b>Agreement.</b> Suppose a correct process decided v in Cheap Quorum. Then {@link
+ * CheapQuorum} guarantees:
  *
  * <ul>
  *   <li>If that process is a follower, every correct process that aborts has a proof of unanimity

@@ -1,9 +1,10 @@
 package org.remora.byzantine;
 
 /**
- * Proof that a process is Byzantine, found by a correct process. It is recorded once per Byzantine
- * process and kind of violation. The protocol layer that found the violation treats the Byzantine
- * process as crashed, and the run goes on.
+ * Records that a correct process caught another process violating the protocol, so that the other
+ * process must be Byzantine. There is one finding per Byzantine process and kind of violation. The
+ * protocol layer that found the violation treats the Byzantine process as crashed, and the run goes
+ * on.
  *
  * @param process the Byzantine process
  * @param guilt the kind of violation

@@ -15,33 +15,37 @@ import org.remora.memory.Value;
  * slow, or choose its input and its timing. In the papers, the two operations of these links are
  * called T-send and T-receive [CJKR12; ABGMZ19, section 4.1].
  *
- * <p>A process sends the messages of its protocol by broadcast. One broadcast may bundle messages
- * for several processes. It also reports the sender's events since the sender's last broadcast,
- * such as the messages that the sender received. A receiver accepts a broadcast of a sender q if
- * both checks pass:
+ * <p>A process sends the messages of its protocol inside broadcasts. One broadcast may bundle
+ * messages for several processes. It also reports the sender's events since the sender's last
+ * broadcast, such as the broadcasts that the sender received. A receiver accepts a broadcast of a
+ * sender q after three steps:
  *
  * <ol>
- *   <li>The receiver has itself accepted every broadcast that q reports as received. If the
- *       receiver has not accepted one of them yet, it waits, possibly for ever. Each of these
- *       broadcasts must contain a protocol message addressed to q, and q must report them in order,
- *       each only once. Otherwise q is Byzantine.
- *   <li>The receiver replays q's protocol on the reported events. The replay must send exactly the
- *       protocol messages that q's broadcast contains. Otherwise q is Byzantine.
+ *   <li>The receiver waits, possibly for ever, until it has itself accepted every broadcast that q
+ *       reports as received.
+ *   <li>The receiver checks that each reported broadcast contains a message addressed to q. It also
+ *       checks that q reports the broadcasts of each process in order, and none twice.
+ *   <li>The receiver replays q's protocol on the reported events. It checks that the replay sends
+ *       exactly the messages that q's broadcast contains.
  * </ol>
  *
- * <p><b>All correct processes accept the same messages.</b> Both checks depend only on the messages
- * that {@link Broadcast} delivers, and it delivers the same messages at all correct processes.
- * Correct processes accept every message of a correct sender: such a sender reports only messages
- * that it had accepted itself, so every correct process accepts those, too. Waiting is never
- * circular, because a message refers only to messages that were delivered somewhere before it was
- * sent.
+ * <p>If a check fails, q is Byzantine.
  *
- * <p><b>Memory use is bounded.</b> Once a sender is found Byzantine, its messages are dropped, as
- * if it had crashed. At most one message per sender waits to be accepted, and the sender's next
- * message is not read meanwhile. For the replay, every receiver also stores the messages addressed
- * to each process, until that process reports them as received. Their number is bounded, because a
- * process may broadcast only a limited number of messages in one consensus instance. Used on the
- * event loop only.
+ * <p><b>All correct processes accept the same broadcasts.</b> The three steps depend only on the
+ * broadcasts that {@link Broadcast} delivers, and it delivers the same ones at all correct
+ * processes. Correct processes accept every broadcast of a correct sender: such a sender reports
+ * only broadcasts that it had accepted itself, so every correct process accepts those, too. Waiting
+ * is never circular, because a broadcast refers only to broadcasts that were delivered somewhere
+ * before it was sent.
+ *
+ * <p><b>Memory use is bounded.</b> Once a sender is found Byzantine, its broadcasts are dropped, as
+ * if it had crashed. At most one broadcast per sender waits to be accepted, and the sender's next
+ * broadcast is not read meanwhile. For the replay, every receiver also stores the messages
+ * addressed to each process, until that process reports their broadcast as received. The number of
+ * stored messages is bounded, because a process may send only a limited number of broadcasts in one
+ * consensus instance.
+ *
+ * <p>Used on the event loop only.
  */
 final class TrustedLinks {
   private final ProcessContext process;

@@ -17,12 +17,15 @@ import org.remora.checking.LogCost;
 import org.remora.checking.Measurement;
 
 /**
- * Formats the measurements of the {@code remora table} command as text and as JSON.
+ * Formats the measurements of the {@code remora table} command as text and as JSON. The report has
+ * three tables, one each for {@code rows}, {@code columns} and {@code logs}.
  *
  * @param seed the seed of the runs
- * @param rows the measurements of each algorithm
- * @param columns the columns of the table that compares shared memory, message passing and RDMA
- * @param logs the cost of appending one entry, for each Byzantine fault-tolerant replicated log
+ * @param rows the first table: the fault tolerance and message delays of each consensus algorithm
+ * @param columns the second table: the fault tolerance, round trips and scalability of shared
+ *     memory, message passing and RDMA
+ * @param logs the third table: the cost of appending one entry, for each Byzantine fault-tolerant
+ *     replicated log
  * @param seconds how long the measurements took
  * @param evidence whether to list the command lines that reproduce each cell
  */

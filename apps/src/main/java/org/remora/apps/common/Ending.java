@@ -10,8 +10,8 @@ import picocli.CommandLine.Model.CommandSpec;
  * stop. Optionally, the end of standard input does too, so that a parent process can stop the
  * command by closing that stream.
  *
- * <p>The command closes this object once it has shut down. After a signal, a shutdown hook waits a
- * limited time for that call, and then the JVM exits.
+ * <p>The command calls {@link #close} once it has shut down. After a signal, a shutdown hook waits
+ * a limited time for {@code close}, and then the JVM exits.
  */
 public final class Ending implements AutoCloseable {
   private static final long CLOSE_SECONDS_MAX = 10;

@@ -20,9 +20,9 @@ import org.remora.memory.ValueWriter;
  * machines, clients and settings.
  *
  * <p>A replica that restarts without its state fetches the state from the others. Its counter must
- * keep its value across the restart. The replica counts as one of the f faulty replicas until a
- * stable checkpoint covers every batch of requests that its counter has certified. A stable
- * checkpoint is a state that a quorum of replicas has signed.
+ * keep its value across the restart. Before the restart, the counter certified messages about
+ * batches of requests. The replica counts as one of the f faulty replicas until a stable checkpoint
+ * covers all of those batches. A stable checkpoint is a state that a quorum of replicas has signed.
  *
  * @param log the settings, equal at all replicas and clients. Here the setting {@link
  *     ByzantineLog#ring} limits how many batches the leader has in progress at the same time.
