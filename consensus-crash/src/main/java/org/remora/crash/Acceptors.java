@@ -19,14 +19,18 @@ import org.remora.memory.Value;
  * <p>The proposer of a restarted process still works, but must not reuse a proposal number. An
  * acceptor may have promised or accepted that number before the restart. So the proposer first asks
  * each acceptor for the highest number that the acceptor knows. It asks with a prepare message
- * whose number is negative, and thus below all real proposal numbers. Such a message is always
- * rejected and changes nothing. The negative number is chosen at random, so that a late answer to a
- * message from before the restart cannot be mistaken for a new answer.
+ * whose number is negative, and thus below all real proposal numbers. The acceptor rejects it and
+ * changes nothing. The rejection carries the acceptor's highest number, and echoes the negative
+ * one. The negative number is random, so a late answer from before the restart cannot pass as this
+ * answer.
  *
- * <p>Once an acceptor has received a message of the restarted process, the backend no longer
- * delivers to that acceptor any message that the process sent before the restart ({@link
- * ProcessContext#earlierRuns}). So the acceptor's answer covers every proposal number from before
- * the restart that the acceptor will ever see.
+ * <p>The proposer handles each answer as it arrives. If its proposal number is above the acceptor's
+ * highest, it sends that acceptor the real prepare or accept message. Otherwise the proposal counts
+ * as rejected.
+ *
+ * <p>No message from before the restart can make such an answer out of date. Once an acceptor has
+ * received a message of the restarted process, the backend no longer delivers to it any message
+ * that the process sent before the restart ({@link ProcessContext#earlierRuns}).
  */
 final class Acceptors {
   private final Links links;

@@ -31,11 +31,14 @@ import org.remora.memory.ValueWriter;
 /**
  * The {@link Hybster} protocol at one replica. A quorum is more than half of the replicas, so any
  * two quorums share a replica. That replica may be Byzantine, but it cannot hide a message that its
- * {@link TrustedCounter} has certified.
+ * {@link TrustedCounter} has certified: each certificate names the counter's previous value, so a
+ * gap shows.
  *
  * <p>A view is a period with one leader. Below, v is the current view, w is the new view, and k is
- * the index of a batch of requests. "Certified at (v, s)" means that the sender's counter certifies
- * the message with the counter value (v, s).
+ * the index of a batch of requests, from 1. The initial batches of a view are those carried over
+ * from earlier views. "Certified at (v, s)" means that the sender's counter certifies the message
+ * with the value (v, s), a view and a step within it. Steps 0 and 1 are reserved for the view
+ * change.
  *
  * <pre>
  * ordering:

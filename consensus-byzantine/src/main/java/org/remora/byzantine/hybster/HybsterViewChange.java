@@ -29,11 +29,12 @@ import org.remora.memory.ValueWriter;
  *
  * <p>If view 4 fails to begin, the process asks for view 5. The new certificate names only a value
  * of view 4, which says nothing about batches. So the process also sends its certificates for view
- * 4. Together they form a chain that leads back to "view 3, batch 7", and in which any gap is
- * visible.
+ * 4: the one for its view change and, if it got that far, the one for accepting the first batches
+ * of view 4. Together they form a chain that leads back to "view 3, batch 7", and in which any gap
+ * is visible.
  *
  * @param content the encoded {@link Content}: the batches, and the stable checkpoint of the
- *     process. It stays the same until the process joins a later view
+ *     process. It stays the same until a later view begins at the process
  * @param chain the certificates, oldest first. The first is for the view change with which the
  *     process left its last working view (view 3 in the example). All certificates that the counter
  *     has issued since then follow. The last is for this view change. On a first attempt, that is

@@ -14,9 +14,10 @@ import org.remora.memory.Value;
  * leader. The process reads what earlier epochs left in the memories, and reports it to the new
  * leader.
  *
- * <p>It reads two things: the entries in a leader's ring buffer, and certificates. A certificate is
- * a set of signatures over a prefix of the log. Each process publishes its latest certificate in
- * its {@link Mark}, a small record at every memory.
+ * <p>It first reads certificates. A certificate is a set of signatures over a prefix of the log,
+ * all from one epoch. Each process publishes its latest certificate in its {@link Mark}, a small
+ * record at every memory. The process picks the highest certificate. It then reads the entries
+ * after that prefix from the ring buffer of the leader of that certificate's epoch.
  *
  * <p>The process reads a majority of the memories. A memory answers these reads only after it has
  * begun to refuse all operations of earlier epochs. Every earlier decision was written to a

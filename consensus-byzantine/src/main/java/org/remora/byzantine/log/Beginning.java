@@ -13,18 +13,21 @@ import org.remora.memory.ProcessSet;
  * Computes the prefix of the log that a new leader must start from. The leader's period in office
  * is called an epoch.
  *
- * <p>When a process enters the epoch, it sends the leader a report of how far the log got in
- * earlier epochs (class {@link Input}). The report holds the highest certificate that the process
- * has found. A certificate consists of f + 1 signatures over a prefix of the log, all from one
- * epoch. Certificates are ranked by epoch, then by the length of the prefix. The report also names
- * the last of any further entries that only the leader of the certificate's epoch is known to have
- * signed.
+ * <p>That prefix must include every entry that was decided in earlier epochs. In each epoch, a
+ * fixed set of f + 1 processes signs the log: the leader and f others. Their signatures over one
+ * prefix are a certificate. A leader may decide an entry before the others have signed it. So the
+ * decided log can go on beyond the last certificate, with entries that only the leader has signed.
+ * These entries are the <em>tail</em>.
  *
- * <p>The new leader takes f + 1 reports and picks the highest certificate in them. It extends that
- * certificate's prefix by the longest reported sequence of further entries from the same epoch,
- * because the old leader may have decided those entries alone. The new leader then sends the
- * reports to the other processes that sign in its epoch. They repeat the computation to check it:
- * the same reports always give the same prefix.
+ * <p>When a process enters the new epoch, it sends the new leader a report ({@link Input}). The
+ * report holds the highest certificate that the process has found, and says where the tail after it
+ * ends. Certificates are ranked by epoch, then by the length of the prefix.
+ *
+ * <p>The new leader takes f + 1 reports and fetches the entries from their senders. It picks the
+ * highest certificate in the reports. It extends that certificate's prefix by the longest reported
+ * tail that continues the prefix and is from the same epoch. It then sends the reports to the other
+ * signers of the new epoch. They repeat the computation to check it: the same reports always give
+ * the same prefix.
  */
 final class Beginning {
   private Beginning() {}

@@ -13,16 +13,18 @@ import org.remora.memory.Value;
 
 /**
  * The checkpoints that replicas sign periodically, and once more when the log is closed
- * permanently. A checkpoint identifies the state after one entry. It is stable once n − f replicas
- * have signed it. At least one of those replicas is correct and has that state, so entries before
- * the checkpoint may be discarded. The correct replicas alone are enough to make a checkpoint
- * stable, whatever the others do.
+ * permanently. A checkpoint identifies the state after one entry. Of the n replicas, up to f may be
+ * Byzantine. A checkpoint is stable once n − f replicas have signed it, which is at least f + 1. So
+ * one of the signers is correct and has that state, and entries before the checkpoint may be
+ * discarded. The correct replicas alone are enough to make a checkpoint stable, whatever the others
+ * do.
  *
- * <p>A checkpoint is due after every {@link ByzantineLog#checkpointEvery} entries. It is also due
- * when the entries since the last checkpoint reach a size limit, called the <em>interval</em> in
- * this class. That limit is {@link ByzantineLog#checkpointBytes} or the size of the last snapshot,
- * whichever is larger. So snapshots never cost much more than the entries between them. Both
- * triggers depend only on the log, so all replicas make their checkpoints at the same entries.
+ * <p>A checkpoint is due after every {@link ByzantineLog#checkpointEvery} entries, whatever their
+ * size. It is also due when the entries since the last checkpoint reach a size limit (the field
+ * {@link #interval}). That limit is {@link ByzantineLog#checkpointBytes} or the size of the last
+ * snapshot, whichever is larger. So the snapshots that the size limit triggers never cost much more
+ * than the entries between them. Both triggers depend only on the log, so all replicas make their
+ * checkpoints at the same entries.
  */
 final class Checkpoints {
   private final Core core;

@@ -25,18 +25,19 @@ import org.remora.memory.Value;
  *   <li>The leader writes signed entries into its ring buffer at every memory. It decides an entry
  *       as soon as a majority of the memories has that entry, without waiting for other signatures.
  *       See {@link Leader}.
- *   <li>The other replicas cannot trust the leader, so they need a certificate. In each epoch, the
- *       leader and f other replicas sign histories, that is, prefixes of the log. Their f + 1
- *       signatures over one history are a certificate. A replica that has a certificate, whether it
- *       signed or not, writes it into its own registers at every memory. It decides the history as
- *       soon as a majority of the memories has the certificate. See {@link Active} for the signing,
- *       and {@link OwnMark} for the writing.
+ *   <li>The other replicas cannot trust the leader, so they need a certificate. The leader and f
+ *       other replicas, fixed for the epoch, sign histories, that is, prefixes of the log. Their f
+ *       + 1 signatures over one history are a certificate. A replica that has a certificate,
+ *       whether it signed or not, writes it into its own registers at every memory. It decides the
+ *       history as soon as a majority of the memories has the certificate. See {@link Active} for
+ *       the signing, and {@link OwnMark} for the writing.
  * </ul>
  *
- * <p>When f + 1 replicas vote for the next epoch, the memories refuse all operations of the current
- * epoch. No further write of that epoch can then reach a majority. So a replica that reads a
- * majority afterwards finds everything that was decided. See {@link Wishes} for the votes, and
- * {@link Arrival} for that read.
+ * <p>Replicas send their votes for the next epoch to the memories. A memory that has counted f + 1
+ * votes refuses all operations of the current epoch. Once a majority of the memories does so, no
+ * further write of that epoch can reach a majority. So a replica that reads a majority afterwards
+ * finds everything that was decided. See {@link Wishes} for the votes, and {@link Arrival} for that
+ * read.
  */
 final class Core {
   static final int CHANNEL = 1;

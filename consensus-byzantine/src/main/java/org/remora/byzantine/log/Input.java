@@ -31,8 +31,9 @@ import org.remora.memory.ValueWriter;
  * @param proof the signature over {@code last} by the leader of the certificate's epoch; empty if
  *     the tail is empty
  * @param stable the proof of the newest stable checkpoint that the process knows, as returned by
- *     {@link Checkpoints#proof}. The tail must end within a fixed number of entries after that
- *     checkpoint
+ *     {@link Checkpoints#proof}. The report is rejected if it has a tail that ends more than {@link
+ *     ByzantineLog#entriesMax} entries after that checkpoint. Without this limit, each Byzantine
+ *     leader could lengthen the log that the next leader must start from
  * @param signature the process's signature over {@code certificate}, {@code last}, {@code stable}
  *     and the epoch
  */

@@ -23,8 +23,9 @@ import org.remora.memory.Outcome;
  *       memories. It therefore grows if the network or this process is slow. Memories do not lie,
  *       so a Byzantine process cannot fake this measure.
  *   <li>A Byzantine sender may give a request to the followers but not to the leader, so that the
- *       leader seems slow. So the follower begins to forward every request to the leader
- *       immediately when the counter reaches {@value #LEAD_TO_SPREAD}, which is before it votes.
+ *       leader seems slow. Normally a follower forwards only overdue requests to the leader. Once
+ *       the counter reaches {@value #LEAD_TO_SPREAD}, well before the vote, it forwards each
+ *       request without delay.
  *   <li>If replacing leaders has not helped, the follower assumes overload, under which every
  *       leader seems slow. It then doubles the allowed delay instead of voting. A steady overload
  *       therefore causes a bounded number of votes. The allowed delay is halved again once the
@@ -34,9 +35,9 @@ import org.remora.memory.Outcome;
  * <p>The last rule needs a test for whether replacing leaders has helped. In each epoch (a period
  * with one leader), a fixed set of processes signs the log, and the leader is one of them. The
  * epochs go through these sets in a cycle ({@link ActiveSets}). In at least one epoch of each
- * cycle, all signers are correct. Suppose that a whole cycle has passed since the follower voted,
- * and the current leader is too slow as well. Then even a correct leader with correct signers was
- * replaced, so further votes are unlikely to help.
+ * cycle, all signers are correct. Suppose that a whole cycle has passed since the follower's first
+ * vote with the current allowed delay, and the current leader is too slow as well. Then even a
+ * correct leader with correct signers was replaced, so further votes are unlikely to help.
  */
 final class LeaderSpeed {
   private static final int SAMPLES = 8;

@@ -17,9 +17,12 @@ import org.remora.memory.Value;
  *
  * <p>A certificate has f + 1 signatures over a prefix of the log, all from one epoch (a period with
  * one leader). A certificate from a later epoch is higher. Within an epoch, the one for the longer
- * prefix is higher. A prefix is decided once a majority of the memories hold certificates that
- * cover it, that is, for this prefix or a longer one. These certificates must all be from the same
- * epoch.
+ * prefix is higher.
+ *
+ * <p>There are two ways to decide. Any process decides a prefix once a majority of the memories
+ * hold certificates, all from the same epoch, for this prefix or a longer one. The leader also
+ * decides an entry as soon as a majority of the memories hold the entry itself. So an entry without
+ * a certificate may already be decided.
  *
  * <p>A checkpoint identifies the state after one log entry. It is stable once enough processes have
  * signed it, and their signatures are its proof (see {@link Checkpoints}). Each stable checkpoint
@@ -27,12 +30,12 @@ import org.remora.memory.Value;
  * beyond that limit, it must write the proof of a newer checkpoint into its mark at a majority of
  * the memories.
  *
- * <p>A process never replaces the checkpoint in its mark by an older one, even after a restart. The
- * reason is the way in which a new epoch begins. The processes read the marks and take the newest
- * checkpoint that they know. They then discard all entries that lie beyond that checkpoint's limit
- * and have no certificate. A leader can decide entries before they have a certificate. So if the
- * previous leader had overwritten its checkpoint with an older one, the processes might compute too
- * low a limit and discard decided entries.
+ * <p>When a new epoch begins, the processes read the marks and take the newest checkpoint that they
+ * know. They discard all entries that lie beyond that checkpoint's limit and have no certificate.
+ * If the previous leader had overwritten its checkpoint with an older one, they might compute too
+ * low a limit and discard decided entries. So a process never replaces the checkpoint in its mark
+ * by an older one. A restarted process has forgotten its checkpoint, so it reads its mark at a
+ * memory before it writes there.
  *
  * <p>At each memory at most one write is in flight, across all epochs. The mark has two registers,
  * which are written in turn: if a write leaves one register partly written, the other register

@@ -10,11 +10,12 @@ import org.remora.memory.Value;
 /**
  * Writes log entries to the memories while this process is the leader. Every memory has a ring
  * buffer for this process's entries. At most one write is in flight for each position of a ring
- * buffer, even across changes of leader. Entries may therefore queue up for a slow memory.
+ * buffer, even if this process loses and regains leadership. Otherwise an older write could land
+ * late and replace a newer one. Entries may therefore queue up for a slow memory.
  *
- * <p>A queued write is dropped if its entry is decided in the meantime. An entry counts as decided
- * here when f + 1 processes have signed a prefix of the log that includes the entry, and their
- * signatures are stored at a majority of the memories ({@link OwnMark}).
+ * <p>A queued write is dropped once f + 1 processes have signed a prefix of the log that includes
+ * its entry, and this process has stored their signatures at a majority of the memories ({@link
+ * OwnMark}). The entry is then decided without that write.
  */
 final class Ring {
   private final Core core;
