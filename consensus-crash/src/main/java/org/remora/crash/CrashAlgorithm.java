@@ -29,14 +29,17 @@ import org.remora.memory.Region;
  * <p><b>Give each process of Paxos or Aligned Paxos a {@link org.remora.memory.disk.StartFile}</b>
  * if it runs in its own JVM and may be restarted. Safety then never depends on timing. Without the
  * file, {@code earlierRuns} is {@link EarlierRuns#UNKNOWN}, and a process asks the other agents
- * whether it has taken part before. It votes only when a majority, itself included, has answered,
- * and it waits up to 3 seconds for the rest.
+ * whether it has taken part before. It waits up to 3 seconds for their answers, and longer until a
+ * majority, itself included, has answered. Then it votes only if none of the answers shows an
+ * earlier run.
  *
  * <p>Without the file, a process may fail to detect that it has restarted. That happens only if
  * every agent that knew the process before the restart has restarted too or does not answer in
- * time. A memory knows the process only if the process has written to it. After an undetected
- * restart, two values may be decided. In Paxos this needs a majority of the processes to be
- * restarted or silent; in Aligned Paxos one silent process can be enough.
+ * time. After an undetected restart, two values may be decided. In Paxos this needs a majority of
+ * the processes to be restarted or silent, because a process votes only after a majority of the
+ * processes knows it. In Aligned Paxos one silent process can be enough, because it may be the only
+ * agent that knew the restarted process: a memory knows a process only if that process has written
+ * to it.
  *
  * <p>The process cannot avoid this risk by refusing to vote whenever some agents are silent. It may
  * really be starting for the first time, and the silent agents may have crashed. To the process,

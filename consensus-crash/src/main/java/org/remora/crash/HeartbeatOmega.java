@@ -27,9 +27,9 @@ import org.slf4j.LoggerFactory;
  * nothing: a suspected process counts as alive again at the upper threshold, and a live process is
  * suspected at the lower threshold. The leader is the live process with the lowest number.
  *
- * <p>A counter has moved if it is higher than the latest value seen before, at whichever memory. It
- * has also moved if it is lower than before at the same memory: a restarted process counts from the
- * beginning.
+ * <p>A counter has moved if it is higher than the highest value seen at any memory since its
+ * process last started. It has also moved if it is lower than before at the same memory: a
+ * restarted process counts from the beginning.
  *
  * <p>A process can give up leadership for a while ({@link #standBack}) or for good ({@link
  * #abdicate}). It then sets a flag in its counter, and every process that reads the flag suspects
@@ -37,14 +37,14 @@ import org.slf4j.LoggerFactory;
  * process clears the flag, all detectors, including its own, count it as alive only once its score
  * has risen again.
  *
- * <p>The detector can adapt to the load. It then keeps a timeout for each monitored process ({@link
- * #patience}). The score of that process no longer falls point by point. It drops to 0 once the
- * counter has stood still for the timeout, and the process is then suspected.
+ * <p>In <em>adaptive mode</em>, the detector adapts to the load, and scores do not fall point by
+ * point. Instead, each monitored process has a timeout ({@link #patience}). Once its counter has
+ * stood still for that long, its score drops to 0 and it is suspected.
  *
  * <p>A time in which a counter stands still is called a <em>pause</em>. Long pauses raise the
  * timeout. The <em>calm time</em> is a setting ({@link Settings#calm}): it says how long a process
- * must run without a long pause before its timeout falls again. The detector adapts only if a calm
- * time is set. The rules are:
+ * must run without a long pause before its timeout falls again. Setting a calm time turns adaptive
+ * mode on. The rules are:
  *
  * <ul>
  *   <li>The shortest timeout, in periods, is the maximum score minus the lower threshold: by
@@ -57,8 +57,8 @@ import org.slf4j.LoggerFactory;
  *       pause of all others too, because they often run on the same computer.
  *   <li>When the timeout has stayed the same for the calm time, it halves. But it does not fall
  *       below twice the longest pause in that time.
- *   <li>Each false suspicion of a process doubles the calm time for that process only, at most
- *       {@value #MISTAKES_MAX} times.
+ *   <li>Each false suspicion of a process doubles the calm time for that process only. The doubling
+ *       stops after {@value #MISTAKES_MAX} false suspicions.
  * </ul>
  *
  * <p>So there are few false suspicions on a busy machine, and on an idle machine a silent process
@@ -73,10 +73,13 @@ import org.slf4j.LoggerFactory;
  * <p>The detector can also send the counters in messages. Algorithms need that if they use no
  * memories, or tolerate the loss of all memories.
  *
- * <p>Cost: in each period, a process sends one write and one read to each memory, and one broadcast
- * if messages are used. If processes were added to the group later, there is a second region of
- * counters. The original processes use both regions, which doubles their writes and reads. While a
- * memory does not answer, one operation is pending there, and no further operations are sent to it.
+ * <p>The region that holds the counters has room only for the group's original processes. Processes
+ * that are added later use a second, larger region. The original processes use both, because some
+ * of them may not know of the addition yet.
+ *
+ * <p>Cost: in each period, a process sends one write and one read to each memory for each region
+ * that it uses, and one broadcast if messages are used. While a memory does not answer, one
+ * operation is pending there, and no further operations are sent to it.
  */
 public final class HeartbeatOmega implements Omega {
   private static final Logger LOG = LoggerFactory.getLogger(HeartbeatOmega.class);

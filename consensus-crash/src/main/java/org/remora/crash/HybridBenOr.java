@@ -16,11 +16,11 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * Hybrid Ben-Or [ABCGPT18, section 4]: consensus in which all processes exchange messages, but only
- * neighbours in a graph share memory. N[p] is process p with its neighbours; N[S] is a set S of
- * processes with all their neighbours. The algorithm terminates, with probability 1, if and only if
- * the set S of correct processes satisfies |N[S]| > n/2. In a graph of good expansion, even a small
- * minority of the n processes satisfies this condition.
+ * Hybrid Ben-Or [ABCGPT18, section 4]: consensus in which all n processes exchange messages, but
+ * only neighbours in a graph share memory. N[p] is process p with its neighbours; N[S] is a set S
+ * of processes with all their neighbours. The algorithm terminates, with probability 1, if and only
+ * if the set S of correct processes satisfies |N[S]| > n/2. In a graph of good expansion, even a
+ * small minority of the n processes satisfies this condition.
  *
  * <p>Each round k has two phases, R and P. The memory of process q holds a consensus object for
  * each phase: RVals[q,k] and PVals[q,k]. Such an object returns the same proposed value to all
@@ -70,22 +70,23 @@ import org.remora.memory.Value;
  * received a vote for v, and knows v.
  *
  * <p>Every process must take part: a process without a proposal adopts the first value that it
- * receives. A process that decides broadcasts the decision and stops. Each receiver broadcasts it
- * once more, in case the first process crashed in between. So all correct processes decide once one
- * of them does. Memories are assumed not to crash: the memory of a crashed process stays
- * accessible. If a neighbour's memory does not answer, a process no longer votes, and can only
- * learn the decision from others.
+ * receives. A process that decides broadcasts the decision and runs no further rounds. Each
+ * receiver broadcasts it once more, in case the first process crashed in between. So all correct
+ * processes decide once one of them does. Memories are assumed not to crash: the memory of a
+ * crashed process stays accessible. If a neighbour's memory does not answer, a process no longer
+ * votes, and can only learn the decision from others.
  *
  * <p><b>After a restart</b> a process has forgotten its estimate and the value that its id stands
  * for. It no longer votes, counts as crashed in the condition above, and asks the others for the
- * decision. A process that has decided answers; the others broadcast the decision when they reach
- * it.
+ * decision. A process that has already decided replies with the decision; the others broadcast it
+ * once they decide.
  *
  * <p>If the backend cannot tell whether process p has run before ({@link
  * ProcessContext#earlierRuns}), p reads VALUES[q][p] for all q in N[p] when it joins. A register
  * that is not empty proves a restart. Otherwise p writes a placeholder to all these registers, and
- * only then takes part. The placeholder is never mistaken for p's input: a process overwrites it
- * with that input before it proposes id p to an object in the same memory.
+ * only then takes part. The placeholder is never mistaken for p's input: before any process
+ * proposes id p to an object, it makes sure that p's input has replaced the placeholder in that
+ * object's memory.
  */
 final class HybridBenOr implements Consensus {
   /** One live process can suffice, and no memory may crash. The graph sets the exact bound. */

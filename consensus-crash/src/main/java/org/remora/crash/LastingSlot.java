@@ -22,16 +22,17 @@ import org.remora.memory.Value;
  * the value, at a majority of the memories. So if the process might have restarted, it reads its
  * own registers at a memory before it writes there ({@link #recall}). A memory that has served one
  * operation of a new run rejects all operations of earlier runs. So the contents read are final.
- * Three rules follow:
+ * The rules for the current run are:
  *
  * <ul>
  *   <li>The next write does not go to the register with the newest content: if the write were
  *       interrupted halfway, that content would be lost.
  *   <li>When the current run writes a promise to a memory, it must preserve the value that earlier
- *       runs accepted there. So it writes that value again, together with the promise. It need not
- *       preserve a value that it wrote itself, under a proposal number that it has since abandoned.
- *       Only the current run could have counted the acknowledgements of that write and decided the
- *       value, and it did not.
+ *       runs accepted there. So it writes that value again, together with the promise.
+ *   <li>In contrast, a promise may erase a value that the current run wrote under a proposal number
+ *       that it has since abandoned. Unlike in ordinary Paxos, this is safe: only the current run
+ *       could have counted the acknowledgements of that write and decided the value, and it knows
+ *       that it did not.
  *   <li>The proposal numbers of earlier runs are not used again, see {@link PaxosRules#isUsed}.
  * </ul>
  */

@@ -26,7 +26,9 @@ import org.remora.memory.Value;
  * register.
  *
  * <p>The register that was not written last may still hold a value that was accepted under an
- * earlier proposal number. Adopting that value is safe, like adopting any other accepted value.
+ * earlier proposal number. A proposer reads both registers of every slot, and adopts the value with
+ * the highest accepted proposal number of all that it reads. It is safe to include the older
+ * register, because its value was really accepted under the number stored with it.
  */
 final class ProtectedSlots {
   private final int self;

@@ -12,8 +12,8 @@ import org.remora.memory.Value;
 /**
  * A wait-free consensus object from registers alone, for memories without compare-and-swap. It is
  * randomised, because no deterministic solution exists. It runs in rounds, called turns here to
- * tell them from the rounds of Hybrid Ben-Or. The m processes that share the memory are called its
- * members.
+ * tell them from the rounds of its caller, {@link HybridBenOr}. The m processes that share the
+ * memory are called its members.
  *
  * <p>Each turn has two steps, both with fresh registers. First, a conciliator tries to give all
  * members the same value, through a register C that is empty (⊥) at first [Chor, Israeli, Li 1994;
@@ -28,9 +28,10 @@ import org.remora.memory.Value;
  *                      read C;  if C ≠ ⊥, set v ← C and leave this loop
  *                      with probability 2^try / m, write C = v
  *     adopt-commit:  write A[i] = v;  read all of A
- *                    if all values in A are v, write B[i] = (v, sure), else B[i] = (v, unsure)
+ *                    if all non-empty values in A are v, write B[i] = (v, sure)
+ *                    else write B[i] = (v, unsure)
  *                    read all of B
- *                    if all values in B are sure, return their value as agreed
+ *                    if all non-empty values in B are sure, return their value as agreed
  *                    else if one of them is sure, v ← its value
  * </pre>
  *

@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
  *   otherwise p waits in two steps, and then starts to vote:
  *     1. without a time limit, until quorum − 1 other agents have answered
  *     2. until all other processes have answered and at most quorum − 2 memories are silent,
- *        but only until WAIT_NANOS has passed since the check began
+ *        so that any quorum − 1 other agents include one that has answered.
+ *        This step times out WAIT_NANOS after the check began.
  * </pre>
  *
  * <p>In step 2, p does not wait for a process that had already been unreachable for {@link
@@ -49,16 +50,18 @@ import org.slf4j.LoggerFactory;
  *       each of them knows the run.
  * </ul>
  *
- * <p>So one answer from an agent that knows the earlier run is enough to detect the restart. Step 2
- * waits for such an answer. In the first case, the proposer could be any other process, so p waits
- * for all of them. In the second case, quorum − 1 agents know the run. If at most quorum − 2 agents
- * are silent, at least one of those that know the run has answered.
+ * <p>So one answer from an agent that knows the earlier run is enough to detect the restart. Unless
+ * step 2 times out, p gets such an answer. In the first case, the proposer could be any other
+ * process, so p waits for all of them. In the second case, quorum − 1 agents know the run. After
+ * step 2 no process and at most quorum − 2 memories are silent, so at least one of those agents has
+ * answered.
  *
- * <p>In Paxos, a minority of failures cannot defeat the check. Suppose that an earlier run voted.
- * Then the check can miss that run only if a majority of the processes has restarted or is silent.
- * Proof: before the earlier run voted, quorum − 1 other agents had answered it. In Paxos all of
- * them are processes, so they know the run. The check misses the run only if each of them has
- * restarted or is silent. Together with p, which has restarted too, they are a quorum.
+ * <p>If step 2 times out, that argument fails. But in Paxos the check is still correct as long as
+ * only a minority of the processes fails. Suppose that an earlier run voted. Then the check can
+ * miss that run only if a majority of the processes has restarted or is silent. Proof: before the
+ * earlier run voted, quorum − 1 other agents had answered it. In Paxos all of them are processes,
+ * so they know the run. The check misses the run only if each of them has restarted or is silent.
+ * Together with p, which has restarted too, they are a quorum.
  *
  * <p>Limit. Suppose that every agent that knew an earlier run has restarted too, or stays silent
  * for {@link #WAIT_NANOS}. If quorum − 1 other agents answer, the check misses that run, and p

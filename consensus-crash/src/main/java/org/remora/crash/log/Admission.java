@@ -10,15 +10,15 @@ import org.remora.memory.Run;
  * majority of all configured memories has accepted its settings. Each memory records the settings
  * of the first replica that reaches it, and accepts only settings that match.
  *
- * <p>That majority may be out of reach, because only some of the configured memories are
- * <em>members</em>, which store the log. The others are spare or were removed, and may be switched
- * off. A starting replica cannot count just the members: it learns who they are from the log's
- * entries, and it has not applied any yet.
+ * <p>That majority may be out of reach, because some configured memories may be switched off: those
+ * that are spare or were removed. Only the rest, the <em>members</em>, store the log. A starting
+ * replica cannot count just the members: it learns who they are from the log's entries, and it has
+ * not applied any yet.
  *
  * <p>So after {@link #WAIT_NANOS} a weaker condition is enough: the replica begins to apply entries
- * if at least one memory has accepted its settings and none has refused them. A replica that has
- * started in this way may lead only once a majority of the members, or of all configured memories,
- * has accepted its settings.
+ * if at least one memory has accepted its settings and none has refused them. The entries then tell
+ * it who the members are. It may lead only once a majority of the members, or of all configured
+ * memories, has accepted its settings.
  */
 final class Admission {
   /** The replica, as far as this part needs it. */

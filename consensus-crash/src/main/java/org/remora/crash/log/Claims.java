@@ -7,15 +7,17 @@ package org.remora.crash.log;
  *
  * <p>Given such a claim, a stored entry with index i ≤ d holds the decided batch of commands if its
  * proposal number is at least b. Proof: let b0 be the proposal number under which i was decided. If
- * the claim's leader decided i itself, then b0 = b. Otherwise the leader learned of that decision
- * from an earlier term. A leader's proposal number is higher than the numbers of the earlier terms
- * whose decisions it knows, so b0 is less than b. In both cases b0 ≤ b. Every proposal for i under
+ * the claim's leader decided i itself, then b0 = b. Otherwise i was decided earlier, and the leader
+ * learned of that decision. A leader's proposal number is higher than the numbers of all earlier
+ * decisions that it knows, so b0 is less than b. In both cases b0 ≤ b. Every proposal for i under
  * b0 or a higher number carries the batch decided under b0.
  *
  * <p>A stored entry with a proposal number below b may hold a different batch: the leader may have
  * adopted a newer entry from another memory, and not yet have written it to this memory.
  *
- * <p>A claim is dropped if another claim implies it. The number of claims kept is bounded.
+ * <p>A claim is dropped if another claim implies it. At most {@value #KEPT_MAX} claims are kept; a
+ * further one replaces the claim with the lowest d. That is safe: with fewer claims, the replica
+ * only recognises fewer entries as decided.
  */
 final class Claims {
   private static final int KEPT_MAX = 8;

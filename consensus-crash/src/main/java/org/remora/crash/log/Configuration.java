@@ -15,13 +15,20 @@ import org.remora.memory.ValueWriter;
  * majority are called its member memories.
  *
  * <p>A memory that restarts without its contents is a new {@linkplain Memory#incarnation
- * incarnation}, and is not a member until an entry of the log adds it. One log entry both removes
- * the lost incarnation and adds the new one. After such a change, a majority of the old member
- * memories need not overlap with a majority of the new member memories. The change is safe anyway:
- * the old members decide that entry, and no later entry is proposed before that decision. So a
- * leader that decides later entries with the new members knows the log up to that entry, and needs
- * nothing that the lost memory held. If a new leader acquires the write permission at a majority of
- * the old members, it finds that entry. It then repeats its takeover with the new members.
+ * incarnation}, and is not a member until an entry of the log adds it. A single entry, the
+ * <em>change entry</em>, both removes the lost incarnation and adds the new one. A majority of the
+ * old members need not overlap with a majority of the new members.
+ *
+ * <p>The change is safe anyway. The old members decide the change entry, and no later entry is
+ * proposed before that decision. There are two cases for a leader:
+ *
+ * <ul>
+ *   <li>A leader that uses the new members knows the log up to the change entry. So it needs
+ *       nothing that the lost memory held.
+ *   <li>A new leader that does not know of the change yet acquires the write permission at a
+ *       majority of the old members, and reads their entries. There it finds the change entry. It
+ *       then acquires the permission and reads again, this time at the new members.
+ * </ul>
  *
  * @param index the index of the entry that set this configuration; 0 for the initial configuration.
  *     The configuration applies to all entries after this index

@@ -12,9 +12,9 @@ import org.remora.memory.ValueWriter;
 
 /**
  * Detects replicas that diverge because a command failed at some replicas only. A command fails if
- * the state machine's {@code apply} throws. Every replica keeps a digest ({@code total}) of all
- * failed commands. The digest combines their count and a hash of their positions in the log. The
- * replica reports each change of its digest to the others, and remembers the last {@value
+ * the state machine's {@code apply} throws. Every replica keeps a digest of all failed commands, in
+ * the field {@code total}. The digest combines their count and a hash of their positions in the
+ * log. The replica reports each change of its digest to the others, and remembers the last {@value
  * #CHANGES_MAX} changes.
  *
  * <p>Suppose two replicas had equal digests before a command, and have different digests after it.
@@ -29,7 +29,7 @@ import org.remora.memory.ValueWriter;
  *   <li>A command changes the state before it fails.
  *   <li>The digest has changed more than {@value #CHANGES_MAX} times since the command at which the
  *       replicas differ.
- *   <li>Every other replica that still had its digest for that command has crashed.
+ *   <li>All replicas that could report a different digest for that command have crashed.
  * </ul>
  *
  * <p>A replica does not take back the answers that it gave before it learned of the difference.

@@ -22,15 +22,18 @@ import org.remora.memory.Value;
  *
  * <p>If a replica reads a version or a kind that it does not know, it logs the problem. If that
  * version or kind is in a message, the replica ignores the message. If it is in an entry or a
- * promise, the replica stops, because it cannot obey what it cannot read. The version bits were
- * defined only after release 0.1. So release 0.1 misreads the version of a newer entry or promise
- * as part of a very high index. It then writes nothing, so it does not damage the log.
+ * promise, the replica stops, because it cannot obey what it cannot read.
  *
- * <p>So a release may write a newer version, or another kind of command, only when all members can
- * read it. Either one release learns to read the new format and the next release writes it, or an
- * operator enables the format after the upgrade of all members. A new kind of message may be sent
- * to the replicas that have announced support for it; {@link LogMessage.SnapshotChunk} is an
- * example.
+ * <p>Release 0.1 does not know the version bits, which were defined later. It misreads the version
+ * of a newer entry or promise as part of a very high index. A replica of that release concludes
+ * that it lags far behind, and gives up its attempt to lead. It therefore writes no entries and
+ * does not damage the log.
+ *
+ * <p>Because older replicas cannot continue after a newer entry or promise, a release may write a
+ * newer version, or another kind of command, only when all members can read it. Either one release
+ * learns to read the new format and the next release writes it, or an operator enables the format
+ * after the upgrade of all members. A new kind of message may be sent to the replicas that have
+ * announced support for it; {@link LogMessage.SnapshotChunk} is an example.
  */
 final class Format {
   private static final int VERSION = 1;
