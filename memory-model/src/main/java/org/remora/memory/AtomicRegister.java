@@ -25,11 +25,11 @@ import org.jspecify.annotations.Nullable;
  * and then returns the value.
  *
  * <p>A restarted process reuses the slot of its previous run. Before its first write to a memory,
- * the process reads its slot there, so that it never replaces the stored pair by a lower pair. The
- * process may reuse the stamp of a write that reached only a minority of the memories before the
- * restart. Pairs with equal stamps are therefore ordered by their values. If a memory has lost its
- * contents, a process that starts afterwards cannot detect the loss. The application must ensure
- * that no such process uses the register.
+ * the process reads its slot there, so that it never replaces the stored pair by a lower pair. A
+ * restarted process can miss a write of its previous run that reached only a minority of the
+ * memories, and then use the same stamp for another value. Pairs with equal stamps are therefore
+ * ordered by their values. If a memory has lost its contents, a process that starts afterwards
+ * cannot detect the loss. The application must ensure that no such process uses the register.
  *
  * <p>For crash faults only: a Byzantine process could use any stamp. Operations are queued and run
  * one after the other. Each takes two round trips (4 network delays), but a read takes only one if

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
  * finds a torn frame is repeated a bounded number of times. A register that stays torn reads as ⊥,
  * the value of a register that was never written. A register can stay torn for two reasons: a
  * Byzantine writer has torn it on purpose, or the writer crashed or lost its permission in the
- * middle of a write. An interrupted write was never acknowledged.
+ * middle of a write. An interrupted write was never acknowledged, so losing the value that it was
+ * writing is safe.
  *
  * <p>An overwrite can tear a register whose old value was acknowledged. That register may then read
  * as ⊥, and stays ⊥ forever if the write never finishes. If an algorithm's safety needs the old

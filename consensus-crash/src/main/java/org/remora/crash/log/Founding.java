@@ -12,7 +12,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Uses the replicas' own state to continue the log after a majority of the memories have lost their
  * contents. A memory that restarts empty counts as a different memory, called a new incarnation.
- * The log names the incarnations that may store its entries; below, these are its member memories.
+ * The log names the incarnations that may store its entries. These are called its <em>member
+ * memories</em>.
  *
  * <p>After such a loss, too few of the old member memories are left to decide anything, and decided
  * entries may be in no memory. But a command is acknowledged to a client only by a replica that has
@@ -41,8 +42,10 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Two founders cannot continue the log differently at M + 1. A founder reaches step 4 only after
  * every other replica has joined, including any rival founder. By joining, the rival has abandoned
- * its own attempt. The rival may already have written entries to the memories. Nobody has acted on
- * those entries, so it does not matter whether a later leader finds them.
+ * its own attempt. The rival may already have written its own entry M + 1 to the memories, but no
+ * replica has applied that entry. A replica that had applied it would know newer member memories,
+ * and would not have joined. So it does not matter whether a later leader finds the rival's
+ * entries.
  *
  * <p>If the founder crashes after entry M + 1 was decided, the next leader need not repeat these
  * steps. It finds that entry at a majority of the present incarnations, and the entry names the

@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Reports how much of the log each member still has after a data loss. The log may be unable to
+ * Reports how much of the log each replica still has after a data loss. The log may be unable to
  * repair such a loss by itself.
  *
  * @param loss what was lost
- * @param replicas the member replicas
- * @param entries for each process, the index of the last log entry in its state; element 0 is for
- *     process 1. The index is −1 if the process did not answer or is not a member
+ * @param replicas the replicas that are members of the log
+ * @param entries for each process, the index of the last log entry that it has applied; element 0
+ *     is for process 1. The index is −1 if the process did not answer or is not in {@code replicas}
  * @param incomplete the replicas that have restarted and may have lost their most recent entries.
  *     They may have acknowledged commands that no other replica has
  * @param emptiedMemories the memories that have lost their contents
- * @param silentMemories the member memories that did not answer, except those in {@code
+ * @param silentMemories the log's memories that did not answer, except those in {@code
  *     emptiedMemories}
  */
 public record LossReport(

@@ -14,9 +14,11 @@ import org.remora.memory.Value;
  * different memory, called a new incarnation. For each memory, this class connects to the
  * incarnation that the log's current configuration names.
  *
- * <p>If memories can restart without their contents, the log's first entry names the incarnations
- * that the log begins with. Later entries name each incarnation that replaces another. Until a
- * replica has learned the first entry, it uses whichever incarnations answer.
+ * <p>On backends that have such restarts ({@link Memory#incarnation}), the log's first entry names
+ * the incarnations that the log begins with. Later entries name each incarnation that replaces
+ * another. Until a replica has found the first entry, it uses whichever incarnations answer. It
+ * then switches to the named ones. This is safe because a leader proposes a new first entry only
+ * after it has read all memories and found none ({@link Term}).
  */
 final class Memories {
   private final Stream.Owner core;

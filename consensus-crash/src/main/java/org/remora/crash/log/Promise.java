@@ -11,14 +11,15 @@ import org.remora.memory.ValueWriter;
  *
  * <p>The promise also tells the next leader how far to read. The entries at a memory can have gaps,
  * because a leader has up to {@link LogSettings#window} writes in flight, and they may complete in
- * any order. From the index {@code from} on, every gap is shorter than that window. So when the
- * next leader finds a whole window of missing entries in a row there, it knows that this leader
- * wrote nothing beyond them ({@link Stream}).
+ * any order. The promise contains a <em>start index</em>. At or after that index, every gap is
+ * shorter than the window. So if the next leader finds a gap as long as the window in that range,
+ * it knows that this leader wrote nothing beyond the gap. {@link Stream} lists the steps in which a
+ * new leader reads a memory.
  *
  * @param proposal the proposal number of the leader's term
- * @param from the index from which the leader writes to this memory; all entries before it are
- *     decided. If the leader skips entries at a slow memory, it first writes a new promise with a
- *     higher index
+ * @param from the start index, at which the leader begins to write to this memory; all entries
+ *     before it are decided. If the leader skips entries at a slow memory, it first writes a new
+ *     promise with a higher start index
  */
 record Promise(long proposal, long from) {
   static final int BYTES = 2 * Long.BYTES;

@@ -18,15 +18,16 @@ import org.remora.memory.Region;
  *
  * <p>Safety depends neither on the leader detector nor on timing. The log makes progress while a
  * majority of the memories is alive and at least one live replica has not fallen too far behind to
- * catch up. A process may restart after a crash under its old process number; the memories then
- * refuse its operations from before the restart. The process's state is lost unless it has an
- * archive, which keeps the state on disk.
+ * catch up from the memories, which keep only recent entries. A process may restart after a crash
+ * under its old process number; the memories then refuse its operations from before the restart.
+ * The process's state is lost unless it has an archive, which keeps the state on disk.
  *
  * <p>A memory that restarts without its contents counts as a new <em>incarnation</em> of that
  * memory. The log can use such a memory again if the backend can tell incarnations apart ({@link
- * org.remora.memory.Memory#incarnation}). On such a backend, a new log begins only when all of its
- * memories have answered. The log then lists their incarnations in one entry. The maximum entry
- * size must leave room for that list, at 8 bytes per memory.
+ * org.remora.memory.Memory#incarnation}). To recognize later restarts, a log on such a backend
+ * lists the initial incarnations in its first entry. A new log therefore begins only when all of
+ * its memories have answered. The maximum entry size must leave room for the list of
+ * incarnations, at 8 bytes per memory.
  */
 public final class ReplicatedLog {
   private ReplicatedLog() {}

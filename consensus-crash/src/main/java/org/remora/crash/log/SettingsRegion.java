@@ -24,14 +24,15 @@ import org.remora.memory.RegionConflictException;
  * are reserved for each log, and the region with the log's entries takes one of them. The
  * neighbouring ids belong to other logs and consensus instances.
  *
- * <p>A log with non-default session limits may have been created by one of two kinds of older
- * builds. Builds of the first kind stored the limits in a third region. If a memory has that
- * region, the replica checks its own limits against it.
+ * <p><b>Compatibility.</b> There is one exception, for logs that an older build created with
+ * non-default session limits. Some older builds stored the limits in an extra region. For log
+ * number n, that region borrows an id of log number n + 2,048. If a memory has the extra region,
+ * the replica checks its own limits against it.
  *
- * <p>Builds of the second kind did not store the limits at all, so their logs appear to have the
- * default limits. For such a log, the application can call {@link ReplicaStarter#addSessionLimits}.
- * The replica then creates the third region, to record the limits. It does not do so by default,
- * because another log may need the id of that region.
+ * <p>Other older builds did not store the limits at all, so their logs appear to have the default
+ * limits. A replica with non-default limits is therefore refused, unless the application calls
+ * {@link ReplicaStarter#addSessionLimits}. The replica then creates the extra region, to record the
+ * limits. It does not do so by default, because another log may need the borrowed id.
  */
 final class SettingsRegion {
   /** A size of a register that every host refuses. */

@@ -8,13 +8,16 @@ import org.remora.memory.ValueWriter;
  * The layout of the log's region. The region is the area of each memory that holds the log. A
  * special log entry can change the layout, which moves the log to a new region ({@link Resizing}).
  *
- * <p>A process without saved state looks for the log in the first region. But after a move, that
- * region may become empty: the memories may restart one after the other and lose their contents,
- * and new entries go only to the new region. The process would then conclude that there is no log,
- * and begin a second one. To prevent this, a leader writes a marker to the first region of a memory
- * before it writes entries to that memory. The marker says that all entries up to the index {@code
- * firstEnd} are decided. A leader that was added to the group later cannot write the marker; {@link
- * Resizing#left} covers that case.
+ * <p>The field {@code firstEnd} keeps a moved log from being overlooked. A process without saved
+ * state looks for the log in the first region. But after a move, that region may become empty: the
+ * memories may restart one after the other and lose their contents, and new entries go only to the
+ * new region. The process would then conclude that there is no log, and begin a second one.
+ *
+ * <p>So once the log has moved, a leader writes a marker to the first region of a memory before it
+ * writes entries to that memory's new region. The marker says that all entries up to the index
+ * {@code firstEnd} are decided. A process that finds the marker knows that a log exists, and does
+ * not begin another. A leader that was added to the group later has no slot in the first region, so
+ * it cannot write the marker; {@link Resizing#left} covers that case.
  *
  * @param generation the number of the region: 0 for the log's first region. Each change moves the
  *     log to a region with a higher number; numbers may be skipped

@@ -29,21 +29,20 @@ import org.remora.memory.Value;
  *
  * <p>At most W entries (the window) are in flight: a leader submits entry i only when the memory
  * has acknowledged all entries from the start index to i − W. The ring has at least 2W positions.
+ * The example throughout this comment has S = 8 and W = 2. There, entry 9 overwrites entry 1, and
+ * is submitted only after entry 7 was acknowledged.
  *
  * <p>Let c be the last entry that a new leader knows to be decided. The new leader needs the
  * entries from c + 1 on. An earlier leader overwrites entry c + 1 when it writes entry c + 1 + S.
- * By the rule above, the memory must first have acknowledged entry k = c + 1 + S − W, unless the
- * start index is above k. So entry k is a warning sign: if the memory has reached it, entries that
- * the new leader needs may be overwritten. The new leader is then <em>behind</em>, and must give
- * up.
- *
- * <p>The example throughout this comment has S = 8, W = 2 and c = 0, so k is 7. Entry 9 overwrites
- * entry 1, and is submitted only after entry 7 was acknowledged.
+ * Before that write, the memory must have acknowledged the entry W places earlier, entry
+ * k = c + 1 + S − W, unless the start index is above k. In the example, c = 0 and k = 7. Entry k is
+ * thus a warning sign: if the memory has reached it, entries that the new leader needs may be
+ * overwritten. The new leader is then <em>behind</em>, and must give up.
  *
  * <p>A new leader takes over as follows:
  *
  * <pre>
- * 1. wait until all operations of this process's earlier term have ended at this memory
+ * 1. wait until this process's operations from when it last led have all ended at this memory
  * 2. change the permission, so that this process is the sole writer
  * 3. read, in any order:
  *    a. the promises of all processes
@@ -52,7 +51,7 @@ import org.remora.memory.Value;
  *    b. the W + 1 positions of the entries k − 1 to k + W − 1 (in the example: 6, 7 and 8)
  *         give up as behind if one holds entry k or a later entry
  *    c. the ring from index c + 1 on, until W entries in a row are missing
- *         ignore missing entries below the highest start index found in step 3a
+ *         count a missing entry only at or after the highest start index found in step 3a
  *         give up if an entry has the new leader's proposal number or a higher one
  * 4. write its own promise, with the start index c + 1; give up if the memory refuses the write
  * </pre>
@@ -93,14 +92,20 @@ import org.remora.memory.Value;
  *       case, the first interrupted write was that of entry k + S or a later entry. So the entry
  *       acknowledged last is entry k + S − 1 or a later one. In the example, the writes of entries
  *       15 and 16 have torn the positions of entries 7 and 8. Step 3b finds entry 14 at the
- *       position of entry 6.
+ *       position of entry 6, as the diagram shows.
  * </ul>
+ *
+ * <pre>
+ * position          0     1   2   3   4   5   6   7
+ * entry held        torn  9   10  11  12  13  14  torn
+ * read in step 3b   x                         x   x
+ * </pre>
  *
  * <p>In each case step 3b finds entry k or a later entry. So the new leader sees that it is behind.
  *
- * <p>An operation with outcome UNKNOWN is submitted again. That is safe because the first
- * submission cannot take effect any more, and this process has nothing else in flight for the same
- * register.
+ * <p>If the connection breaks, an operation ends with {@link Outcome#UNKNOWN} and is submitted
+ * again. That outcome guarantees that the first submission has either taken effect already or never
+ * will. This process also has nothing else in flight for the same register, so the retry is safe.
  */
 final class Stream {
   /** The replica, as far as this part needs it. */

@@ -23,6 +23,7 @@ import org.remora.memory.Value;
  * then for each index i in order, with at most LogSettings.window entries undecided:
  *   entry i = the batch adopted for i, if there is one, else queued commands
  *   the leader writes (i, b, c, entry i) to every memory taken over
+ *     (c tells the replicas that read this entry how far the log is decided)
  *   if a memory refuses the write, the leader ends the term
  *   when a majority of the memories has acknowledged the write, i is decided
  * </pre>
@@ -43,12 +44,12 @@ import org.remora.memory.Value;
  *
  * <p>So only v is ever proposed for i again, and never a no-op.
  *
- * <p>A slow memory joins the term when its takeover ends, even if a majority has finished earlier.
- * The leader must read that memory too before it writes there, for the following reason. The memory
- * may hold an earlier leader's copy of an entry, and an interrupted write must not destroy that
- * copy. So a memory has two registers for each entry, and the leader writes to the one that does
- * not hold the newest copy. Only the read tells the leader which register that is; the leader does
- * not need this read to decide entries.
+ * <p>A slow memory joins the term when the takeover of that memory completes, even if a majority
+ * has finished earlier. The leader must read that memory too before it writes there, for the
+ * following reason. The memory may hold an earlier leader's copy of an entry, and an interrupted
+ * write must not destroy that copy. So a memory has two registers for each entry, and the leader
+ * writes to the one that does not hold the newest copy. Only the read tells the leader which
+ * register that is. The leader adopts no batches from this late read.
  *
  * <p>In the steady state an entry costs one write at every memory, nothing else. A leader that
  * loses the permission of a memory gets a refusal there, and ends the term. Its pending entries may
