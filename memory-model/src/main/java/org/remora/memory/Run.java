@@ -5,9 +5,9 @@ import java.util.Comparator;
 /**
  * Identifies one run of a process, which lasts from a start of the process to its end. This <em>run
  * id</em> consists of an epoch and a session number. Two runs of one process must never work at the
- * same time. Permissions name processes, not runs, so they cannot enforce this rule: an older run
- * that was only paused could still write with the rights of the newer run. The hosts that serve the
- * memories enforce the rule as follows.
+ * same time. Permissions name processes, not runs, so they cannot enforce this rule: a run that was
+ * only paused could still write with the rights of a run that started later. The hosts that serve
+ * the memories enforce the rule as follows.
  *
  * <p><b>Order.</b> Run ids are ordered by {@link #epoch}, then by {@link #session}, which is
  * generated at random once per run. So the order is total, the same at every host, and valid even
@@ -26,27 +26,28 @@ import java.util.Comparator;
  * during this wait, the host replies with the epoch that it has recorded. The process then takes a
  * larger epoch and connects to all hosts again. That is safe because the run has had no effect yet,
  * so changing its id is the same as starting a new run. After the wait the epoch stays fixed, and a
- * refusal means that a newer run was started. The refused run then ends.
+ * refusal means that a run with a larger id exists. The refused run then ends.
  *
  * <p>Three cases show why this works:
  *
  * <ul>
  *   <li>Suppose that the clock was set back. More than half of the hosts knew the previous run, and
  *       the new run asks more than half, so at least one host reports the previous run's epoch. (If
- *       fewer hosts can be reached in time, the newer run may find out too late that it has the
- *       smaller epoch. Then the newer run ends, and can be started again. The two runs never both
- *       continue.)
+ *       fewer hosts can be reached in time, the new run may find out only after the wait that its
+ *       epoch is the smaller one. Then the new run ends although it started later, and can be
+ *       started again. The two runs never both continue.)
  *   <li>Suppose that two runs start at once. They may outbid each other's epoch several times
  *       before either begins to send. No host refuses the largest id that was ever chosen, and a
  *       run changes its id or ends only because of a larger id. So exactly one of the two runs
  *       continues.
- *   <li>A host that the newer run has not reached yet still serves the older one. Algorithms rely
- *       on a majority of the hosts, and every majority that has answered the newer run contains a
- *       host that refuses the older one.
+ *   <li>Suppose that the run with the larger id has not reached some host yet. That host still
+ *       serves the run with the smaller id. But algorithms rely on a majority of the hosts. Once a
+ *       majority has admitted the larger id, every majority contains a host that refuses the
+ *       smaller one.
  * </ul>
  *
- * @param epoch a number larger than the epoch of every previous run; 0 if the process runs an old
- *     Remora release that has no epochs
+ * @param epoch a number that is normally larger than the epoch of every previous run; 0 if the
+ *     process runs an old Remora release that has no epochs
  * @param session a random number that is unique to the run
  */
 public record Run(long epoch, long session) implements Comparable<Run> {

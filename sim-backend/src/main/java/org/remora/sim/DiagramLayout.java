@@ -13,10 +13,10 @@ import org.remora.memory.Clock;
  *
  * <p>One message delay is normally drawn with a fixed width. The time axis is stretched where the
  * events need more room, so that events on one line stay apart, arrows always point to the right,
- * and labels do not overlap. A later event is never to the left of an earlier one. On all lines,
- * the events of a given time are laid out to the right from one common position, so that processes
- * that run in lock step are drawn aligned. The arrows of all requests and messages that a process
- * sends in one step start at one point.
+ * and labels do not overlap. A later event is never to the left of an earlier one. Simultaneous
+ * events start at the same x position on every line, so processes that run in lock step are drawn
+ * aligned. Several such events on one line follow each other to the right. The arrows of all
+ * requests and messages that a process sends in one step start at one point.
  */
 final class DiagramLayout {
   /** The height of one row of labels. */

@@ -64,8 +64,8 @@ import org.remora.memory.Value;
  *
  * <ul>
  *   <li>A power failure loses a record, but later records survive. The restarted process gives the
- *       same numbers to new records. It writes them with a new mask, so the surviving records fail
- *       the checksum.
+ *       same numbers to new records. It writes them to a new records file, which has a new mask. If
+ *       that file overwrites the old one, the surviving records therefore fail the checksum.
  *   <li>A client's command contains bytes that look like a record. These bytes fail the checksum,
  *       because the client does not know the mask.
  * </ul>

@@ -15,12 +15,13 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * Helper methods for the handshakes that authenticate connections. They create nonces, compute
- * HMACs, and read the identities in certificates.
+ * Helper methods for the handshakes that authenticate connections. They create nonces and run ids,
+ * compute HMACs, and read the identities in certificates.
  *
- * <p>Each start of a process is called a {@link Run}, and gets an id from this class. One end of a
- * connection refuses its peer if it already knows a newer run of that peer. The method {@link
- * #refusal} builds the data with which the refusing end authenticates this refusal.
+ * <p>A run id ({@link Run}) identifies one start of a process. One end of a connection refuses its
+ * peer if it already knows a larger run id of that peer. A refusal can stop the peer, so an
+ * attacker must not be able to forge one. The refusing end therefore sends a proof, such as an
+ * HMAC. The method {@link #refusal} builds the input from which that proof is computed.
  */
 public final class Authentication {
   /** The length of a nonce. */

@@ -20,7 +20,8 @@ import org.remora.memory.Value;
  *   <li>It counts the operation in the costs of the process, and returns true.
  * </ol>
  *
- * <p>Every write passes through this class, so it allocates nothing and calls no interface.
+ * <p>This class is on the hot path of every write. For speed, it allocates nothing and makes no
+ * interface calls.
  */
 public final class OperationGate {
   private final @Nullable EventLoop loop;

@@ -1,12 +1,16 @@
 package org.remora.memory.remote;
 
 /**
- * Switches that let mutation tests disable safety rules. The rules keep a process from using a
- * region after the server of a memory has refused to create that region. The server may hold a
- * different region under the same number, for example that of a log with a larger ring buffer.
- * Operations name a region only by its number, so they would reach that other region. Each method
- * returns whether one rule is enforced. A mutation test disables one rule by overriding its method,
- * and expects to find a violation.
+ * Lets mutation tests disable the safety rules that keep a process from using the wrong memory
+ * region.
+ *
+ * <p>A process asks the server of a memory to create each region under a number. The server refuses
+ * if it already holds a different region under that number, for example because another process
+ * configured the log with a larger ring buffer. The refused process must then not use the number.
+ * Operations name a region only by its number, so they would reach the other region.
+ *
+ * <p>Each method returns whether one rule is enforced. A mutation test disables one rule by
+ * overriding its method, and expects to find a violation.
  */
 class RefusalRules {
   /** No rule is broken. */

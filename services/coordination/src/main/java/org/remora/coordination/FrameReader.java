@@ -11,8 +11,9 @@ import org.remora.memory.Value;
  * buffer grows with the bytes that have arrived, not with the length that a client claims.
  *
  * <p>A connection may begin with one of ZooKeeper's four-letter commands, such as {@code stat}, in
- * place of a length. The connection then has only one frame, which holds the command's argument and
- * is usually empty.
+ * place of a length. The method {@link #word} then returns the command, and the connection's only
+ * frame is the command's argument. That frame has 8 bytes for {@code stmk} (set trace mask), and is
+ * empty for all other commands.
  */
 final class FrameReader {
   /** The largest frame that ZooKeeper's servers and clients accept. */

@@ -7,8 +7,8 @@ import org.remora.memory.ValueWriter;
 
 /**
  * A log command that restores one piece of a backup into the key-value store. A restore can begin
- * only in a store that has never been changed. The command is encoded as these fields, in this
- * order:
+ * only in a store that has never been changed. A store with other contents ignores the piece, and
+ * the result reports a failure. The command is encoded as these fields, in this order:
  *
  * <pre>
  *   kind      1 byte, always 2
@@ -25,7 +25,8 @@ import org.remora.memory.ValueWriter;
  * @param backup identifies the backup, so that pieces of different backups are never mixed
  * @param last whether this is the last piece, which is sent after all other pieces were applied
  * @param content alternating keys and values; in the last piece, the {@link KeyValueStore.Summary}
- *     of the store that was backed up
+ *     of the store that was backed up, from which the restored store takes its command count and
+ *     digest
  */
 public record RestoreCommand(int series, Value backup, boolean last, Value content) {
   private static final int KIND = 2;

@@ -13,14 +13,14 @@ import org.remora.memory.Value;
 
 /**
  * The Byzantine processes in a system that the model checker ({@link Explorer}) explores, and their
- * possible moves. A move is a write or a change of permission. These processes can make any move at
- * any memory, at any time, in any order and any number of times. They cooperate perfectly. Memories
- * check the permissions of Byzantine and correct processes alike.
+ * possible moves. A move is a write or a change of permission. These processes can attempt any move
+ * at any memory, at any time, in any order and any number of times. They cooperate perfectly.
+ * Memories check the permissions of Byzantine and correct processes alike.
  *
- * <p>For each register, this object lists the values that the adversary can write there. A register
- * that the adversary may write can also hold ⊥ (no value), which stands for a partly written
- * register. The adversary cannot forge signatures: it can use a signature of a correct process only
- * after that process has made it.
+ * <p>For each register, this object lists the values that the adversary can write there. Wherever
+ * it can write a value, it can also write ⊥ (no value), which models a partly written register. The
+ * adversary cannot forge signatures: it can use a signature of a correct process only after that
+ * process has made it.
  *
  * <p>Immutable; each setter returns a new adversary.
  */

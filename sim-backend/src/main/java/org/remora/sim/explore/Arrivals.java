@@ -19,10 +19,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The input is a state of the process and everything that can arrive in that state. In the code,
  * the state is named a <em>node</em>, and each possible arrival an <em>offer</em>. The output is a
- * list of <em>deliveries</em>. Each delivery is one sequence of arrivals.
+ * list of <em>deliveries</em>. Each delivery is one sequence of arrivals. It ends as soon as the
+ * process sends or decides something, or with the expiry of a timer.
  *
- * <p>Not every order is needed: {@link LazyOrders} defines which are. If the process waits for
- * answers from a majority of the memories, {@link MajorityReads} drops further redundant orders.
+ * <p>Not every order is needed. A delivery omits arrivals that could just as well come after it,
+ * and arrivals that commute are tried in one order only. {@link LazyOrders} explains why this
+ * misses nothing. If the process waits for answers from a majority of the memories, {@link
+ * MajorityReads} drops further redundant orders.
  */
 final class Arrivals {
   private static final int NONE = -1;

@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
  * only once. A process receives messages from other processes, and answers to the requests that it
  * has sent to memories.
  *
- * <p>Each local state of a process has two of these caches. One holds the sequences in which
- * answers and messages can arrive. The other holds the possible results of a read that waits for
+ * <p>One object of this class is one cache, and each local state of a process has two. The first
+ * holds the orders in which answers and messages can arrive, each with the process state that it
+ * leads to (see {@link Arrivals}). The second holds the possible results of a read that waits for
  * the answers of a majority of the memories.
  *
  * <p>Each cache is a map. Its key lists the items in flight that the cached result depends on, as
@@ -18,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>A request that a memory has not executed yet is the pair (id of the request, id of the set
  *       of answers that the memory could give now). The second number is needed because the answers
- *       depend on the memory's current content.
+ *       depend on the memory's current content. There can be several answers, for example if a
+ *       Byzantine process can choose the value that a read sees.
  *   <li>An answer or a message on its way to the process is the pair (its id, a constant). Its
  *       content is already fixed, so the constant only fills the pair.
  * </ul>
