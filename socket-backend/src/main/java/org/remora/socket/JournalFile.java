@@ -37,8 +37,9 @@ import org.remora.memory.remote.Authentication;
  * interrupted. When the file grows, the new space is filled with zeros before it is mapped. So a
  * full disk causes an error while the zeros are written, and not in the middle of a record.
  *
- * <p>The end offset in the header is updated after each record. So a killed process leaves at most
- * one incomplete record, and that record lies after the end offset.
+ * <p>The end offset in the header is updated after each record. So a killed host leaves at most one
+ * incomplete record, and that record lies after the end offset. If recovery stops before the end
+ * offset, it reports the file as damaged, unless the operating system went down too.
  *
  * <p>Format 2 adds {@link Journal#RUN} records to format 1. When a process restarts, the host
  * accepts the new run of that process and rejects the old run from then on. A RUN record stores

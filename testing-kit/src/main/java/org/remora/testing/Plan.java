@@ -22,6 +22,7 @@ import org.remora.sim.SimWorld;
  *
  * <ul>
  *   <li>{@code n=3 m=1}: there are three processes and one memory.
+ *   <li>{@code seed=17}: all random choices derive from the seed 17.
  *   <li>{@code flights=one-delay}: every latency is the same fixed delay.
  *   <li>{@code order=p1~m1,p2~m1}: the simulator first delivers a request or answer between process
  *       1 and memory 1, and then one between process 2 and memory 1.
@@ -35,12 +36,13 @@ import org.remora.sim.SimWorld;
  *
  * <ul>
  *   <li>{@code torn=framed}: writes to registers can be torn, so that a reader may see them half
- *       done.
+ *       done. Each value is framed with its length and a checksum, so the reader can detect this.
  *   <li>{@code lead=2:1500>2,60000>1}: process 2 sees itself as the leader from 1,500 ns on, and
  *       sees process 1 as the leader from 60,000 ns on.
- *   <li>{@code propose=2:v2@5000!9}: process 2 proposes v2 at 5,000 ns with priority 9. If the text
- *       has a {@code propose} field, only the processes named in such fields propose.
- *   <li>{@linkplain Trial#settings Settings of the algorithm}, such as {@code ring=4}.
+ *   <li>{@code propose=2:v2@5000!9}: process 2 proposes v2 at 5,000 ns with priority 9. Some
+ *       algorithms prefer proposals of higher priority. If the text has a {@code propose} field,
+ *       only the processes named in such fields propose.
+ *   <li>{@code ring=4} and the like: the {@linkplain Trial#settings settings of the algorithm}.
  * </ul>
  *
  * @param processes n, the number of processes

@@ -11,10 +11,11 @@ import org.remora.sim.Choice;
  * <ol>
  *   <li>Simplify the plan of the run: its faults, sizes and settings. In this step a seeded
  *       adversary chooses the order of events. Try each simpler plan with the original seed and
- *       with other seeds.
+ *       with other seeds. If it still breaks the same requirement, keep it and simplify further.
  *   <li>Record the adversary's choices. Remove choices as long as the same requirement breaks
  *       [Zeller 2002, ddmin].
- *   <li>Try all simpler plans again, until none of them breaks the requirement.
+ *   <li>Simplify the plan again, now with the recorded choices and without trying other seeds. Stop
+ *       when no simpler plan breaks the requirement.
  * </ol>
  */
 final class Shrinker {

@@ -9,15 +9,17 @@ import java.util.concurrent.CompletionException;
 
 /**
  * The known bounds on how many crashes consensus tolerates on a graph of shared-memory links.
- * Certificates prove lower bounds; witnesses (counterexamples) give upper bounds.
+ * Certificates prove lower bounds for one consensus algorithm, Hybrid Ben-Or. A witness (a
+ * counterexample) gives an upper bound for that algorithm.
  *
  * @param tolerance the tightest known lower and upper bounds
  * @param certificates the lower bound from each proof method that was tried
  * @param witness a set of surviving nodes that, together with their neighbours, are not a majority.
- *     Consensus stops if only these nodes survive
+ *     Hybrid Ben-Or does not terminate if only these nodes survive
  * @param split two groups of nodes such that no memory is accessible to both groups. Such a pair
  *     gives an upper bound that holds for every consensus algorithm
- * @param spectrum bounds on the eigenvalues of the graph's Laplacian
+ * @param spectrum bounds on the eigenvalues of the graph's Laplacian, from which some of the
+ *     certificates are derived
  */
 public record Assessment(
     Tolerance tolerance,

@@ -13,9 +13,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The devices and cables that a graph file lists. Unlike a plain graph, this record keeps ports,
  * device roles, racks and parallel cables, if the file has them. {@link #read} returns these
- * details in the same form for every file format, so callers need not know the format. It also
- * accepts a plan that the planner has saved as JSON. From such a file it takes only the nodes,
- * their zones and the links.
+ * details in the same form for every file format, so callers need not know the format.
+ *
+ * <p>{@link #read} also accepts a plan, which is a graph that Remora's topology planner has
+ * generated and saved as JSON. From a plan it takes only the nodes, the links and each node's zone
+ * (failure domain). {@link Node#zone} returns a node's zone, or its rack if it has no zone.
  *
  * <p>A cable joins two different devices and has no direction. Its two ends are stored in the order
  * in which the file names them. This record is immutable; its memory use grows with the size of the

@@ -4,10 +4,10 @@ package org.remora.topology;
  * Finds an interval that contains the eigenvalues of a large n×n graph Laplacian L, with a tiny
  * probability of error. The eigenvalue 0 of the constant vector is left out.
  *
- * <p>The method first estimates the interval. It then repeatedly multiplies three random vectors by
- * a matrix derived from L. If an eigenvalue lay well outside the estimate, the norms of these
- * vectors would almost certainly grow exponentially. So the observed norms show by how much the
- * estimate must be widened.
+ * <p>The method first estimates the interval with Lanczos' method. It then repeatedly multiplies
+ * three random vectors by a matrix derived from L. If an eigenvalue lay well outside the estimate,
+ * the norms of these vectors would almost certainly grow exponentially. So the observed norms show
+ * by how much the estimate must be widened.
  *
  * <p><b>The computation.</b> Let c be the centre and w the half-width of the estimated interval.
  * Let I be the identity, J the matrix of ones, and M = L + (c/n)·J. M has the same eigenvalues as
@@ -15,20 +15,22 @@ package org.remora.topology;
  * maps the estimated interval to [−1, 1]. From a Gaussian random vector x_0, the method computes
  * x_j = T_j(B)·x_0 for j = 1..k, using the recurrence of the Chebyshev polynomials T_j.
  *
- * <p><b>The test.</b> Let s be a small threshold, and let E be a bound on the effect of rounding,
- * as computed below. For some φ &gt; 0, the test passes if the norm ‖x_k‖ is below cosh(kφ)·(s − E)
- * for all three start vectors. The method then concludes that every eigenvalue of M is less than
- * w·cosh φ away from c.
+ * <p><b>The result.</b> A number φ &gt; 0 says how much to widen the estimate. It passes the test
+ * if ‖x_k‖ &lt; cosh(kφ)·(s − E) for all three start vectors. Here s is a small constant that sets
+ * the probability of error. E bounds the effect of rounding; it depends on φ as shown below. After
+ * computing the norms, the method picks the smallest φ between 0.001 and 10 that passes, to within
+ * 1%. It returns the interval c ± w·cosh φ, cut off at 0. If no φ passes, it returns [0, ∞).
  *
- * <p>Claim: the method errs with a probability below p³, where p = s·√(2/π). For the proof, suppose
- * that an eigenvalue is at least w·cosh φ away from c. Let v be its unit eigenvector. Without
- * rounding, ‖x_k‖ ≥ |v·x_k| ≥ cosh(kφ)·|v·x_0|. Rounding changes v·x_k by at most cosh(kφ)·E. So
- * the test can pass only if |v·x_0| &lt; s for all three start vectors. For one vector, this has a
- * probability below p. The vectors are independent, so for all three it has a probability below p³.
+ * <p>Claim: the method errs with a probability below p³, where p = s·√(2/π). For the proof, let v
+ * be a unit eigenvector for the eigenvalue of M that is farthest from c. If the method errs, this
+ * eigenvalue is w·cosh θ away from c, for some θ ≥ φ. Without rounding, ‖x_k‖ ≥ |v·x_k| =
+ * cosh(kθ)·|v·x_0|. Rounding changes v·x_k by at most cosh(kθ)·E. So φ can pass only if |v·x_0|
+ * &lt; s for all three start vectors. For one vector, this has a probability below p. The vectors
+ * are independent, so for all three it has a probability below p³.
  *
  * <p><b>Rounding.</b> Let η_j bound the norm of the rounding error in step j. Later steps multiply
  * this error by the matrix U_{k−j}(B), where U is a Chebyshev polynomial of the second kind. That
- * matrix scales the error's component along v by at most cosh(kφ)·e^{−(j−1)φ}/sinh φ. So E is the
+ * matrix scales the error's component along v by at most cosh(kθ)·e^{−(j−1)φ}/sinh φ. So E is the
  * sum of η_j·e^{−(j−1)φ}/sinh φ over all steps. Unlike the usual bound for Lanczos' method
  * (Kuczyński and Woźniakowski 1992), this bound holds in floating-point arithmetic. Proof:
  * docs/THEOREMS.md.

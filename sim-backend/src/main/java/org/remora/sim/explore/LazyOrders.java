@@ -20,13 +20,19 @@ import java.util.List;
  * if the process sends nothing and decides nothing in response. In the example, the arrival of the
  * first answer is silent.
  *
- * <p>Silent arrivals and the effects of reads are not significant. All other events are
- * significant: an effect that may change a memory, an arrival that is not silent, and the expiry of
- * a timer.
+ * <p>Three kinds of event are <em>significant</em>:
+ *
+ * <ul>
+ *   <li>An arrival that is not silent.
+ *   <li>The expiry of a timer.
+ *   <li>An effect that may change a memory, unless it can be postponed until its answer arrives. An
+ *       effect that is postponed that far counts as part of the arrival. So one step can execute
+ *       three writes and deliver their three answers.
+ * </ul>
  *
  * <p><b>Why nothing is missed.</b> The claim is that every execution can be reordered into steps of
- * the search, without a change in its decisions. Take any execution. Postpone each of the following
- * events, by swapping it with the next event for as long as the two commute:
+ * the search, without a change in its decisions. Take any execution. Postpone the following events
+ * by swapping each with the next event, again and again, until it has to stop:
  *
  * <ul>
  *   <li>A silent arrival commutes with all events outside its own process. It stops before an event
@@ -34,19 +40,15 @@ import java.util.List;
  *       if the two events do not commute, or if the arrival would not be silent after the swap.
  *   <li>The effect of a read moves until the next event is the arrival of its answer, or an effect
  *       at its memory that it does not commute with. The read itself changes nothing.
- *   <li>An effect that may change a memory, such as a write, is postponed too. It stops directly
- *       before the arrival of its answer, or at a point where another pending request at its memory
- *       does not commute with it.
+ *   <li>An effect that may change a memory, such as a write, moves until the next event is the
+ *       arrival of its answer. It stops sooner if a request that does not commute with it is
+ *       pending at its memory, because that request could take effect next.
  * </ul>
  *
  * <p>If an event reaches the end of the execution, nobody notices it, so it may be left out. If
  * consecutive silent arrivals commute, it is enough to try them in one order. The method {@link
  * Traits#areIndependent} tells which effects commute whatever the memory contains: for example
  * effects at different registers, unless one of them changes a permission.
- *
- * <p>After these moves, an effect that was postponed all the way to the arrival of its answer
- * counts as part of that arrival. A step can contain several arrivals, each with its effect. For
- * example, a step in which three writes are acknowledged can also execute those three writes.
  *
  * <p>Now consider the reordered execution up to and including its first significant event. That
  * prefix has one of two forms:
@@ -62,15 +64,18 @@ import java.util.List;
  *       happened. Such a prefix is called a <em>delivery</em>. See {@link Delivery}.
  * </ul>
  *
- * <p>Each step of the search is one such prefix: an early effect or a delivery. The search builds
- * only those deliveries in which the effects of reads come first, and any two of the remaining
- * effects commute. This restriction loses nothing. The search finds any other order of effects in
- * separate steps, as an early effect followed by a delivery.
+ * <p>Each step of the search is one such prefix: an early effect or a delivery. The same argument
+ * applies to the rest of the execution after this step. So, by induction, the search finds every
+ * decision of every execution.
  *
- * <p>The same argument applies to the rest of the execution after this step. So, by induction, the
- * search finds every decision of every execution.
+ * <p>Within a delivery, the search tries only one order of effects: the reads come first. The other
+ * effects must commute with each other, so their order does not matter. This loses nothing, because
+ * the search finds any other order as an early effect followed by a delivery. For example, if a
+ * read is to see a pending write, the write is an early effect and the read belongs to a later
+ * delivery.
  *
- * <p>The search also reaches every state of a memory that meets one of these conditions:
+ * <p><b>Invariants of memories.</b> The explorer can check an invariant only on the memory states
+ * that the search reaches. The search reaches a state at least in these two cases:
  *
  * <ul>
  *   <li>The state leads to a decision, or to an answer whose arrival is not silent.

@@ -17,23 +17,23 @@ import org.jspecify.annotations.Nullable;
  * memories. The explorer tries each possible result of the read, instead of each order of the
  * answers. This is valid only for programs that obey the rules of {@link Explorer#readsMajorities}.
  *
- * <p>Such a majority read consists of the read requests that are in flight to the individual
- * memories for the same range of registers. The code refers to these requests as <em>parts</em>.
+ * <p>A <em>majority read</em> sends one request to each of several memories, all for the same range
+ * of registers. The code calls these requests the <em>parts</em> of the read.
  *
- * <p>The reduction is valid for three reasons:
+ * <p>The explorer restricts the order of answers in three ways. None of them loses an outcome:
  *
  * <ul>
- *   <li>Until the process has enough answers to continue, it merely stores them, and they influence
- *       nothing. The explorer can therefore postpone these answers past all unrelated answers,
- *       messages and timer expiries. They then arrive just before the answer that lets the process
- *       continue.
- *   <li>The explorer misses no outcome if it delivers the answers of one majority read
- *       consecutively, and handles different majority reads in one fixed order.
- *   <li>A memory can have several possible answers, for example because a Byzantine process chooses
- *       the values. It does not matter which memory gave which answer. If several memories have the
- *       same possible answers, the explorer therefore tries each combination in one order only. For
- *       two memories that can each answer x or y, it tries (x, x), (x, y) and (y, y), but not (y,
- *       x).
+ *   <li>The answers arrive together, just before the process continues. Until it has enough
+ *       answers, the process merely stores them, and they influence nothing. So they can be
+ *       postponed past all unrelated answers, messages and timer expiries.
+ *   <li>If the process waits for several majority reads, the explorer handles one read after the
+ *       other, in a fixed order. The order makes no difference, because the rules let the process
+ *       continue only when it has enough answers to all of these reads.
+ *   <li>If several memories have the same possible answers, the explorer tries each combination in
+ *       one order only. This is enough because the rules forbid the program to depend on which
+ *       memory gave which answer. A memory can have several possible answers, for example when a
+ *       Byzantine process chooses the values. For two memories that can each answer x or y, the
+ *       explorer tries (x, x), (x, y) and (y, y), but not (y, x).
  * </ul>
  *
  * <p>As a result, the explorer needs only the possible states of the process after the whole read,

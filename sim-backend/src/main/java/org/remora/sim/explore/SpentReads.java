@@ -13,28 +13,31 @@ import org.remora.memory.Value;
  * process no longer needs its answer.
  *
  * <p>A process sends a read to all memories, and continues when a majority has answered. The reads
- * at the remaining memories are then <em>spent</em>. A spent read can still matter, because a
- * process has only one read of the same registers in flight per memory. A later read of those
- * registers waits until the spent read completes. If a third read starts meanwhile, it replaces the
- * waiting read. By the rules of {@link Explorer#readsMajorities}, which the program must obey, a
- * spent read delays nothing else.
+ * at the remaining memories are then <em>spent</em>.
+ *
+ * <p>A spent read can still matter, because a process has only one read of the same registers in
+ * flight per memory. If the process starts a second read of those registers, that read waits. It is
+ * <em>submitted</em> (sent to the memory) only when the spent read completes, that is, when its
+ * answer arrives. If a third read starts meanwhile, it replaces the waiting read. By the rules of
+ * {@link Explorer#readsMajorities}, which the program must obey, a spent read delays nothing else.
  *
  * <p>Claim: the explorer misses no outcome if every spent read completes at once. For the proof,
  * take an execution in which a spent read A completes later, or never. Change the execution so that
  * A completes at once. This affects only the read that waits for A, if there is one. Call that read
- * B. It is now submitted sooner. There are two cases:
+ * B. It is now submitted sooner. There are three cases, by what happened to B in the original
+ * execution:
  *
  * <ol>
- *   <li><b>The original execution submitted B too.</b> A read may stay in flight for any length of
- *       time. So let B take effect and complete at the same times as in the original execution.
- *   <li><b>The original execution never submitted B.</b> If B just waited for ever, let it now stay
- *       in flight for ever. Otherwise a newer read C replaced B, and then C waited for A. In the
- *       changed execution B is already in flight when C starts, so C waits for B. The process
- *       started C only when it no longer needed B, so B is spent and can take the role of A. Let B
- *       complete when A originally did. Then C is submitted at the same time as before.
+ *   <li><b>B was submitted.</b> A read may stay in flight for any length of time. So let B take
+ *       effect and complete at the same times as in the original execution.
+ *   <li><b>B waited for ever.</b> Let it now stay in flight for ever.
+ *   <li><b>A newer read C replaced B</b>, and then waited for A. In the changed execution B is
+ *       already in flight when C starts, so C waits for B instead. The process started C only when
+ *       it no longer needed B, so B is spent and can take the role of A. Let B complete when A
+ *       originally did. Then C is submitted at the same time as before.
  * </ol>
  *
- * <p>In both cases the process otherwise continues as before. So do the other processes, because a
+ * <p>In all cases the process otherwise continues as before. So do the other processes, because a
  * read changes nothing. The outcome is therefore the same.
  *
  * <p>After this change, B may be a spent read that completes late. If so, apply the same argument

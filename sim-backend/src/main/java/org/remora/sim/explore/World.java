@@ -27,27 +27,41 @@ import org.remora.memory.Value;
  * messages. So two adjacent events that commute can be swapped, and no process, memory or decision
  * notices.
  *
- * <p>The search runs either with or without explicit events for crashes. Without crash events,
- * which is the default, the class {@link LazyOrders} chooses the orders to explore. The paragraph
- * on crashes below shows that this still covers all crashes.
+ * <p>The search has two modes: without explicit events for crashes, which is the default, and with
+ * them. Each mode has its own way to skip orders.
  *
- * <p>With crash events, the search explores only the executions that obey three rules:
+ * <p><b>Without crash events</b>, the class {@link LazyOrders} chooses the orders to explore. This
+ * mode still covers all crashes. To see why, take an execution with crashes and remove the crashes.
+ * A process that had crashed now sends all requests and messages of its last step, and takes no
+ * further step. If a memory had crashed, its requests and answers now stay in flight for ever. All
+ * other processes receive the same inputs as before, and every decision is still made. The result
+ * is a valid execution, because any request, answer or message may be delayed for ever. This mode
+ * therefore finds every decision that is possible with crashes of any number of processes and
+ * memories at any point. The same holds for the contents of memories.
+ *
+ * <p><b>Crash events</b> exist for users who do not want to rely on this argument. With them a
+ * process may crash within any step, between any two requests or messages that it sends. A crash
+ * between two steps commutes with all events of other owners, so it may as well directly follow the
+ * previous step. A memory may crash at any time.
+ *
+ * <p>{@link LazyOrders} generates no crash events, so this mode uses a simpler reduction in its
+ * place. It explores only the executions that obey three rules:
  *
  * <ol>
  *   <li><b>All processes start first</b>, in the order of their numbers. A start depends on nothing
  *       before it, and its requests may take effect arbitrarily late.
  *   <li><b>An effect is followed at once by the arrival of its answer, or by another effect at the
- *       same memory.</b> Proof that this loses nothing: take the last effect that breaks the rule.
- *       The next event is neither the arrival of its answer nor an effect at its memory, so the two
- *       commute. Move the effect later until an event of one of these two kinds follows it. If
- *       there is no such event, no process learns of the effect. Then drop it: the execution
- *       reaches the same decisions without it. Neither moving nor dropping the effect makes a later
- *       effect break the rule, because each later effect keeps the event that directly follows it.
- *       So only earlier effects can still break the rule, and repeating this procedure ends.
- *       <p>This rule also loses no content that a memory can have. Moving an effect does not change
- *       the sequence of its memory's contents. Dropping an effect can remove a content from this
- *       one execution. But the search reaches that content in another execution, in which the
- *       answer to the effect arrives.
+ *       same memory.</b>
+ *       <p>No decision is lost. Take the last effect that breaks the rule. It commutes with the
+ *       next event, which is neither the arrival of its answer nor an effect at its memory. Move
+ *       the effect later until it obeys the rule. If it reaches the end of the execution instead,
+ *       no process learns of it, so drop it. Each later effect keeps the event that directly
+ *       follows it, and so still obeys the rule. Only earlier effects can still break the rule, so
+ *       repeating this procedure ends.
+ *       <p>No content of a memory is lost either. Moving an effect does not change the sequence of
+ *       its memory's contents. Dropping an effect can remove a content from this one execution. But
+ *       the search reaches that content in another execution, in which the answer to the effect
+ *       arrives.
  *   <li><b>An effect is not separated from its answer by an effect that commutes with it.</b> This
  *       rule applies only if exactly two requests, A and B, are pending at a memory, and they
  *       commute given its present content ({@link MemoryAutomaton#commute} tests this). The search
@@ -56,20 +70,7 @@ import org.remora.memory.Value;
  * </ol>
  *
  * <p>A process may decide up to {@link Explorer#decisionsMax} times, by default once. A state in
- * which all live processes have decided that often has no successors.
- *
- * <p><b>Crashes.</b> Take an execution with crashes and remove the crashes. A crashed process then
- * sends all requests and messages of its last step, and takes no further step. The requests and
- * answers of a crashed memory stay in flight for ever. All other processes receive the same inputs
- * as before, and every decision is still made. Such an execution exists in a world without crash
- * events, because in that world any request, answer or message may be delayed for ever. A world
- * without crash events therefore contains every decision that is possible with crashes of any
- * number of processes and memories at any point. The same holds for the contents of memories.
- *
- * <p>Crash events exist for users who do not want to rely on this argument. With them a process may
- * crash within any step, between any two requests or messages that it sends. A crash between two
- * steps commutes with all events of other owners, so it may as well directly follow the previous
- * step. A memory may crash at any time.
+ * which all live processes have reached that limit has no successors.
  *
  * <p><b>Restarts.</b> The arguments above also hold if a process restarts. A <em>run</em> of a
  * process lasts from one start of that process to the next. Until its restart, a process behaves
