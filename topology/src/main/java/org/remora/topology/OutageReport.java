@@ -9,12 +9,11 @@ import java.util.List;
  * failures. It never tries three at once, so a network that survives all pairs may survive more.
  *
  * @param devices the number of devices
- * @param survived how many devices may fail, no matter which; at most 2, and proved by trying every
- *     combination
- * @param isExact whether the search finished within its work budget. If true, it either found
- *     {@code survived + 1} failures that stop consensus, or showed that no single failure and no
- *     pair does. If false, it tried only some combinations of {@code survived + 1} failures, and
- *     none of them stopped consensus
+ * @param survived how many devices may fail, no matter which, without stopping consensus; at most
+ *     2, and proved by trying every combination
+ * @param isExact whether {@code survived} is the true limit (up to 2). False if the search used up
+ *     its work budget while it tried combinations of one more device; none of the combinations that
+ *     it tried stopped consensus
  * @param tried how many combinations the search tried in its last stage: single failures in the
  *     first stage, pairs of failures in the second
  * @param fatal the names of devices whose combined loss stops consensus, empty if none are known

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * <p>If the degree is at least ⌊n/2⌋ for n nodes, the planner builds a dense graph. Depending on n
  * and the degree, that is a complete bipartite graph, or a ring with additional links. In both
  * graphs, a node has about n/2 links. The dense graph tolerates the crash of all nodes but one. The
- * exception is a degree of exactly ⌊n/2⌋ where n·⌊n/2⌋ is odd: one node then lacks a link, and the
- * tolerance is lower.
+ * exception is a degree of exactly ⌊n/2⌋ where n·⌊n/2⌋ is odd. The degrees of a graph must sum to
+ * an even number, so one node then lacks a link, and the tolerance is lower.
  *
  * <p>If the degree is smaller and there are at most 64 nodes, the planner compares candidates by
  * their exact tolerance: circulant graphs, graphs from the literature, and random graphs. For more

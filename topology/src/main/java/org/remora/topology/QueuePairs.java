@@ -1,11 +1,13 @@
 package org.remora.topology;
 
 /**
- * How many RDMA queue pairs (reliable connections) a plan's links need on a network card. The
- * number matters because the card must cache the state of each queue pair.
+ * How many RDMA queue pairs (reliable connections) a network card needs for the shared-memory links
+ * of a planned topology. The number matters because the card must cache the state of each queue
+ * pair.
  *
- * @param perLink queue pairs that one link needs: the number of separate access permissions times
- *     the number of I/O threads
+ * @param perLink queue pairs that one link needs. Each I/O thread needs its own queue pair for each
+ *     separately granted permission to access the shared memory, so this is threads times
+ *     permissions
  * @param budget how many queue pairs a card may hold; 0 for no stated budget
  */
 public record QueuePairs(int perLink, int budget) {

@@ -6,19 +6,27 @@ package org.remora.topology;
  * graph's Laplacian eigenvalues. It uses eigenvalue interlacing, and is stronger than {@link
  * HaemersBound}.
  *
- * <p>Let S be the set of surviving nodes. Crashes stop consensus only if there is a set T of at
- * least half of the n nodes, none of which is in S or has an edge to S. Suppose that such sets
- * exist, with s and t nodes. Let B be the other b nodes. Let x be the mean number of edges from a
- * node of T into B, and y the mean number from a node of S into B. The Laplacian's quotient matrix
- * for the partition (T, B, S) has the eigenvalue 0 and two other eigenvalues. Their sum is x(1 +
- * t/b) + y(1 + s/b), and their product is xy·n/b. By interlacing, both lie in [low, high]. Counting
- * edges also gives x ≤ Δ, y ≤ Δ and xt + ys ≤ Δb, where Δ is the largest degree. If no pair (x, y)
- * satisfies all these conditions, S and T cannot exist.
+ * <p>Consensus needs the survivors and their neighbours to be a majority of the n nodes. Let S be
+ * the set of survivors, with s = n − crashes nodes. The crashes stop consensus only if there is a
+ * set T of t = ⌈n/2⌉ nodes outside S with no edge to S. The criterion assumes that S and T exist,
+ * and looks for a contradiction.
  *
- * <p>For a fixed x, every condition is linear in y. This class bisects the range of x until every
- * interval is ruled out. An interval is ruled out if no y satisfies the conditions, even with the
- * most permissive coefficients in that interval. The criterion was derived for this library, and is
- * proved in docs/THEOREMS.md.
+ * <p>Let B be the remaining b = n − s − t nodes. Let x be the mean number of edges from a node of T
+ * into B, and y the mean number from a node of S into B. The pair (x, y) must meet these
+ * conditions:
+ *
+ * <ul>
+ *   <li>The Laplacian's quotient matrix for the partition (T, B, S) has the eigenvalue 0 and two
+ *       other eigenvalues. Their sum is x(1 + t/b) + y(1 + s/b), and their product is xy·n/b. By
+ *       interlacing, both lie in [low, high].
+ *   <li>Counting edges gives x ≤ Δ, y ≤ Δ and xt + ys ≤ Δb, where Δ is the largest degree.
+ * </ul>
+ *
+ * <p>If no pair meets them all, S and T cannot exist. For a fixed x, every condition is linear in
+ * y, with coefficients that depend on x. This class bisects the range of x until every interval is
+ * ruled out. To test an interval, it gives each coefficient the most permissive value that it takes
+ * in the interval. The interval is ruled out if even then no y meets the conditions. The criterion
+ * was derived for this library, and is proved in docs/THEOREMS.md.
  */
 final class QuotientTest {
   private static final int CUTS_MAX = 20_000;

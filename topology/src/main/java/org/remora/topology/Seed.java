@@ -11,10 +11,10 @@ import java.util.Locale;
  * The seed for all random choices of the {@link Planner}. The same seed gives the same plan on
  * every JDK.
  *
- * <p>The seed certificate is a proof of crash tolerance that holds only for a random graph. It
- * assumes that the seed was chosen uniformly at random, without looking at the resulting graph. So
- * the proof is invalid if the seed has fewer than 128 bits, was picked by hand, or was selected
- * among many seeds.
+ * <p>The planner can generate a plan's graph at random from the seed. The seed certificate is a
+ * proof of crash tolerance for such a graph. It assumes that the seed was chosen uniformly at
+ * random, without looking at the graph. So the proof is invalid if the seed has fewer than 128
+ * bits, was picked by hand, or was selected among many seeds.
  *
  * @param hex the seed's bytes in lower-case hexadecimal digits
  */

@@ -8,11 +8,13 @@ import java.util.function.IntToDoubleFunction;
  * permutations and matchings of its n nodes. A permutation π contributes the edge {v, π(v)} for
  * each node v.
  *
- * <p>Let s be the number of surviving nodes, and t = ⌈n/2⌉. A tolerance of f = n − s holds unless
- * there are disjoint sets S and T of s and t nodes with no edge between them. Call such a pair (S,
- * T) bad. For a fixed pair, let Pperm(s,t) be the probability that one permutation has no edge
- * between S and T. Let Pmatch(s,t) be the same probability for one matching. Both have exact
- * formulas. The union bound over all n!/(s!·t!·(n−s−t)!) pairs gives
+ * <p>Consensus needs the surviving nodes and their neighbours to be a majority. So it stops only if
+ * a set S of s survivors has no edge to some set T of t = ⌈n/2⌉ other nodes. Call such a pair (S,
+ * T) bad. The graph tolerates f = n − s crashes if it has no bad pair.
+ *
+ * <p>For a fixed pair, let Pperm(s,t) be the probability that one permutation has no edge between S
+ * and T. Let Pmatch(s,t) be the same probability for one matching. Both have exact formulas. The
+ * union bound over all n!/(s!·t!·(n−s−t)!) pairs gives
  *
  * <pre>Pr[some bad pair] ≤ n!/(s! t! (n−s−t)!) · Pperm(s,t)^permutations · Pmatch(s,t)^matchings.
  * </pre>

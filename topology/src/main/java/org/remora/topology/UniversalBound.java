@@ -1,14 +1,16 @@
 package org.remora.topology;
 
 /**
- * An upper bound on the crash tolerance of every graph with n nodes and largest degree d.
+ * An upper bound on the crash tolerance of the consensus algorithm Hybrid Ben-Or, on every graph
+ * with n nodes and largest degree d. That algorithm needs the live nodes and their neighbours to be
+ * a majority.
  *
  * <p>Choose a set S of s nodes uniformly at random. Call a node unreached if it is neither in S nor
  * a neighbour of S. Each node is unreached with a probability of at least p = C(n−d−1, s)/C(n, s),
  * so on average at least n·p nodes are unreached. If n·p is more than ⌈n/2⌉ − 1, some S leaves at
  * least ⌈n/2⌉ nodes unreached. This S and its neighbours are not a majority, so the crash of the n
- * − s nodes outside S stops the consensus algorithm Hybrid Ben-Or. Hence the tolerance is at most n
- * − s − 1. Derived for this library; proof in docs/THEOREMS.md.
+ * − s nodes outside S stops the algorithm. Hence the tolerance is at most n − s − 1. The bound uses
+ * the largest s for which n·p is that large. Derived for this library; proof in docs/THEOREMS.md.
  */
 final class UniversalBound {
   private UniversalBound() {}

@@ -31,15 +31,15 @@ import org.slf4j.LoggerFactory;
  * <p>When the host's card refuses an access, the queue pair that carries reads and writes breaks.
  * The completion identifies the refused operation. Both ends then reconnect the queue pair.
  *
- * <p>The refused operation is posted again if the sole cause was a stale RDMA key. A key is stale
- * if the host has registered the region again after it issued the key. The process must also still
- * have the necessary rights. In all other cases, the operation ends with the outcome NAK (no
- * permission).
+ * <p>The refused operation is posted again if its RDMA key was stale and the process still has the
+ * necessary rights. Otherwise it ends with the outcome NAK (no permission). A key is stale if the
+ * host has registered the region again after it issued the key.
  *
  * <p>Operations that were posted after the refused operation are posted again. Normally the memory
- * has executed none of them. But if the refused operation was a read, a later non-atomic write may
- * have been executed already, and then writes its value a second time. A compare-and-swap is never
- * executed twice, because it waits for earlier reads ({@link PostedWork}).
+ * has executed none of them. The exception is a refused read, because a card may execute later
+ * operations before it answers a read. A later write of a checksummed value may then be executed
+ * twice. A compare-and-swap or a write to a one-word register is never executed twice, because it
+ * waits for earlier reads ({@link PostedWork}).
  *
  * <p>The queue pair also breaks if the host's card does not answer. Then both ends reconnect it,
  * too, and all operations in flight end with the outcome UNKNOWN. That outcome is reported only

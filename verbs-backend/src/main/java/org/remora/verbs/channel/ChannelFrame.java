@@ -19,12 +19,14 @@ import org.jspecify.annotations.Nullable;
  *
  * <ul>
  *   <li>{@code sequence} counts the frames of one direction from 0;
+ *   <li>{@code length} is the number of bytes in this frame after the 32-byte header;
  *   <li>{@code message length} is set only in the first frame of a message, and gives the length of
  *       the whole message; in other frames it is 0;
  *   <li>{@code grant} is the total number of DATA frames that the receiver of this frame may send,
  *       counted from the start; it wraps around;
  *   <li>{@code controls} is the total number of CREDIT frames (frames sent only to deliver a grant)
- *       that the sender of this frame has received; it wraps around;
+ *       that the sender of this frame has received; it wraps around. It acknowledges those frames,
+ *       so that the peer may send more of them ({@link Credits});
  *   <li>{@code crc32c} covers everything but itself.
  * </ul>
  */

@@ -5,31 +5,32 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Credit-based flow control for the frames ({@link ChannelFrame}) of one channel. It guarantees
- * that a receiver is never overrun, and that no sender waits for ever.
+ * that a receiver is never overrun, and that no sender waits for ever. Below, end A receives DATA
+ * frames from end B. The other direction works in the same way.
  *
- * <p><b>No overrun.</b> Every frame needs a buffer posted at the other end. A sender needs one
- * credit for each DATA frame. Each buffer that the receiver posts for data is worth one credit. The
- * receiver issues these credits with the next frame that it sends. The total number of credits
- * issued since the start is called the grant. Every frame carries the current grant. A CREDIT frame
- * has no data, and is sent only to deliver the grant. So, at the receiver,
+ * <p>B needs one credit for each DATA frame. Each buffer that A posts for data is worth one credit.
+ * The total number of credits that A has issued since the start is called the grant. Every frame
+ * from A carries the current grant. A CREDIT frame has no data, and is sent only to deliver the
+ * grant. At most two CREDIT frames from A may be unacknowledged. Every frame from B acknowledges
+ * all CREDIT frames that B has received.
+ *
+ * <p><b>No overrun.</b> Every frame needs a buffer posted at the other end. At each end,
  *
  * <pre>buffers posted >= grant - DATA frames received + buffers set aside,</pre>
  *
  * <p>where {@value #SET_ASIDE} buffers are set aside for the frames that need no credit: one HELLO,
- * one END, one CLOSE, and two CREDIT frames. A peer sends a third CREDIT frame only after the
- * receiver has acknowledged the first CREDIT frame. The receiver posts that frame's buffer again
- * before it sends the acknowledgement.
+ * one END, one CLOSE, and two CREDIT frames. Two buffers suffice for CREDIT frames, because B posts
+ * such a frame's buffer again before it acknowledges the frame.
  *
- * <p><b>No deadlock.</b> New credits travel with any frame that is sent. A separate CREDIT frame is
- * sent when the peer has no credit left, or when the credits that wait to be issued cover at least
- * half of the receive buffers.
+ * <p><b>No deadlock.</b> End A issues new credits with the next frame that it sends. It sends a
+ * separate CREDIT frame when B has no credit left, or when the credits that wait to be issued cover
+ * at least half of A's receive buffers.
  *
- * <p>Suppose that end A wants to issue more credits, but may not send a CREDIT frame because end B
- * has not acknowledged the last two. Every frame from B acknowledges all CREDIT frames that B has
- * received. So if B has used a credit from those two frames, an acknowledgement is already in
- * flight. Otherwise B still has those credits. If B has nothing to send, it needs no more. If B
- * does send, its DATA frame carries the acknowledgement that A waits for. In no case do both ends
- * wait for each other.
+ * <p>Suppose that A wants to issue more credits, but its last two CREDIT frames are unacknowledged.
+ * If B has used a credit from those two frames, its DATA frame is in flight and carries an
+ * acknowledgement. Otherwise B still has those credits. If B has nothing to send, it needs no more.
+ * If B does send, its DATA frame carries the acknowledgement that A waits for. In no case do both
+ * ends wait for each other.
  */
 final class Credits {
   /** Buffers posted beyond the grant, for HELLO, END, CLOSE and two CREDIT frames. */

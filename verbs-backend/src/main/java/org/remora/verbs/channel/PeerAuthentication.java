@@ -7,18 +7,19 @@ import org.remora.memory.ValueWriter;
 import org.remora.memory.remote.Authentication;
 
 /**
- * Authenticates the two ends of a new connection to each other. Each end proves its identity with a
- * proof that it computes over a transcript of the handshake. The transcript holds the identities of
+ * Authenticates the two ends of a new connection to each other. Each end uses a key to compute a
+ * proof of its identity over a transcript of the handshake. The transcript holds the identities of
  * both ends, a nonce from each end, and which end sends the proof. So a proof cannot be replayed,
  * reflected or used towards another member. Later messages are only as safe as the network: they
  * are not signed one by one.
  *
  * <p>The members of a group are its processes and the hosts of its memories. Each member has a
- * number. Let n be the number of processes that the hosts were configured for at their start.
- * Process p is member p, and the host of memory k is member n + k. These numbers do not change if
- * processes are added later. So an added process n + 1 has the same member number as the host of
- * memory 1. If each member has its own key, avoid this by choosing n as the most processes that the
- * group may ever have.
+ * number, which selects the key that verifies its proofs. Let n be the number of processes that the
+ * hosts were configured for at their start. Process p is member p, and the host of memory k is
+ * member n + k. These numbers do not change if processes are added later. So an added process n + 1
+ * has the same member number as the host of memory 1. The two would have to share a key, and could
+ * impersonate each other. If each member is to have its own key, choose n as the most processes
+ * that the group may ever have.
  *
  * <p>The methods are called by the thread that serves the connection. For connections to memories,
  * that thread is the process's event loop. Connections to other processes ({@link ChannelLinks})
