@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param size the formula's symbol for the group size: {@code n} for processes, {@code m} for
  *     memories or {@code n+m} for both
  * @param fault the formula's symbol for the number of faults: {@code f}
- * @param points the results, by size
+ * @param points for each group size tested, the largest number of faults that every run survived
  */
 public record Bound(String size, String fault, List<Point> points) {
   private static final int FACTOR_MAX = 4;

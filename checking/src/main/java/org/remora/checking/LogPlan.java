@@ -54,9 +54,9 @@ import org.remora.testing.Plan;
  *
  * @param settings the settings of the log
  * @param begin the initial replicas and memories
- * @param clients the number of clients per process. The plan's general setting {@code propose} can
- *     turn clients off: with {@code propose=1:A@0} alone, only process 1 runs its clients. The
- *     proposed value, here A, is ignored
+ * @param clients the number of clients per process. If the plan has {@code propose} fields, which
+ *     give processes values to propose, only the processes named in them run clients. The values
+ *     are ignored
  * @param requests the number of requests of each client
  * @param calls the requests that processes send at given times
  * @param changes the reconfigurations that processes request

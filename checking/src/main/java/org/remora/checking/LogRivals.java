@@ -55,7 +55,8 @@ import org.remora.sim.explore.Property;
  * @param messages whether messages between replicas arrive. If false, none arrives, which leaves
  *     fewer executions to try. In both cases, agreement depends only on the memories
  * @param leads for each process, when it considers itself the leader
- * @param members the initial members; null for all
+ * @param members the replicas and memories that the log starts with; null for all processes and all
+ *     memories
  * @param client the client that each process runs; it sends requests to the replica of that process
  * @param mutation the safety rule to break on purpose; null for none
  */

@@ -11,8 +11,8 @@ import org.remora.memory.Value;
 
 /**
  * Adapts the crash-tolerant Paxos of {@code org.remora.crash} to the interface {@link Protocol}.
- * The algorithm Robust Backup [ABGMZ19, section 4.1] makes that Paxos tolerate Byzantine faults
- * without changing it: processes replay and check each other's steps.
+ * Through that interface, the algorithm Robust Backup [ABGMZ19, section 4.1] runs Paxos unchanged
+ * and makes it tolerate Byzantine faults: processes replay and check each other's steps.
  */
 final class PaxosProtocol implements Protocol {
   private final ByzantineInstance instance;

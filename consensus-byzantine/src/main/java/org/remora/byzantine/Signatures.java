@@ -10,8 +10,9 @@ import org.remora.memory.ValueWriter;
 /**
  * Signs {@link Statement}s for one process in one consensus instance, and verifies the signatures
  * that this process reads. The process polls the shared memories, and so reads the same signatures
- * again and again. Verification results are therefore cached. The cache is bounded: invalid
- * signatures can evict entries, but that only costs time.
+ * again and again. Verification results are therefore cached. The cache is bounded and also holds
+ * failed verifications, so a Byzantine process can flood it with invalid signatures. That only
+ * costs time: an evicted signature is verified again.
  */
 public final class Signatures {
   private static final int REMEMBERED_MAX = 2048;

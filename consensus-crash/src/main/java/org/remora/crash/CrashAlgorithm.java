@@ -29,15 +29,16 @@ import org.remora.memory.Region;
  * <p><b>Give each process of Paxos or Aligned Paxos a {@link org.remora.memory.disk.StartFile}</b>
  * if it runs in its own JVM and may be restarted. Safety then never depends on timing. Without the
  * file, {@code earlierRuns} is {@link EarlierRuns#UNKNOWN}, and a process asks the other agents
- * whether it has taken part before. It waits up to 3 seconds for their answers, and longer until a
- * majority, itself included, has answered. Then it votes only if none of the answers shows an
- * earlier run.
+ * whether it has taken part before. It waits without a time limit until a majority, itself
+ * included, has answered. It waits for further answers only during the first 3 seconds after it
+ * asked. Then it votes only if none of the answers shows an earlier run.
  *
- * <p>Without the file, a process may fail to detect that it has restarted. That happens only if
- * every agent that knew the process before the restart has restarted too or does not answer in
- * time. After an undetected restart, two values may be decided. In Paxos this needs a majority of
- * the processes to be restarted or silent, because a process votes only after a majority of the
- * processes knows it. In Aligned Paxos one silent process can be enough, because it may be the only
+ * <p>Without the file, a process may fail to detect that it has restarted. An agent <em>knows</em>
+ * a process if it has recorded that this process took part. A restart goes undetected only if every
+ * agent that knew the process before the restart has restarted too or does not answer in time.
+ * After an undetected restart, two values may be decided. In Paxos this needs a majority of the
+ * processes to be restarted or silent, because a process votes only after it is known to a majority
+ * of the processes. In Aligned Paxos one silent process can be enough, because it may be the only
  * agent that knew the restarted process: a memory knows a process only if that process has written
  * to it.
  *

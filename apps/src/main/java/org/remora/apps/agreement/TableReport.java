@@ -18,7 +18,8 @@ import org.remora.checking.Measurement;
 
 /**
  * Formats the measurements of the {@code remora table} command as text and as JSON. The report has
- * three tables, one each for {@code rows}, {@code columns} and {@code logs}.
+ * three tables: one compares consensus algorithms, one communication models, and one Byzantine
+ * fault-tolerant logs.
  *
  * @param seed the seed of the runs
  * @param rows the first table: the fault tolerance and message delays of each consensus algorithm

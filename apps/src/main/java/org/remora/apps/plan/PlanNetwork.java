@@ -23,7 +23,9 @@ import picocli.CommandLine.Option;
 /**
  * Implements {@code remora plan --network}, which plans which hosts of a physical network share
  * memory. This class holds the options, reads the cabling file and has {@link NetworkPlan} make the
- * plan. It then adds the results for the network to the report, and writes the requested files.
+ * plan. The command prints a report on that plan. This class adds the parts about the physical
+ * network, such as which host and switch failures the plan survives. It also writes the requested
+ * files.
  */
 final class PlanNetwork implements PlanText.Extra {
   private static final int MEMORY_PORT = 7101;

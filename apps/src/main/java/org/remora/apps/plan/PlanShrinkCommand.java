@@ -16,8 +16,9 @@ import picocli.CommandLine.Parameters;
 
 /**
  * The {@code remora plan shrink} command: removes nodes from a plan. A plan is a graph in which a
- * link joins two nodes that share memory. The command changes only a few links between the
- * remaining nodes.
+ * link joins two nodes that share memory. The neighbours of a removed node lose a link, which can
+ * lower the plan's crash tolerance. The command replaces the lost links where it can, and changes
+ * only a few other links.
  */
 @Command(
     name = "shrink",

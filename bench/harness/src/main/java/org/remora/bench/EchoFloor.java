@@ -17,9 +17,10 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures the fastest possible round trip over a socket, as a baseline for the logs. A command
- * crosses a TCP connection on loopback and comes back, over plain blocking sockets. With one
- * command outstanding, no log that uses a socket for each command can be faster.
+ * Measures the fastest possible round trip over a socket, as a baseline for the replicated logs
+ * under benchmark. A command crosses a TCP connection on loopback and comes back, over plain
+ * blocking sockets. With one command outstanding, no log that sends each command over a socket can
+ * be faster.
  */
 public final class EchoFloor implements Subject {
   private static final int BUFFER_BYTES = 1 << 16;

@@ -18,20 +18,23 @@ import org.remora.memory.ValueWriter;
  * the process may have helped to commit.
  *
  * <p>A Byzantine process cannot leave out such a batch, because of its {@link TrustedCounter}. The
- * counter issues a certificate for each proposal, vote and view change of the process. Each
- * certificate names the counter's new value and its previous value. For a proposal or vote, the new
- * value encodes the view and the index of the batch.
+ * counter issues a certificate for each proposal, vote and view change of the process, and for each
+ * join (explained below). Each certificate names the counter's new value and its previous value.
+ * For a proposal or vote, the new value encodes the view and the index of the batch.
  *
  * <p>For example, a process votes for batches 1 to 7 in view 3, and then asks for view 4. The
  * certificate for this view change names "view 3, batch 7" as the previous value. So the receiver
  * rejects the message unless it covers all batches up to 7, by listing them or by a checkpoint. The
  * certificates of the votes themselves need not be sent.
  *
+ * <p>The leader of view 4 then announces the initial batches of that view. A process <em>joins</em>
+ * the view by having its counter certify these batches. The view begins at a process only when that
+ * process has matching joins from a majority.
+ *
  * <p>If view 4 fails to begin, the process asks for view 5. The new certificate names only a value
  * of view 4, which says nothing about batches. So the process also sends its certificates for view
- * 4: the one for its view change and, if it got that far, the one for accepting the first batches
- * of view 4. Together they form a chain that leads back to "view 3, batch 7", and in which any gap
- * is visible.
+ * 4: the one for its view change and, if it got that far, the one for its join. Together they form
+ * a chain that leads back to "view 3, batch 7", and in which any gap is visible.
  *
  * @param content the encoded {@link Content}: the batches, and the stable checkpoint of the
  *     process. It stays the same until a later view begins at the process

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Ed25519 from Bouncy Castle's lightweight API. RFC 8032 permits two ways to verify a signature:
- * with and without the cofactor. This implementation verifies with it; {@link TorsionFree} explains
- * the difference.
+ * with and without the cofactor. This implementation uses the cofactor; {@link TorsionFree}
+ * explains the difference.
  */
 final class BouncyCastleEd25519 implements Ed25519 {
   /** The key that has signed last. */

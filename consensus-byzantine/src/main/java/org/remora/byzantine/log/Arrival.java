@@ -16,8 +16,9 @@ import org.remora.memory.Value;
  *
  * <p>It first reads certificates. A certificate is a set of signatures over a prefix of the log,
  * all from one epoch. Each process publishes its latest certificate in its {@link Mark}, a small
- * record at every memory. The process picks the highest certificate. It then reads the entries
- * after that prefix from the ring buffer of the leader of that certificate's epoch.
+ * record at every memory. The process picks the highest certificate, comparing first by epoch and
+ * then by the length of the prefix. It then reads the entries after that prefix from the ring
+ * buffer of the leader of that certificate's epoch.
  *
  * <p>The process reads a majority of the memories. A memory answers these reads only after it has
  * begun to refuse all operations of earlier epochs. Every earlier decision was written to a
