@@ -62,9 +62,12 @@ import org.slf4j.LoggerFactory;
  * </ul>
  *
  * <p>So there are few false suspicions on a busy machine, and on an idle machine a silent process
- * is replaced as fast as the settings allow. A process that has just started, or whose timer fired
- * late, does not name itself as the leader until the others have had time to see it alive again.
- * Otherwise two processes that both believe they lead would replace each other without end.
+ * is replaced as fast as the settings allow.
+ *
+ * <p>In adaptive mode, a process suspects itself when it starts, and when its timer fires so late
+ * that the others may have suspected it. Its score must then rise again, which gives the others
+ * time to see it alive. Otherwise this process and its replacement would both believe that they
+ * lead during that time, and would keep taking over from each other.
  *
  * <p>Some backends also report when a process's message connection breaks ({@link Links#onBreak}).
  * After such a break a process is suspected once its counter has not changed for {@value

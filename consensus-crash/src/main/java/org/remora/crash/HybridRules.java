@@ -4,9 +4,11 @@ import org.remora.memory.EarlierRuns;
 import org.remora.memory.Value;
 
 /**
- * The safety rules of {@link HybridBenOr}, each with its reason. Each rule is a method. A constant
- * below a rule is a variant that breaks this rule on purpose, to test the checkers. The {@link
- * Mutation} with the same name selects that variant.
+ * The safety rules of {@link HybridBenOr}, each with its reason. Each rule is a method.
+ *
+ * <p>To test the checkers, the class also has deliberately broken versions of the rules. Each is an
+ * anonymous subclass that overrides a rule, and is held in a static field after that rule's method.
+ * The {@link Mutation} named like the field selects that version.
  */
 class HybridRules implements RightToVote.Rule {
   /** All rules kept. */

@@ -7,8 +7,8 @@ import org.remora.memory.ValueWriter;
 
 /**
  * The messages of Paxos. Each consists of one byte for the kind of message, the proposal number,
- * and a {@link Slot}, which holds a promised proposal number and an accepted value with its
- * proposal number.
+ * and a {@link Slot}. A slot holds an acceptor's state: its promise, and the proposal that it
+ * accepted (number and value).
  */
 sealed interface PaxosMessage {
   /** The number of the proposal that it belongs to. */

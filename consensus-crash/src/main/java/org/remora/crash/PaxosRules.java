@@ -6,8 +6,11 @@ import org.remora.memory.Value;
 
 /**
  * The safety rules of the Paxos algorithms in {@link CrashAlgorithm}, each with its reason. Each
- * rule is a method. A constant below a rule is a variant that breaks this rule on purpose, to test
- * the checkers. The {@link Mutation} with the same name selects that variant.
+ * rule is a method.
+ *
+ * <p>To test the checkers, the class also has deliberately broken versions of the rules. Each is an
+ * anonymous subclass that overrides a rule, and is held in a static field after that rule's method.
+ * The {@link Mutation} named like the field selects that version.
  */
 class PaxosRules implements RightToVote.Rule {
   /** All rules kept. */

@@ -35,7 +35,8 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>In step 2, p does not wait for a process that had already been unreachable for {@link
- * #WAIT_NANOS} when the check began.
+ * #WAIT_NANOS} when the check began. If step 2 ends without that process's answer, the proof below
+ * counts this as a timeout.
  *
  * <p>Safety. An agent <i>knows</i> a run if it is a process that has received the run's Hello, or a
  * memory in which the run has written its slot. The claim: if a vote of an earlier run mattered,
@@ -57,11 +58,10 @@ import org.slf4j.LoggerFactory;
  * answered.
  *
  * <p>If step 2 times out, that argument fails. But in Paxos the check is still correct as long as
- * only a minority of the processes fails. Suppose that an earlier run voted. Then the check can
- * miss that run only if a majority of the processes has restarted or is silent. Proof: before the
- * earlier run voted, quorum − 1 other agents had answered it. In Paxos all of them are processes,
- * so they know the run. The check misses the run only if each of them has restarted or is silent.
- * Together with p, which has restarted too, they are a quorum.
+ * only a minority of the processes, counting p, has restarted or is silent. Proof: suppose that an
+ * earlier run voted. Before it voted, quorum − 1 other agents had answered it. In Paxos all of them
+ * are processes, so they know the run. The check misses the run only if each of them has restarted
+ * or is silent. Together with p, which has restarted too, they are a majority.
  *
  * <p>Limit. Suppose that every agent that knew an earlier run has restarted too, or stays silent
  * for {@link #WAIT_NANOS}. If quorum − 1 other agents answer, the check misses that run, and p

@@ -6,9 +6,9 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * A Byzantine process that reports a different decision to each other process, and does nothing
- * else. The algorithms for crash faults trust every reported decision, so one liar among three
- * processes breaks agreement.
+ * A Byzantine process that reports a different decision to each of the other processes, and does
+ * nothing else. The algorithms for crash faults trust every reported decision, so one liar among
+ * three processes breaks agreement.
  */
 public enum Liar {
   /** Against algorithms with a leader: Paxos, Disk Paxos, Protected Memory Paxos, Aligned Paxos. */

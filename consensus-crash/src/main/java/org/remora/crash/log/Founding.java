@@ -44,8 +44,9 @@ import org.slf4j.LoggerFactory;
  * every other replica has joined, including any rival founder. By joining, the rival has abandoned
  * its own attempt. The rival may already have written its own entry M + 1 to the memories, but no
  * replica has applied that entry. A replica that had applied it would know newer member memories,
- * and would not have joined. So it does not matter whether a later leader finds the rival's
- * entries.
+ * and would not have joined. Nor can the rival's entry replace the founder's once that is decided.
+ * The founder acquired its majority after the rival did, so its entry has the higher proposal
+ * number, and a later leader adopts that one.
  *
  * <p>If the founder crashes after entry M + 1 was decided, the next leader need not repeat these
  * steps. It finds that entry at a majority of the present incarnations, and the entry names the

@@ -17,8 +17,9 @@ import org.remora.memory.Value;
  * <p>On backends that have such restarts ({@link Memory#incarnation}), the log's first entry names
  * the incarnations that the log begins with. Later entries name each incarnation that replaces
  * another. Until a replica has found the first entry, it uses whichever incarnations answer. It
- * then switches to the named ones. This is safe because a leader proposes a new first entry only
- * after it has read all memories and found none ({@link Term}).
+ * then switches to the named ones. Before the switch, a leader could mistake an emptied memory for
+ * an empty log, and begin a second log. To prevent that, a leader proposes a new first entry only
+ * after it has read all memories, not just a majority, and found no first entry ({@link Term}).
  */
 final class Memories {
   private final Stream.Owner core;

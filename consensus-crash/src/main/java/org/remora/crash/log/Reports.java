@@ -3,8 +3,8 @@ package org.remora.crash.log;
 /**
  * Records how far the other replicas have applied the log, according to their reports. Before the
  * leader overwrites an entry in the memories' ring buffer, it waits until those replicas have
- * applied that entry. The leader may give up on a replica that makes no progress, because the wait
- * affects only speed, not safety.
+ * applied that entry. The leader may give up on a replica that makes no progress. This is safe,
+ * because that replica can later catch up from another replica's snapshot.
  */
 final class Reports {
   /** The replica, as far as this part needs it. */

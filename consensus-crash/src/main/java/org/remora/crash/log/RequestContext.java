@@ -4,9 +4,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the classes that handle requests access to their replica. The class {@link Appends} handles
- * commands, and the class {@link Reads} handles read requests. The replica decides whether to
- * accept a new request, and tells these classes which process is the leader.
+ * The replica as seen by {@link Appends}, which handles commands, and by {@link Reads}, which
+ * handles read requests. Through this interface they ask whether to accept a new request, and which
+ * process is the leader.
  */
 interface RequestContext extends LogContext {
   /** Fails a request, and returns true, if this replica is closed or closing. */

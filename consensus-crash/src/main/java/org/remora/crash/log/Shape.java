@@ -14,10 +14,14 @@ import org.remora.memory.ValueWriter;
  * new region. The process would then conclude that there is no log, and begin a second one.
  *
  * <p>So once the log has moved, a leader writes a marker to the first region of a memory before it
- * writes entries to that memory's new region. The marker says that all entries up to the index
- * {@code firstEnd} are decided. A process that finds the marker knows that a log exists, and does
- * not begin another. A leader that was added to the group later has no slot in the first region, so
- * it cannot write the marker; {@link Resizing#left} covers that case.
+ * writes entries to that memory's new region. The marker goes into the leader's <em>slot</em>, the
+ * place where it writes its Paxos promises. The marker says that all entries up to the index {@code
+ * firstEnd} are decided. A process that finds the marker knows that a log exists, and does not
+ * begin another.
+ *
+ * <p>A leader that was added to the group later has no slot in the first region, so it cannot write
+ * the marker. For this reason, a process that knows of added processes begins a log only if an
+ * operator allows it ({@link Founding#mayBegin}).
  *
  * @param generation the number of the region: 0 for the log's first region. Each change moves the
  *     log to a region with a higher number; numbers may be skipped

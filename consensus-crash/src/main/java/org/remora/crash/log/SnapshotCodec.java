@@ -9,7 +9,8 @@ import org.remora.memory.ValueWriter;
 
 /**
  * Encodes and decodes the part of a snapshot that belongs to the log itself, such as the client
- * sessions. Also handles the limits on a snapshot's size.
+ * sessions. Also computes the size limit for a snapshot that is held in a single {@link Value}, and
+ * builds the error text for a snapshot that is too large.
  */
 final class SnapshotCodec {
   private SnapshotCodec() {}
