@@ -3,10 +3,12 @@ package org.remora.memory;
 import java.util.Optional;
 
 /**
- * One running process of a group, over any transport. A node is both a {@link ProcessContext} and a
- * {@link Machine}. An algorithm uses the {@code ProcessContext} methods to send messages and access
- * memories, and the {@code Machine} methods to define the memory regions that it needs. In general
- * a {@code Machine} can run several processes in this JVM; a node runs exactly one. Thread-safe.
+ * One running process of a group, over any transport. Thread-safe.
+ *
+ * <p>A {@link Machine} gives access to the processes in this JVM, and lets an algorithm define the
+ * memory regions that it needs. A node is a {@code Machine} with exactly one such process. The node
+ * is also that process's {@link ProcessContext}, through which the algorithm sends messages and
+ * accesses memories.
  */
 public interface Node extends ProcessContext, Machine, AutoCloseable {
   /**

@@ -34,17 +34,18 @@ import org.remora.memory.Value;
  *
  * <p>Let c be the last entry that a new leader knows to be decided. The new leader needs the
  * entries from c + 1 on. An earlier leader overwrites entry c + 1 when it writes entry c + 1 + S.
- * Before that write, the memory must have acknowledged the entry W places earlier, entry
- * k = c + 1 + S − W, unless the start index is above k. In the example, c = 0 and k = 7. Entry k is
- * thus a warning sign: if the memory has reached it, entries that the new leader needs may be
- * overwritten. The new leader is then <em>behind</em>, and must give up.
+ * Let k = c + 1 + S − W, which is W entries before that one. In the example, c = 0 and k = 7.
+ * Because of the window, the memory must acknowledge entry k before the overwriting begins. The
+ * only exception is an earlier leader whose start index is above k. Entry k is thus a warning sign:
+ * if the memory has reached it, entries that the new leader needs may be overwritten. The new
+ * leader is then <em>behind</em>, and must give up.
  *
  * <p>A new leader takes over as follows:
  *
  * <pre>
  * 1. wait until this process's operations from when it last led have all ended at this memory
  * 2. change the permission, so that this process is the sole writer
- * 3. read, in any order:
+ * 3. read the following; the reads may run in parallel, but are evaluated in this order:
  *    a. the promises of all processes
  *         give up if one has the new leader's proposal number or a higher one
  *         give up as behind if one has a start index above k
@@ -87,12 +88,13 @@ import org.remora.memory.Value;
  *       torn holds an entry later than k. In the example, the write of entry 15 has torn the
  *       position of entry 7. Entries 7 to 13 were acknowledged before that, so step 3b finds entry
  *       8 or a later one.
- *   <li>The position of entry k and the next W − 1 positions are all torn. Then the position before
- *       them, that of entry k − 1, holds the entry that was acknowledged last. As in the second
- *       case, the first interrupted write was that of entry k + S or a later entry. So the entry
- *       acknowledged last is entry k + S − 1 or a later one. In the example, the writes of entries
- *       15 and 16 have torn the positions of entries 7 and 8. Step 3b finds entry 14 at the
- *       position of entry 6, as the diagram shows.
+ *   <li>The position of entry k and the next W − 1 positions are all torn. The torn positions start
+ *       at the lowest unacknowledged index. So the position before them, that of entry k − 1, holds
+ *       the last entry below that index, which was acknowledged. As in the second case, the first
+ *       interrupted write was that of entry k + S or a later entry. So the position of entry k − 1
+ *       holds entry k + S − 1 or a later one. In the example, the writes of entries 15 and 16 have
+ *       torn the positions of entries 7 and 8. Step 3b finds entry 14 at the position of entry 6,
+ *       as the diagram shows.
  * </ul>
  *
  * <pre>
@@ -105,7 +107,8 @@ import org.remora.memory.Value;
  *
  * <p>If the connection breaks, an operation ends with {@link Outcome#UNKNOWN} and is submitted
  * again. That outcome guarantees that the first submission has either taken effect already or never
- * will. This process also has nothing else in flight for the same register, so the retry is safe.
+ * will. This process also has no other write in flight to the same place in the memory, so the
+ * retry is safe.
  */
 final class Stream {
   /** The replica, as far as this part needs it. */

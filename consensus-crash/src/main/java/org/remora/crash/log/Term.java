@@ -26,6 +26,7 @@ import org.remora.memory.Value;
  *     (c tells the replicas that read this entry how far the log is decided)
  *   if a memory refuses the write, the leader ends the term
  *   when a majority of the memories has acknowledged the write, i is decided
+ *     (c advances to i once all earlier entries are decided too)
  * </pre>
  *
  * <p>Why this is safe. Assume that a majority acknowledged batch v for index i under number b, and

@@ -9,7 +9,8 @@ import org.remora.memory.Value;
 
 /**
  * The services that a backend (sockets or RDMA) provides to the {@link RemoteMemory} clients of one
- * process: connections to memory hosts, encodings, a clock and logging. Used on the event loop.
+ * process: connections to memory hosts, the wire encoding of regions and permissions, a clock and
+ * logging. Used on the event loop.
  */
 public interface Transport {
   /** The number of the process. */

@@ -4,9 +4,12 @@ import java.io.IOException;
 
 /**
  * Lets an {@link EventLoop} poll a backend for I/O without blocking, or block until there is I/O to
- * handle. In the method comments, the <em>watcher</em> is the thread that polls, and the
- * <em>owner</em> is the thread that runs the loop's callbacks. These can be different threads,
- * because application threads may poll or run callbacks on the loop's behalf.
+ * handle.
+ *
+ * <p>The loop has two jobs: polling and running callbacks. It has a thread of its own, but an
+ * application thread may take over either job. In the method comments, the <em>watcher</em> is the
+ * thread that currently polls, and the <em>owner</em> is the thread that currently runs callbacks.
+ * These can be different threads.
  */
 public interface Waiter {
   /** How often the watcher polls before it waits. */

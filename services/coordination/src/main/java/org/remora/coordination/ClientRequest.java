@@ -9,6 +9,6 @@ import org.remora.memory.Value;
  * @param xid the number that the client gave the request
  * @param body the record after the header
  * @param identities the authenticated identities of the connection when the request arrived
- * @param since when its processing began: {@link System#nanoTime}
+ * @param since the time at which processing began, from {@link System#nanoTime}
  */
 record ClientRequest(int xid, int op, Value body, List<Identity> identities, long since) {}

@@ -8,9 +8,9 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 
 /**
- * Reads those fields of ZooKeeper's records that {@link ValueReader} does not support. A list grows
- * as its elements are read; its declared length is not used to allocate memory. So a client cannot
- * exhaust the heap by declaring a huge list.
+ * Reads those fields of ZooKeeper's records that {@link ValueReader} does not support, such as
+ * booleans, nullable strings and lists. A list grows as its elements are read; its declared length
+ * is not used to allocate memory. So a client cannot exhaust the heap by declaring a huge list.
  */
 final class Records {
   private Records() {}

@@ -2,8 +2,9 @@ package org.remora.coordination;
 
 /**
  * A listener for changes to the coordination service's replicated state. It is called on the event
- * loop, in log order, while each command is applied. A client's watch therefore fires before any
- * answer can show the change to that client. Implementations must not throw.
+ * loop, in log order, while each command is applied. The server fires watches from this listener,
+ * so a client's watch fires before any answer can show the change to that client. Implementations
+ * must not throw.
  */
 interface StateObserver {
   /** A node has changed. */

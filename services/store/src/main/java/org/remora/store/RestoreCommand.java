@@ -7,8 +7,9 @@ import org.remora.memory.ValueWriter;
 
 /**
  * A log command that restores one piece of a backup into the key-value store. A restore can begin
- * only in a store that has never been changed. A store with other contents ignores the piece, and
- * the result reports a failure. The command is encoded as these fields, in this order:
+ * only in a store that has never been changed. Later pieces must belong to the same backup.
+ * Otherwise the store ignores the piece, and the result reports a failure. The command is encoded
+ * as these fields, in this order:
  *
  * <pre>
  *   kind      1 byte, always 2

@@ -25,9 +25,10 @@ import java.util.List;
  * <ul>
  *   <li>An arrival that is not silent.
  *   <li>The expiry of a timer.
- *   <li>An effect that may change a memory, unless it can be postponed until its answer arrives. An
- *       effect that is postponed that far counts as part of the arrival. So one step can execute
- *       three writes and deliver their three answers.
+ *   <li>An effect that may change a memory, if a request that does not commute with it is pending
+ *       at that memory. Without such a request, the effect is postponed until its answer arrives,
+ *       and counts as part of that arrival. So one step can execute three writes and deliver their
+ *       three answers.
  * </ul>
  *
  * <p><b>Why nothing is missed.</b> The claim is that every execution can be reordered into steps of
@@ -36,8 +37,9 @@ import java.util.List;
  *
  * <ul>
  *   <li>A silent arrival commutes with all events outside its own process. It stops before an event
- *       of its own process if swapping the two would make a difference. A swap makes a difference
- *       if the two events do not commute, or if the arrival would not be silent after the swap.
+ *       of its own process if the two do not commute, or if the arrival would not be silent after
+ *       the swap. In the example, the first answer stops before the second: after a swap, it would
+ *       be the one that triggers the message.
  *   <li>The effect of a read moves until the next event is the arrival of its answer, or an effect
  *       at its memory that it does not commute with. The read itself changes nothing.
  *   <li>An effect that may change a memory, such as a write, moves until the next event is the
@@ -68,11 +70,11 @@ import java.util.List;
  * applies to the rest of the execution after this step. So, by induction, the search finds every
  * decision of every execution.
  *
- * <p>Within a delivery, the search tries only one order of effects: the reads come first. The other
- * effects must commute with each other, so their order does not matter. This loses nothing, because
- * the search finds any other order as an early effect followed by a delivery. For example, if a
- * read is to see a pending write, the write is an early effect and the read belongs to a later
- * delivery.
+ * <p>Within a delivery, the search tries only one order of effects: the reads come first. A
+ * delivery contains other effects only if they commute with each other, so their order does not
+ * matter. This loses nothing, because the search finds any other order as an early effect followed
+ * by a delivery. For example, if a read is to see a pending write, the write is an early effect and
+ * the read belongs to a later delivery.
  *
  * <p><b>Invariants of memories.</b> The explorer can check an invariant only on the memory states
  * that the search reaches. The search reaches a state at least in these two cases:

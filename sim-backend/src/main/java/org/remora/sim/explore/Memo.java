@@ -6,9 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Caches the results of a function of an int, so that the explorer (the model checker) computes
- * each result at most once. Look-ups take no lock. A thread that finds an entry also sees
- * everything that was done before the entry was added. A thread that finds none looks again under
- * the lock.
+ * each result at most once. A cache hit takes no lock. After a miss, the thread takes a lock, looks
+ * again, and computes the result if it is still absent. A thread that finds an entry also sees
+ * everything that was done before the entry was added.
  */
 final class Memo<T> {
   private volatile AtomicReferenceArray<@Nullable Entry<T>> table = new AtomicReferenceArray<>(4);
