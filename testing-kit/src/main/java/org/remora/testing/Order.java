@@ -4,9 +4,9 @@ import java.util.List;
 import org.remora.sim.Choice;
 
 /**
- * Determines the order of the events in a simulated run. For a given number of initial steps, an
- * adversarial scheduler or a list of choices may pick the next event. After that, events happen in
- * the order of their simulated times.
+ * Determines the order of the events in a simulated run. The first events may be picked by an
+ * adversarial scheduler, or by a given list of choices, for example from a recorded run. After
+ * that, events happen in the order of their simulated times.
  */
 public sealed interface Order {
   /** The order of time from the start. */

@@ -26,8 +26,9 @@ import org.remora.memory.Value;
 
 /**
  * The conformance suite for the processes of a backend: callbacks that run one at a time on the
- * event loop, links, timers and crashes. A backend runs this suite in the same way as {@link
- * MemoryConformance}.
+ * event loop, links, timers and crashes. A backend extends this class, implements {@link #machine}
+ * to create a test cluster, and runs the inherited tests. {@link MemoryConformance} tests the
+ * memories.
  */
 public abstract class ProcessConformance {
   private static final Region SLOTS =

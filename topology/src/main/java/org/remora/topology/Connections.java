@@ -7,11 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the shared-memory links of a {@link Plan} by host and network port, so that operators can
- * set them up.
+ * Lists the shared-memory links of a {@link Plan} by host and by physical port of the host's
+ * network cards, so that operators can set them up.
  *
  * @param ends both ends of every link, host by host
- * @param busiestPort the most links that one port has
+ * @param busiestPort the number of links on the busiest port
  */
 public record Connections(List<End> ends, int busiestPort) {
   /** Copies the list. */

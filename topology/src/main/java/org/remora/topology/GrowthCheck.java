@@ -15,11 +15,11 @@ package org.remora.topology;
  * maps the estimated interval to [−1, 1]. From a Gaussian random vector x_0, the method computes
  * x_j = T_j(B)·x_0 for j = 1..k, using the recurrence of the Chebyshev polynomials T_j.
  *
- * <p><b>The result.</b> A number φ &gt; 0 says how much to widen the estimate. It passes the test
- * if ‖x_k‖ &lt; cosh(kφ)·(s − E) for all three start vectors. Here s is a small constant that sets
- * the probability of error. E bounds the effect of rounding; it depends on φ as shown below. After
- * computing the norms, the method picks the smallest φ between 0.001 and 10 that passes, to within
- * 1%. It returns the interval c ± w·cosh φ, cut off at 0. If no φ passes, it returns [0, ∞).
+ * <p><b>The result.</b> The method returns the widened interval c ± w·cosh φ, cut off at 0. It
+ * searches between 0.001 and 10 for the smallest φ, to within 1%, that passes the following test:
+ * ‖x_k‖ &lt; cosh(kφ)·(s − E) for all three start vectors. Here s is a small constant that sets the
+ * probability of error. E bounds the effect of rounding; it depends on φ as shown below. If no φ
+ * passes, the method returns [0, ∞).
  *
  * <p>Claim: the method errs with a probability below p³, where p = s·√(2/π). For the proof, let v
  * be a unit eigenvector for the eigenvalue of M that is farthest from c. If the method errs, this

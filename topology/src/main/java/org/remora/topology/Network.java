@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A physical network: hosts, the switches between them, and the groups of hosts that fail together.
  *
- * <p>Hosts do not forward traffic. Cables between two hosts are ignored; a note for the user says
+ * <p>Hosts do not forward traffic. Cables between two hosts are ignored; {@link #notes()} reports
  * how many there were. Immutable.
  */
 public final class Network {

@@ -11,9 +11,9 @@ import java.util.List;
  * @param devices the number of devices
  * @param survived how many devices may fail, no matter which, without stopping consensus; at most
  *     2, and proved by trying every combination
- * @param isExact whether {@code survived} is the true limit (up to 2). False if the search used up
- *     its work budget while it tried combinations of one more device; none of the combinations that
- *     it tried stopped consensus
+ * @param isExact false if the work budget ran out before the search had tried all combinations of
+ *     {@code survived + 1} devices; none of those that it tried stopped consensus. True otherwise,
+ *     also if the network survives all pairs
  * @param tried how many combinations the search tried in its last stage: single failures in the
  *     first stage, pairs of failures in the second
  * @param fatal the names of devices whose combined loss stops consensus, empty if none are known

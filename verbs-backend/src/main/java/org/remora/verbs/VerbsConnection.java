@@ -38,8 +38,9 @@ import org.slf4j.LoggerFactory;
  * <p>Operations that were posted after the refused operation are posted again. Normally the memory
  * has executed none of them. The exception is a refused read, because a card may execute later
  * operations before it answers a read. A later write of a checksummed value may then be executed
- * twice. A compare-and-swap or a write to a one-word register is never executed twice, because it
- * waits for earlier reads ({@link PostedWork}).
+ * twice, both times before it completes. If another process writes the same register in between,
+ * the second execution overwrites that value. A compare-and-swap or a write to a one-word register
+ * is never executed twice, because it waits for earlier reads ({@link PostedWork}).
  *
  * <p>The queue pair also breaks if the host's card does not answer. Then both ends reconnect it,
  * too, and all operations in flight end with the outcome UNKNOWN. That outcome is reported only

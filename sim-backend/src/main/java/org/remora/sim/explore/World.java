@@ -37,7 +37,7 @@ import org.remora.memory.Value;
  * other processes receive the same inputs as before, and every decision is still made. The result
  * is a valid execution, because any request, answer or message may be delayed for ever. This mode
  * therefore finds every decision that is possible with crashes of any number of processes and
- * memories at any point. The same holds for the contents of memories.
+ * memories at any point. It also finds every possible content of a memory.
  *
  * <p><b>Crash events</b> exist for users who do not want to rely on this argument. With them a
  * process may crash within any step, between any two requests or messages that it sends. A crash
@@ -55,9 +55,9 @@ import org.remora.memory.Value;
  *       <p>No decision is lost. Take the last effect that breaks the rule. It commutes with the
  *       next event, which is neither the arrival of its answer nor an effect at its memory. Move
  *       the effect later until it obeys the rule. If it reaches the end of the execution instead,
- *       no process learns of it, so drop it. Each later effect keeps the event that directly
- *       follows it, and so still obeys the rule. Only earlier effects can still break the rule, so
- *       repeating this procedure ends.
+ *       no process learns of it, so drop it. The moved effect never stops between a later effect
+ *       and the event that directly follows it, so all later effects still obey the rule. Only
+ *       earlier effects can still break the rule, so repeating this procedure ends.
  *       <p>No content of a memory is lost either. Moving an effect does not change the sequence of
  *       its memory's contents. Dropping an effect can remove a content from this one execution. But
  *       the search reaches that content in another execution, in which the answer to the effect
@@ -72,14 +72,14 @@ import org.remora.memory.Value;
  * <p>A process may decide up to {@link Explorer#decisionsMax} times, by default once. A state in
  * which all live processes have reached that limit has no successors.
  *
- * <p><b>Restarts.</b> The arguments above also hold if a process restarts. A <em>run</em> of a
- * process lasts from one start of that process to the next. Until its restart, a process behaves
- * like any process that may crash, so the argument above holds for the old run. After the restart,
- * operations of the old run may still be in flight, but nobody waits for their answers. Once the
- * first operation of the new run has taken effect at a memory, that memory refuses the operations
- * of the old run. So whether an old operation is refused depends only on the effects at its memory.
- * A refused operation changes nothing, so the outcome is the same as if the old run had never sent
- * it. The rest of the argument about the order of effects is unchanged.
+ * <p><b>Restarts.</b> A process may restart only in the mode without crash events. A <em>run</em>
+ * of a process lasts from one start of that process to the next. Until its restart, a process
+ * behaves like any process that may crash, so the argument that crashes can be removed holds for
+ * the old run. After the restart, operations of the old run may still be in flight, but nobody
+ * waits for their answers. Once the first operation of the new run has taken effect at a memory,
+ * that memory refuses the operations of the old run. So whether an old operation is refused depends
+ * only on the effects at its memory. A refused operation changes nothing, so the outcome is the
+ * same as if the old run had never sent it. Events of different owners therefore commute as before.
  *
  * <p>The old run may also have been merely paused, and wake up after the new run has started. The
  * class {@link Runs} covers that case.

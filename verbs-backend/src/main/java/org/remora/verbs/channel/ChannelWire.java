@@ -4,9 +4,10 @@ import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries the frames of one channel from one end to the other, exactly once and in order. Each
- * frame is sent from a buffer and received into a buffer. The selector's lock is held during all
- * calls to this interface, and during its callbacks to the {@link ChannelCore}.
+ * Carries the frames of one channel from one end to the other, exactly once and in order. The
+ * channel ({@link ChannelCore}) lends the wire one pooled buffer per frame, and posts its receive
+ * buffers in advance. The lock of the channel's {@link SelectorCore} is held during all calls to
+ * this interface, and during the wire's callbacks to the channel.
  */
 interface ChannelWire {
   /** Posts a buffer to receive into; {@link ChannelCore#arrived} returns it. */

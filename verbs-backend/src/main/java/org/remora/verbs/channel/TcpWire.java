@@ -12,9 +12,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries the frames of one {@link RdmaChannel} back to back in a TCP stream. They are read
- * straight into the channel's receive buffers. If a read also brings a part of the next frame, that
- * part is copied to the next buffer.
+ * Carries the frames of one {@link RdmaChannel} back to back in a TCP stream, for programs that
+ * choose {@link Transport#tcp} in place of RDMA. The frames are read straight into the channel's
+ * receive buffers. If a read also brings a part of the next frame, that part is copied to the next
+ * buffer.
  */
 final class TcpWire implements ChannelWire {
   /** Limits the reads of one channel per turn, so that it does not keep the others waiting. */

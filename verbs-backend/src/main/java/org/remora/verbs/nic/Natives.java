@@ -5,9 +5,9 @@ import java.nio.ByteBuffer;
 
 /**
  * Remora's own native functions ({@code src/main/native/verbs.c}). They provide the calls that the
- * RDMA library DiSNI lacks, or for which it returns too little information. Both libraries use C
- * pointers as handles, so each can use the other's objects. A function throws an exception if it
- * fails or is given the handle 0. Any other invalid handle has undefined behaviour.
+ * RDMA library DiSNI lacks, or for which it returns too little information. These functions and
+ * DiSNI both use C pointers as handles, so each can use the other's objects. A function throws an
+ * exception if it fails or is given the handle 0. Any other invalid handle has undefined behaviour.
  */
 final class Natives {
   private Natives() {}
