@@ -5,8 +5,8 @@ import java.util.function.IntConsumer;
 /**
  * Sends and receives one process's messages on one channel. A channel is identified by a number and
  * is separate from the other channels. The sender of a message cannot be forged. Each message
- * between correct processes arrives exactly once, in any order. Messages that arrive before
- * {@link #onReceive} is called are kept until that call. Called on the event loop only.
+ * between correct processes arrives exactly once, in any order. Messages that arrive before {@link
+ * #onReceive} is called are kept until that call. Called on the event loop only.
  */
 public interface Links {
   /** Sends to process {@code to}, which may be this process itself. */

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds a {@link Cabling} from the nodes and cables that a parser finds in a network file, such as
- * a CSV table or a DOT graph. Irregular input is either rejected or reported in
- * {@link Cabling#notes}. For example, a cable from a node to itself is rejected in a table, where
- * it is probably a typing error. In the other formats it is dropped with a note, unless the file
- * has no other cables. Error messages begin with the line number, if it is known.
+ * a CSV table or a DOT graph. Irregular input is either rejected or reported in {@link
+ * Cabling#notes}. For example, a cable from a node to itself is rejected in a table, where it is
+ * probably a typing error. In the other formats it is dropped with a note, unless the file has no
+ * other cables. Error messages begin with the line number, if it is known.
  */
 final class CablingBuilder {
   /** The attributes for the ports of an edge in DOT, GraphML, GML and JSON. */

@@ -26,8 +26,8 @@ import org.remora.memory.Region;
  * memory. The log can use such a memory again if the backend can tell incarnations apart ({@link
  * org.remora.memory.Memory#incarnation}). To recognize later restarts, a log on such a backend
  * lists the initial incarnations in its first entry. A new log therefore begins only when all of
- * its memories have answered. The maximum entry size must leave room for the list of
- * incarnations, at 8 bytes per memory.
+ * its memories have answered. The maximum entry size must leave room for the list of incarnations,
+ * at 8 bytes per memory.
  */
 public final class ReplicatedLog {
   private ReplicatedLog() {}
