@@ -134,7 +134,9 @@ final class PostedWork {
         geometry.writeKey(),
         false,
         bytes <= connection.inlineMax());
-    if (geometry.words() && readsPosted > 0) {
+    // A card may execute a write while it still answers an earlier read. If that read is then
+    // refused, the write is posted again, and would overwrite what others have written meanwhile.
+    if (readsPosted > 0) {
       list.fenceLast();
     }
     writes++;

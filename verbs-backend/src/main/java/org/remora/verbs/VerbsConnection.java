@@ -35,12 +35,10 @@ import org.slf4j.LoggerFactory;
  * necessary rights. Otherwise it ends with the outcome NAK (no permission). A key is stale if the
  * host has registered the region again after it issued the key.
  *
- * <p>Operations that were posted after the refused operation are posted again. Normally the memory
- * has executed none of them. The exception is a refused read, because a card may execute later
- * operations before it answers a read. A later write of a checksummed value may then be executed
- * twice, both times before it completes. If another process writes the same register in between,
- * the second execution overwrites that value. A compare-and-swap or a write to a one-word register
- * is never executed twice, because it waits for earlier reads ({@link PostedWork}).
+ * <p>Operations that were posted after the refused operation are posted again. That is safe,
+ * because none of them has changed the memory. A card executes requests in order, except that a
+ * request may overtake an earlier read. So each write and compare-and-swap is posted with a flag
+ * that makes it wait for earlier reads ({@link PostedWork}).
  *
  * <p>The queue pair also breaks if the host's card does not answer. Then both ends reconnect it,
  * too, and all operations in flight end with the outcome UNKNOWN. That outcome is reported only

@@ -148,6 +148,47 @@ class CardFaults {
     }
   }
 
+  /**
+   * A card may execute a write before an earlier read. If that read is then refused, the write is
+   * posted again, and must not overwrite what another process has written meanwhile.
+   */
+  @Test
+  void aWriteAfterARefusedReadTakesEffectOnce() throws Exception {
+    try (VerbsMachine machine = machine()) {
+      ProcessContext first = machine.process(1);
+      for (int round = 0; round < 20; round++) {
+        takePermission(machine, 1);
+        read(machine, 1, OWNED);
+        takePermission(machine, 2); // the key of process 1 is stale now
+        Value older = Value.of("older " + round);
+        Value newer = Value.of("newer " + round);
+        CompletableFuture<Outcome> written = new CompletableFuture<>();
+        first.execute(
+            () -> {
+              first.memory(1).read(OWNED, 0, (outcome, value) -> {});
+              first.memory(1).write(SLOTS, 0, older, written::complete);
+            });
+        while (!read(machine, 2, SLOTS).equals(older)) {
+          Thread.onSpinWait();
+        }
+        assertThat(write(machine, 2, SLOTS, newer)).isEqualTo(Outcome.ACK);
+        assertThat(get(written)).isEqualTo(Outcome.ACK);
+        assertThat(read(machine, 2, SLOTS)).isEqualTo(newer);
+      }
+    }
+  }
+
+  private static void takePermission(VerbsMachine machine, int process) throws Exception {
+    ProcessContext taker = machine.process(process);
+    CompletableFuture<Outcome> ended = new CompletableFuture<>();
+    taker.execute(
+        () ->
+            taker
+                .memory(1)
+                .changePermission(OWNED, Permission.soleWriter(process, 2), ended::complete));
+    assertThat(get(ended)).isEqualTo(Outcome.ACK);
+  }
+
   /** Each refused access raises an event, which the kernel keeps until somebody reads it. */
   @Test
   void eventsOfRefusalsAreRead() throws Exception {
