@@ -21,14 +21,13 @@ import org.remora.sim.explore.Report;
  * @param byzantine the result of testing a crash-only algorithm beyond its claim: whether it
  *     survives one Byzantine process that lies about the decision. Null for a Byzantine algorithm,
  *     whose limit is in {@link #processes()}
- * @param both evidence that the algorithm survives the faults of {@code processes} and of {@code
- *     memories} at the same time: a summary of such runs, and the command that repeats them. Null
- *     if one of these runs violated safety or did not terminate, or if the algorithm has no
- *     separate bounds for processes and memories
- * @param forced a counterexample that shows why the algorithm needs a majority. Some algorithms
- *     have a deliberately weakened variant that tries to tolerate more faults, with quorums of
- *     exactly half. The counterexample is a run of that variant in which processes disagree. Null
- *     if the algorithm has no such variant, or if no such run was found
+ * @param both a summary of runs in which processes and memories fail together, each in the largest
+ *     number that was measured above. The summary has the command that repeats the runs. Null if
+ *     one of these runs violated safety or did not terminate, or if the algorithm has no separate
+ *     bounds for processes and memories
+ * @param forced the result of weakening the algorithm so that its quorums are exactly half: a run
+ *     in which processes then disagree. This run shows that the algorithm needs a majority. Null if
+ *     the algorithm has no such variant, or if no such run was found
  * @param common the reports of runs without faults, with their costs, for systems of several sizes
  * @param explored the result of trying all executions with two processes and at most one memory;
  *     null if that is not done for this algorithm

@@ -17,8 +17,8 @@ import org.remora.memory.Value;
  * most processes. A decision takes 2 network delays in the common case.
  *
  * <p>Each memory holds a {@link Slot} per process: (minProposal, accepted proposal, value). Below,
- * – means no accepted proposal, ⊥ means no value, a nak is a memory's refusal, and "current" is the
- * value that process p proposes.
+ * a dash means no accepted proposal, ⊥ means no value, a nak is a memory's refusal, and "current"
+ * is the value that process p proposes.
  *
  * <pre>
  * process p makes an attempt with the number "proposal":

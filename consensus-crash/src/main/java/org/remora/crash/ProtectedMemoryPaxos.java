@@ -14,8 +14,8 @@ import org.remora.memory.Value;
  * crash.
  *
  * <p>Each memory holds a {@link Slot} per process: (minProposal, accepted proposal, value). Below,
- * – means no accepted proposal, ⊥ means no value, a nak is a memory's refusal, and "current" is the
- * value that process p proposes.
+ * a dash means no accepted proposal, ⊥ means no value, a nak is a memory's refusal, and "current"
+ * is the value that process p proposes.
  *
  * <pre>
  * process p makes an attempt with the number "proposal":

@@ -9,9 +9,9 @@ import java.util.Arrays;
  *
  * <p>A process can access only its own memory and the memories of its neighbours. Suppose that all
  * processes outside A and B crash at the start, and that messages between the groups are delayed.
- * Then neither group can tell that the other group is alive. An algorithm that survives n − |A|
- * crashes must therefore let each group decide its own input, and the two decisions may differ.
- * Proof: docs/THEOREMS.md.
+ * Then neither group can tell that the other group is alive: to each group, it looks as if all n −
+ * |A| other processes had crashed. An algorithm that survives so many crashes must let each group
+ * decide its own input, and the two decisions may differ. Proof: docs/THEOREMS.md.
  */
 public final class Split {
   private final int[] left;

@@ -51,8 +51,8 @@ final class LossText {
             .append(
                 ", which has all acknowledged changes up to" + " entry " + report.newest() + ".\n")
             .append(
-                "A change after that entry may be lost if only replicas marked * applied"
-                    + " it.\n");
+                "A later change may be lost, unless a replica without a * has applied that"
+                    + " change.\n");
         if (!report.silentReplicas().isEmpty()) {
           text.append(
                   "The log is blocked, waiting for an answer from "

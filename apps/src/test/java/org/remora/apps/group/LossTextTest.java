@@ -51,7 +51,7 @@ class LossTextTest {
               memory 3: no answer
             The log can be restored from replica 1, \
             which has all acknowledged changes up to entry 812.
-            A change after that entry may be lost if only replicas marked * applied it.
+            A later change may be lost, unless a replica without a * has applied that change.
             The log is blocked, waiting for an answer from replica 3. \
             First start each replica that does not answer, \
             with its 'store' directory if it has one.

@@ -10,9 +10,11 @@ import org.remora.memory.Value;
  * Learns decided entries while this replica does not lead. It polls one memory, called its home,
  * starting at the first index that it has not learned. It polls often while new entries arrive, and
  * less often while the log is idle. The follower switches to another memory if its home is silent,
- * or lacks entries that a leader has reported as decided. One memory is enough, because the
- * follower can tell that an entry is decided from the entry's proposal number and the leaders'
- * reports. The class {@link Claims} has the proof.
+ * or lacks entries that a leader has reported as decided.
+ *
+ * <p>Reading one memory is enough. Leaders report up to which index the log is decided. The
+ * follower accepts an entry if such a report covers its index, and the entry's proposal number is
+ * at least that of the reporting leader. The class {@link Claims} has the proof.
  *
  * <p>A memory stores entries in a ring buffer. If a later entry has overwritten the entry that this
  * replica needs next, the replica has fallen behind. It then fetches the missing entries from

@@ -168,7 +168,7 @@ class OperatorFaultsTest {
           it restarted, so it may have lost its most recent log entries
           The log can be restored from replica 1, \
           which has all acknowledged changes up to entry %1$d.
-          A change after that entry may be lost if only replicas marked * applied it.
+          A later change may be lost, unless a replica without a * has applied that change.
           """
               .formatted(entry);
       assertThat(cluster.runClient(1, "accept-loss"))
