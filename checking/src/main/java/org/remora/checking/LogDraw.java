@@ -41,7 +41,7 @@ final class LogDraw {
     MEMBERS,
     /** Short and dense: rival leaders, and events in any order. */
     RIVALS,
-    /** Memories restart without their contents, but never all of them. Some replicas join late. */
+    /** Memories restart empty, but never all initial members. Some replicas join late. */
     REBORN,
     /**
      * One memory lacks the newest entries when another loses its contents and a new leader takes
@@ -291,10 +291,30 @@ final class LogDraw {
           default -> rivals(size, random);
         };
     List<Fault> faults = new ArrayList<>(base.faults());
-    faults.addAll(size.draw(Outage.someMemoriesEmptied(300 * DELAY), random));
+    List<Fault> restarts = size.draw(Outage.someMemoriesEmptied(300 * DELAY), random);
+    faults.addAll(sparingOneOf(LogPlan.of(base).begin().memories(), restarts));
     List<Input> inputs =
         inputs(size, p -> p > 1 && random.nextInt(3) == 0 ? random.nextLong(400 * DELAY) : 0L);
     return Setting.ENTRY.set(base.withFaults(faults).withInputs(inputs), 256);
+  }
+
+  /**
+   * Removes the restarts of one initial member if all initial members would be emptied. A replica
+   * that joins late could not know then that a log exists, and would begin another one. That is a
+   * limit of the log (docs/OPERATING.md). The outage spares one memory, but that may be no member.
+   */
+  private static List<Fault> sparingOneOf(ProcessSet members, List<Fault> restarts) {
+    ProcessSet emptied =
+        ProcessSet.of(restarts.stream().mapToInt(LogDraw::emptied).distinct().toArray());
+    if (!members.without(emptied).isEmpty()) {
+      return restarts;
+    }
+    int spared = members.stream().min().orElseThrow();
+    return restarts.stream().filter(restart -> emptied(restart) != spared).toList();
+  }
+
+  private static int emptied(Fault restart) {
+    return ((Fault.MemoryRebirth) restart).memory();
   }
 
   private static Plan takeover(Size size, SplittableRandom random) {

@@ -75,6 +75,14 @@ class LogPropertyTest {
     check((seed & 7) == 7 ? Kind.TAKEOVER : Kind.REBORN, seed);
   }
 
+  /** The outage of this seed spares only memory 2, and the log begins with memories 1 and 3. */
+  @Test
+  void oneInitialMemberKeepsItsContents() {
+    Plan plan = new LogDraw().random(Kind.REBORN, -9_026_581, Given.nothing());
+    assertThat(plan.toString()).contains("members=1.3", "reborn:m3").doesNotContain("reborn:m1");
+    check(plan);
+  }
+
   @Property(tries = 200, edgeCases = EdgeCasesMode.NONE)
   void holdsWhileMostMemoriesLoseTheirContentsAtOnce(@ForAll long seed) {
     check(Kind.LOST, seed);
