@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
+import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
 final class ValueTest {
@@ -144,6 +146,18 @@ final class ValueTest {
         .isInstanceOf(MalformedValueException.class);
     assertThatThrownBy(() -> new ValueReader(Value.of("abcdefg")).takeLong())
         .isInstanceOf(MalformedValueException.class);
+  }
+
+  @Property(tries = 200)
+  void aGrowingWriterGivesTheBytesOfAnExactOne(@ForAll @Size(max = 8) List<byte[]> fields) {
+    int length = fields.stream().mapToInt(field -> 1 + 4 + 8 + 4 + field.length).sum();
+    ValueWriter exact = new ValueWriter(length);
+    ValueWriter growing = new ValueWriter();
+    for (byte[] field : fields) {
+      exact.putByte(1).putInt(2).putLong(3).putValue(Value.of(field));
+      growing.putByte(1).putInt(2).putLong(3).putValue(Value.of(field));
+    }
+    assertThat(growing.toValue()).isEqualTo(exact.toValue());
   }
 
   @Test
