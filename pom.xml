@@ -315,53 +315,14 @@
           <version>3.16.0</version>
           <configuration>
             <parameters>true</parameters>
-            <showWarnings>true</showWarnings>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
+            <proc>none</proc>
+            <!-- The profile "lint" reports them, as errors. -->
+            <showWarnings>false</showWarnings>
+            <compilerArgs>
+              <!-- Code that javac makes for joining strings; that made at run time slows the start of the command. -->
+              <arg>-XDstringConcat=inline</arg>
+            </compilerArgs>
           </configuration>
-          <executions>
-            <execution>
-              <id>default-compile</id>
-              <configuration>
-                <compilerArgs>
-                  <!-- "processing": complains of annotations that no processor claims, which is all of them. -->
-                  <arg>-Xlint:all,-processing${lint.newer}</arg>
-                  <arg>-Werror</arg>
-                  <!-- Broken Javadoc does not compile. -->
-                  <arg>-Xdoclint:accessibility,html,reference,syntax</arg>
-                  <!-- Code that javac makes for joining strings; that made at run time slows the start of the command. -->
-                  <arg>-XDstringConcat=inline</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <!-- picocli sets the excluded fields before a command runs. -->
-                  <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=org.remora -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-            <execution>
-              <id>default-testCompile</id>
-              <configuration>
-                <compilerArgs>
-                  <arg>-Xlint:all,-processing${lint.newer}</arg>
-                  <arg>-Werror</arg>
-                  <arg>-XDcompilePolicy=simple</arg>
-                  <arg>--should-stop=ifError=FLOW</arg>
-                  <!-- Tests may pass null on purpose, and propose without waiting. The excluded path: what JMH generates. -->
-                  <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-test-sources/.* -Xep:NullAway:OFF -Xep:FutureReturnValueIgnored:OFF</arg>
-                </compilerArgs>
-              </configuration>
-            </execution>
-          </executions>
         </plugin>
 
         <plugin>
@@ -505,13 +466,6 @@
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
       </plugin>
-      <plugin>
-        <groupId>com.diffplug.spotless</groupId>
-        <artifactId>spotless-maven-plugin</artifactId>
-      </plugin>
-      <plugin>
-        <artifactId>maven-checkstyle-plugin</artifactId>
-      </plugin>
     </plugins>
   </build>
 
@@ -552,33 +506,84 @@
       </build>
     </profile>
     <profile>
-      <!-- The build for users: no tests and no linters. It has its own directory, because the usual build would find
-           its classes up to date and never check them. -->
-      <id>quick</id>
+      <!-- The formatter, Checkstyle, javac's warnings, Error Prone and NullAway: ./mvnw -q -Plint verify
+           It has its own directory, because it would find the classes of the usual build up to date and check none. -->
+      <id>lint</id>
       <properties>
-        <maven.test.skip>true</maven.test.skip>
-        <spotless.check.skip>true</spotless.check.skip>
-        <checkstyle.skip>true</checkstyle.skip>
-        <install.libraries.only>true</install.libraries.only>
+        <skipTests>true</skipTests>
       </properties>
       <build>
-        <directory>${project.basedir}/target/quick</directory>
+        <directory>${project.basedir}/target/lint</directory>
         <plugins>
           <plugin>
             <artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <proc combine.self="override"/>
+              <showWarnings>true</showWarnings>
+              <annotationProcessorPaths>
+                <path>
+                  <groupId>com.google.errorprone</groupId>
+                  <artifactId>error_prone_core</artifactId>
+                  <version>${errorprone.version}</version>
+                </path>
+                <path>
+                  <groupId>com.uber.nullaway</groupId>
+                  <artifactId>nullaway</artifactId>
+                  <version>${nullaway.version}</version>
+                </path>
+              </annotationProcessorPaths>
+            </configuration>
             <executions>
               <execution>
                 <id>default-compile</id>
                 <configuration>
-                  <proc>none</proc>
-                  <annotationProcessorPaths combine.self="override"/>
-                  <compilerArgs combine.self="override">
-                    <arg>-XDstringConcat=inline</arg>
+                  <compilerArgs combine.children="append">
+                    <!-- "processing": complains of annotations that no processor claims, which is all of them. -->
+                    <arg>-Xlint:all,-processing${lint.newer}</arg>
+                    <arg>-Werror</arg>
+                    <!-- Broken Javadoc does not compile. -->
+                    <arg>-Xdoclint:accessibility,html,reference,syntax</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <!-- picocli sets the excluded fields before a command runs. -->
+                    <arg>-Xplugin:ErrorProne -Xep:NullAway:ERROR -XepOpt:NullAway:AnnotatedPackages=org.remora -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Spec,picocli.CommandLine.Mixin,picocli.CommandLine.ParentCommand</arg>
+                  </compilerArgs>
+                </configuration>
+              </execution>
+              <execution>
+                <id>default-testCompile</id>
+                <configuration>
+                  <compilerArgs combine.children="append">
+                    <arg>-Xlint:all,-processing${lint.newer}</arg>
+                    <arg>-Werror</arg>
+                    <arg>-XDcompilePolicy=simple</arg>
+                    <arg>--should-stop=ifError=FLOW</arg>
+                    <!-- Tests may pass null on purpose, and propose without waiting. The excluded path: what JMH generates. -->
+                    <arg>-Xplugin:ErrorProne -XepExcludedPaths:.*/generated-test-sources/.* -Xep:NullAway:OFF -Xep:FutureReturnValueIgnored:OFF</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
             </executions>
           </plugin>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+          </plugin>
+          <plugin>
+            <artifactId>maven-checkstyle-plugin</artifactId>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- The build for users: without tests. -->
+      <id>quick</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <install.libraries.only>true</install.libraries.only>
+      </properties>
+      <build>
+        <plugins>
           <plugin>
             <artifactId>maven-enforcer-plugin</artifactId>
             <configuration>

@@ -133,8 +133,6 @@
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
         <configuration>
-          <!-- The same place for the usual build and the quick one. -->
-          <outputDirectory>${project.basedir}/target</outputDirectory>
           <archive>
             <!-- DiSNI uses the internals of direct buffers. -->
             <manifestEntries>
@@ -161,7 +159,7 @@
             <phase>package</phase>
             <configuration>
               <includeScope>runtime</includeScope>
-              <outputDirectory>${project.basedir}/target/lib</outputDirectory>
+              <outputDirectory>${project.build.directory}/lib</outputDirectory>
             </configuration>
           </execution>
         </executions>

@@ -170,6 +170,7 @@
             <id>default-testCompile</id>
             <configuration>
               <!-- Always, not just to run benchmarks: a benchmark that no longer compiles must fail the build. -->
+              <proc combine.self="override"/>
               <annotationProcessorPaths combine.children="append">
                 <path>
                   <groupId>org.openjdk.jmh</groupId>
