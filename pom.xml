@@ -16,6 +16,7 @@
 
   <modules>
     <module>bom</module>
+    <module>tests/support</module>
     <module>memory-model</module>
     <module>consensus-crash</module>
     <module>consensus-byzantine</module>
@@ -50,9 +51,20 @@
     <lint.newer></lint.newer>
     <!-- Whether "install" omits the command, the benchmarks and the tests; set by the profile "quick". -->
     <install.libraries.only>false</install.libraries.only>
-    <!-- Which tests run: see the profiles. -->
+    <!-- Which tests run: the default tier, unless a profile names another. See CONTRIBUTING.md. -->
+    <test.profile></test.profile>
     <test.tags></test.tags>
-    <test.tags.excluded>campaign,exhaustive,bench,soft-roce</test.tags.excluded>
+    <test.tags.excluded>integration,search,outside</test.tags.excluded>
+    <!-- Every random choice in a test follows from it. -->
+    <remora.test.seed>1</remora.test.seed>
+    <!-- The short form of the long tests. The profile "campaign" leaves the numbers to the tests. -->
+    <test.sizes>-Dremora.campaign.schedules=300 -Dremora.campaign.kills=6 -Dremora.campaign.rounds=5 -Dremora.campaign.entries=500000</test.sizes>
+    <!-- As touch(1) takes it, but for a dot, and short enough to be the beginning of a seed. -->
+    <maven.build.timestamp.format>yyMMddHHmmss</maven.build.timestamp.format>
+    <skipTests>false</skipTests>
+    <test.forks>2</test.forks>
+    <!-- JVM options that the tests of one module need. -->
+    <test.options></test.options>
     <!-- For what hangs: a busy machine is many times slower than an idle one. -->
     <test.timeout>5 m</test.timeout>
     <test.heap>1g</test.heap>
@@ -331,19 +343,29 @@
           <configuration>
             <groups>${test.tags}</groups>
             <excludedGroups>${test.tags.excluded}</excludedGroups>
-            <forkCount>2</forkCount>
+            <forkCount>${test.forks}</forkCount>
             <reuseForks>true</reuseForks>
-            <!-- jqwik prints the seed of a failure; its database of earlier failures is not used, but it wants one. -->
-            <argLine>-Xmx${test.heap} ${test.jvm} -Djqwik.database=target/jqwik-${surefire.forkNumber}</argLine>
+            <argLine>-Xmx${test.heap} ${test.jvm} ${test.sizes} ${test.options}</argLine>
+            <!-- The output of a test class goes to target/surefire-reports. -->
+            <redirectTestOutputToFile>true</redirectTestOutputToFile>
+            <!-- With -Dtest, most modules have no test of that name. The closing line notices if none has. -->
+            <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
+            <systemPropertyVariables>
+              <remora.test.seed>${remora.test.seed}</remora.test.seed>
+              <!-- For the command that repeats a failed test. -->
+              <build.root>${maven.multiModuleProjectDirectory}</build.root>
+              <build.profile>${test.profile}</build.profile>
+            </systemPropertyVariables>
             <!-- The last resort, for what the time-outs of single tests do not reach (jqwik properties). -->
             <forkedProcessTimeoutInSeconds>3000</forkedProcessTimeoutInSeconds>
             <trimStackTrace>false</trimStackTrace>
             <properties>
-              <!-- A test in a thread of its own can be given up even when it spins. -->
+              <!-- A test in a thread of its own can be given up even when it spins. jqwik gets no database, so an
+                   earlier failure changes neither the order nor the seeds. -->
               <configurationParameters>
                 junit.jupiter.execution.timeout.default = ${test.timeout}
                 junit.jupiter.execution.timeout.thread.mode.default = SEPARATE_THREAD
-                jqwik.failures.after.default = RANDOM_SEED
+                jqwik.database =
                 jqwik.reporting.onlyfailures = true
               </configurationParameters>
             </properties>
@@ -471,7 +493,23 @@
 
   <profiles>
     <profile>
-      <!-- A build with tests ends with their number, also with -q. -->
+      <id>test-support</id>
+      <activation>
+        <file>
+          <exists>${basedir}/src/test/java</exists>
+        </file>
+      </activation>
+      <dependencies>
+        <dependency>
+          <groupId>org.remora</groupId>
+          <artifactId>remora-test-support</artifactId>
+          <version>${project.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- A build prints the number of tests after each module and at its end, also with -q. -->
       <id>count-tests</id>
       <activation>
         <file>
@@ -491,10 +529,12 @@
                 </goals>
                 <phase>test</phase>
                 <configuration>
+                  <skip>${skipTests}</skip>
                   <executable>sh</executable>
                   <arguments>
                     <argument>${maven.multiModuleProjectDirectory}/.mvn/count-tests</argument>
                     <argument>${maven.build.timestamp}</argument>
+                    <argument>${remora.test.seed}</argument>
                     <!-- With a text before it, Maven makes a text of the list. -->
                     <argument>modules: ${session.projects}</argument>
                   </arguments>
@@ -580,6 +620,7 @@
       <id>quick</id>
       <properties>
         <maven.test.skip>true</maven.test.skip>
+        <skipTests>true</skipTests>
         <install.libraries.only>true</install.libraries.only>
       </properties>
       <build>
@@ -594,11 +635,48 @@
       </build>
     </profile>
     <profile>
-      <!-- Long randomised runs against faults: ./mvnw -q -T1 -Pcampaign verify -->
+      <!-- Some of these tests wait for real time-outs, so run one module at a time: ./mvnw -q -T1 -Pintegration verify -->
+      <id>integration</id>
+      <properties>
+        <test.profile>integration</test.profile>
+        <test.tags>integration</test.tags>
+        <test.tags.excluded>nightly</test.tags.excluded>
+        <test.timeout>10 m</test.timeout>
+      </properties>
+    </profile>
+    <profile>
+      <id>search</id>
+      <properties>
+        <test.profile>search</test.profile>
+        <test.tags>search</test.tags>
+        <test.tags.excluded>nightly,exhaustive</test.tags.excluded>
+        <test.timeout>30 m</test.timeout>
+        <test.jvm>-XX:+UseSerialGC</test.jvm>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The part of this tier that Maven runs. The rest: tests/zookeeper/kazoo and tests/soft-roce/run. -->
+      <id>outside</id>
+      <properties>
+        <test.profile>outside</test.profile>
+        <test.tags>outside</test.tags>
+        <test.tags.excluded>nightly,soft-roce</test.tags.excluded>
+        <test.timeout>30 m</test.timeout>
+      </properties>
+      <modules>
+        <module>tests/zookeeper</module>
+        <module>tests/kafka</module>
+      </modules>
+    </profile>
+    <profile>
+      <!-- All tiers in their long form, with a fresh seed: ./mvnw -q -T1 -Pcampaign verify
+           Tests count up from the seed; the zeros keep two campaigns apart. -->
       <id>campaign</id>
       <properties>
-        <test.tags>campaign</test.tags>
-        <test.tags.excluded>bench,soft-roce</test.tags.excluded>
+        <remora.test.seed>${maven.build.timestamp}000000</remora.test.seed>
+        <test.profile>campaign</test.profile>
+        <test.tags.excluded>exhaustive,soft-roce</test.tags.excluded>
+        <test.sizes></test.sizes>
         <test.timeout>30 m</test.timeout>
         <test.jvm></test.jvm>
       </properties>
@@ -611,8 +689,9 @@
       <!-- Worlds of many millions of states, searched to their end: ./mvnw -q -Pexhaustive verify -->
       <id>exhaustive</id>
       <properties>
+        <test.profile>exhaustive</test.profile>
         <test.tags>exhaustive</test.tags>
-        <test.tags.excluded>bench,soft-roce</test.tags.excluded>
+        <test.tags.excluded></test.tags.excluded>
         <test.timeout>60 m</test.timeout>
         <test.heap>8g</test.heap>
         <test.jvm></test.jvm>

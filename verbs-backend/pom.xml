@@ -12,7 +12,7 @@
 
   <properties>
     <!-- DiSNI uses JDK internals of direct buffers. -->
-    <disni.exports>--add-exports java.base/sun.nio.ch=ALL-UNNAMED</disni.exports>
+    <test.options>--add-exports java.base/sun.nio.ch=ALL-UNNAMED</test.options>
   </properties>
 
   <dependencies>
@@ -47,12 +47,6 @@
               <Automatic-Module-Name>org.remora.verbs</Automatic-Module-Name>
             </manifestEntries>
           </archive>
-        </configuration>
-      </plugin>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <configuration>
-          <argLine>-Xmx${test.heap} ${test.jvm} -Djqwik.database=target/jqwik-${surefire.forkNumber} ${disni.exports}</argLine>
         </configuration>
       </plugin>
     </plugins>

@@ -158,8 +158,6 @@
             <include>org/apache/curator/framework/recipes/cache/TestCuratorCacheEdges*</include>
             <include>org/apache/curator/framework/recipes/locks/TestInterProcessMutex*</include>
           </includes>
-          <!-- Their time limits are for idle machines. -->
-          <rerunFailingTestsCount>2</rerunFailingTestsCount>
           <!-- Two test JVMs at once would choose the same ports. -->
           <forkCount>1</forkCount>
           <!-- Each class begins with the system properties that it expects. -->
@@ -180,7 +178,7 @@
 
   <profiles>
     <profile>
-      <!-- All published tests that can use another server: ./mvnw -Pcampaign,all-clients verify -->
+      <!-- All published tests that can use another server: ./mvnw -Poutside,all-clients verify -->
       <id>all-clients</id>
       <dependencies>
         <dependency>

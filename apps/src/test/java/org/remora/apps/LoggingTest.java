@@ -14,8 +14,10 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.socket.Endpoint;
+import org.remora.tests.support.Integration;
 
 /** The log messages on standard error, as an operator sees them. */
+@Integration
 class LoggingTest {
   @Test
   void aMemoryLogsWhomItRefuses(@TempDir Path directory) throws Exception {

@@ -7,20 +7,40 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.remora.tests.support.Seeds;
 
 /** The result of a command: its exit code and its output. */
 public record Ran(int code, String out, String err) {
+  private static final Pattern CHOOSES_A_SEED =
+      Pattern.compile("(?:agree|plan( grow| shrink| chart)?)(?= -| \\S*/)");
+
   /** Runs the command; words are separated by blanks. */
   public static Ran remora(String line) {
     return of(line.split(" "));
   }
 
+  /** Runs the command. One that would choose its own seed gets that of the tests. */
   public static Ran of(String... args) {
+    List<String> words = new ArrayList<>(List.of(args));
+    Matcher random = CHOOSES_A_SEED.matcher(String.join(" ", args));
+    if (random.lookingAt() && words.stream().noneMatch(word -> word.startsWith("--seed"))) {
+      // Plans take only a long seed for a random one.
+      String seed = (args[0].equals("plan") ? "%032x" : "%d").formatted(Seeds.SEED);
+      words.addAll(random.group(1) == null ? 1 : 2, List.of("--seed", seed));
+    }
+    return unseeded(words.toArray(String[]::new));
+  }
+
+  /** Runs the command with exactly these arguments. */
+  public static Ran unseeded(String... args) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     int code = Main.run(new PrintWriter(out), new PrintWriter(err), args);

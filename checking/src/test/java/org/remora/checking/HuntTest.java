@@ -13,6 +13,7 @@ import org.remora.memory.RegionTable;
 import org.remora.sim.Fault;
 import org.remora.testing.Order;
 import org.remora.testing.Plan;
+import org.remora.tests.support.Search;
 
 /**
  * Tests how the plans of simulated runs are generated from seeds, parsed from replay lines, and
@@ -25,6 +26,7 @@ class HuntTest {
     return AgreeAlgorithm.names();
   }
 
+  @Search
   @ParameterizedTest
   @MethodSource("algorithms")
   void aLineReplaysItsPlan(String algorithm) {
@@ -43,6 +45,7 @@ class HuntTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({
     "paxos, keep-own-value, 1",

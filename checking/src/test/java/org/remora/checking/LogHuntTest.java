@@ -14,6 +14,7 @@ import org.remora.testing.Counterexample;
 import org.remora.testing.Plan;
 import org.remora.testing.Run;
 import org.remora.testing.Trial;
+import org.remora.tests.support.Search;
 
 class LogHuntTest {
   private static final LogHunt LOG = LogHunt.of();
@@ -27,6 +28,7 @@ class LogHuntTest {
   }
 
   /** The line replays in a trial of the testing kit, as a user's test has it. */
+  @Search
   @ParameterizedTest
   @CsvSource({"READ_BEFORE_PERMISSION, 16", "APPLY_AGAIN, 1"})
   void aBrokenRuleIsFoundShrunkAndReplayed(LogMutation rule, long first) {
@@ -45,6 +47,7 @@ class LogHuntTest {
   }
 
   /** Too many requests for the limit on events. They do not become a log that cannot answer any. */
+  @Search
   @ParameterizedTest
   @ValueSource(
       strings = {

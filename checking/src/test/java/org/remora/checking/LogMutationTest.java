@@ -10,12 +10,14 @@ import org.remora.checking.LogDraw.Kind;
 import org.remora.crash.log.LogMutation;
 import org.remora.testing.Plan;
 import org.remora.testing.Trial;
+import org.remora.tests.support.Search;
 
 /**
  * Breaks safety rules of the log, one at a time. A random execution must then find a violation, and
  * the same execution must pass with the rule intact. {@link LogDirectedTest} tests the other rules,
  * because the schedules that they need are hardly ever generated.
  */
+@Search
 class LogMutationTest {
   private static final int SCHEDULES_MAX = 20_000;
   private static final LogHunt LOG = LogHunt.of();

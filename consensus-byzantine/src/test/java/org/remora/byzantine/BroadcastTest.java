@@ -9,7 +9,6 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.adversary.TamperedProcess;
 import org.remora.memory.ProcessContext;
@@ -27,6 +26,8 @@ import org.remora.testing.Run;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /**
  * Tests the broadcast against a Byzantine sender. Correct processes must deliver the same messages
@@ -58,21 +59,22 @@ class BroadcastTest {
           .adversarial(600)
           .flights(Flights.ONE_DELAY, Flights.UNEVEN, Flights.UNEVEN);
 
+  @Search
   @Test
   void anEquivocatorPartsNobody() {
-    Trials.of(1, SCHEDULES).check(trial(ByzantineRules.KEPT, EQUIVOCATES));
+    Trials.of(Seeds.SEED, SCHEDULES).check(trial(ByzantineRules.KEPT, EQUIVOCATES));
   }
 
   @Test
   void oneThatReplaysWhatOthersSignedPartsNobody() {
-    Trials.of(1, SCHEDULES).check(trial(ByzantineRules.KEPT, REPLAYS));
+    Trials.of(Seeds.SEED, SCHEDULES).check(trial(ByzantineRules.KEPT, REPLAYS));
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void nobodyIsPartedInManySchedules() {
     Trials trials =
-        Trials.of(SCHEDULES + 1, Integer.getInteger("remora.campaign.schedules", 9_500));
+        Trials.of(Seeds.SEED + SCHEDULES, Integer.getInteger("remora.campaign.schedules", 9_500));
     trials.check(trial(ByzantineRules.KEPT, EQUIVOCATES));
     trials.check(trial(ByzantineRules.KEPT, REPLAYS));
   }

@@ -13,6 +13,7 @@ import org.remora.testing.Requirement;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
+import org.remora.tests.support.Seeds;
 
 /** Runs the algorithms with a leader through random faults, while the leaders change. */
 class AlgorithmsInKitTest {
@@ -60,7 +61,7 @@ class AlgorithmsInKitTest {
             .troubledLinks()
             .tornRegisters()
             .changingLeaders();
-    Trials.of(1, 1_000)
+    Trials.of(Seeds.SEED, 1_000)
         .check(
             Trial.of(() -> new Led(algorithm))
                 .worlds(worlds)

@@ -36,6 +36,7 @@ import org.remora.testing.Run;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
+import org.remora.tests.support.Seeds;
 
 /**
  * The failure detector settles on the lowest live process, and keeps the leader while nothing
@@ -64,7 +65,7 @@ class HeartbeatOmegaTest {
             .flights(Flights.UNIFORM, Flights.UNEVEN);
     Requirement settled =
         Requirement.of("the lowest leads", run -> ((Detectors) run.program()).dissent(run.world()));
-    Trials.of(1, 300).check(Trial.of(Detectors::new).worlds(worlds).require(settled));
+    Trials.of(Seeds.SEED, 300).check(Trial.of(Detectors::new).worlds(worlds).require(settled));
   }
 
   /** Runs a detector at each process, until the last crash must have been noticed. */

@@ -27,6 +27,7 @@ import org.remora.testing.Run;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
+import org.remora.tests.support.Seeds;
 
 /** Tests Hybrid Ben-Or in the testing kit, on fixed graphs. */
 class HybridBenOrTest {
@@ -79,7 +80,7 @@ class HybridBenOrTest {
   @ParameterizedTest
   @EnumSource(ConsensusObjects.class)
   void aRingDecidesAlthoughAllButOneProcessCrash(ConsensusObjects objects) {
-    Trials.of(1, 300)
+    Trials.of(Seeds.SEED, 300)
         .check(
             trial(HybridInstance.of(Instance.of(1), RING).with(objects))
                 .worlds(

@@ -13,6 +13,7 @@ import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
+import org.remora.tests.support.Seeds;
 
 final class FramedMemoryTest {
   private static final Region SLOTS =
@@ -165,7 +166,7 @@ final class FramedMemoryTest {
 
   @Test
   void aRegisterInABufferIsDecodedLikeOneInAValue() {
-    SplittableRandom random = new SplittableRandom(1);
+    SplittableRandom random = new SplittableRandom(Seeds.SEED);
     for (int i = 0; i < 2_000; i++) {
       byte[] register = i % 10 == 0 ? new byte[48] : register(Frame.encode(randomValue(random)));
       if (random.nextBoolean()) {

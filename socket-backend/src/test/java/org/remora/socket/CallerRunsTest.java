@@ -20,8 +20,10 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.tests.support.Integration;
 
 /** Tests that application threads can run an event loop in place of its own thread. */
+@Integration
 final class CallerRunsTest {
   private static final Region SLOTS =
       Region.of(0, "slots", 2, 64, Permission.open(2), LegalChange.NEVER);

@@ -26,8 +26,11 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Seeds;
 
 /** Tests hosts that keep the contents of their memory in a journal. */
+@Integration
 final class DurabilityTest {
   private static final PreSharedKeys KEYS = MemoryHostTest.KEYS;
   private static final Region SLOTS =
@@ -153,7 +156,7 @@ final class DurabilityTest {
     byte[] whole = Files.readAllBytes(file);
     byte[] killed = Files.readAllBytes(directory.resolve("killed"));
     assertThat(killed.length).isGreaterThan(whole.length);
-    SplittableRandom random = new SplittableRandom(1);
+    SplittableRandom random = new SplittableRandom(Seeds.SEED);
     int recordBytes = 17 + 8;
     for (int round = 0; round < 16; round++) {
       byte[] torn = killed.clone();

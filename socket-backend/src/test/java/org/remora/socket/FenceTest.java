@@ -27,11 +27,13 @@ import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.tests.support.Integration;
 
 /**
  * Tests regions with a fence, which accept only operations of their current epoch: across restarts
  * of the host, and with a host of an earlier release.
  */
+@Integration
 final class FenceTest {
   private static final long SECONDS_MAX = 30;
   private static final PreSharedKeys KEYS = MemoryHostTest.KEYS;

@@ -23,8 +23,10 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.tests.support.Integration;
 
 /** Tests processes that restart while their previous run may still be active. */
+@Integration
 final class FencingTest {
   private static final PreSharedKeys KEYS = MemoryHostTest.KEYS;
   private static final Endpoint ANYWHERE = Endpoint.tcp("127.0.0.1", 0);

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.memory.Value;
+import org.remora.tests.support.Integration;
 
 /**
  * Tests a journal that forces each write under random sequences of faults: the host stops, is
@@ -27,6 +28,7 @@ import org.remora.memory.Value;
  * must survive each fault, and no other file may change. With any one of the {@link JournalRules}
  * disabled, some sequence must violate that.
  */
+@Integration
 final class JournalFaultsTest {
   private static final int LIVES = 12;
   private static final int STEPS = 16;

@@ -23,8 +23,10 @@ import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.tests.support.Integration;
 
 /** Tests damaged, moved, deleted and replaced journal files, and files that are not journals. */
+@Integration
 final class JournalFilesTest {
   private static final PreSharedKeys KEYS = MemoryHostTest.KEYS;
   private static final Region SLOTS =

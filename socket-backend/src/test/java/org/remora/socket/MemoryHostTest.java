@@ -35,11 +35,13 @@ import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.tests.support.Integration;
 
 /**
  * Tests a memory host against clients that violate the protocol, fail to authenticate or ask for
  * too much.
  */
+@Integration
 final class MemoryHostTest {
   static final PreSharedKeys KEYS =
       PreSharedKeys.ofGroup("the key of these tests".getBytes(StandardCharsets.UTF_8));

@@ -23,8 +23,10 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.tests.support.Integration;
 
 /** Tests processes whose connections break, and memories that restart without their contents. */
+@Integration
 final class SocketProcessTest {
   private static final PreSharedKeys KEYS = MemoryHostTest.KEYS;
   private static final Endpoint ANYWHERE = Endpoint.tcp("127.0.0.1", 0);

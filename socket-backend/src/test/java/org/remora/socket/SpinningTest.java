@@ -3,7 +3,9 @@ package org.remora.socket;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.remora.tests.support.Integration;
 
+@Integration
 class SpinningTest {
   private static final int LOOKS = 30;
 

@@ -9,11 +9,14 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Processes;
 
 /**
  * A JVM copies the journal that its host uses, and so closes a descriptor of that file. Another JVM
  * must not be able to open the journal then.
  */
+@Integration
 final class JournalOfTwoJvmsTest {
   private static final String OPENED = "opened";
 
@@ -33,16 +36,15 @@ final class JournalOfTwoJvmsTest {
     Journal journal = open(file, rules);
     Files.copy(file, directory.resolve("copy"));
     Process other =
-        new ProcessBuilder(
+        Processes.start(
+            new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx64m",
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
                 System.getProperty("java.class.path"),
                 JournalOfTwoJvmsTest.class.getName(),
-                file.toString())
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
+                file.toString()));
     String said = new String(other.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     other.waitFor();
     journal.close();

@@ -9,7 +9,6 @@ import java.util.function.Consumer;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.ShrinkingMode;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.AtomicRegister;
 import org.remora.memory.Clock;
@@ -30,6 +29,8 @@ import org.remora.testing.Run;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /**
  * The replicated register is atomic (linearizable) under random schedules, while a minority of the
@@ -76,9 +77,9 @@ final class AtomicRegisterPropertyTest {
 
   /** The same, for long: 100,000 schedules. */
   @Test
-  @Tag("campaign")
+  @Search
   void historiesAreAtomicForLong() {
-    Trials.of(1, Long.getLong("remora.campaign.schedules", 100_000)).check(TRIAL);
+    Trials.of(Seeds.SEED, Long.getLong("remora.campaign.schedules", 100_000)).check(TRIAL);
   }
 
   /** Without the write-back a new value is read and then an old one: that must be noticed. */

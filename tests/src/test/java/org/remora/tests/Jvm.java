@@ -4,7 +4,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -12,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.remora.tests.support.Processes;
 
 /** A program in its own JVM. The test exchanges lines of text with it, and can kill it. */
 public final class Jvm implements AutoCloseable {
@@ -57,7 +57,7 @@ public final class Jvm implements AutoCloseable {
     for (Object argument : arguments) {
       command.add(argument.toString());
     }
-    return new Jvm(new ProcessBuilder(command).redirectError(Redirect.INHERIT).start());
+    return new Jvm(Processes.start(new ProcessBuilder(command)));
   }
 
   private void read() {

@@ -2,8 +2,10 @@ package org.remora.tests;
 
 import org.junit.jupiter.api.Nested;
 import org.remora.socket.LocalMachine;
+import org.remora.tests.support.Integration;
 
 /** The conformance suite on memories in this JVM, with and without callers that run the loops. */
+@Integration
 final class LocalConformanceTest {
   private static TestMachine local(int processes, int memories, boolean callerRuns) {
     LocalMachine.Settings settings = LocalMachine.of(processes, memories);

@@ -10,8 +10,10 @@ import java.io.UncheckedIOException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Nested;
 import org.remora.socket.SocketMachine;
+import org.remora.tests.support.Integration;
 
 /** The conformance suites on memories and links behind sockets, over each transport. */
+@Integration
 final class SocketConformanceTest {
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(3);
 

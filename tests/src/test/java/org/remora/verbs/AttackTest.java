@@ -27,7 +27,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +38,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.tests.support.SoftRoce;
 import org.remora.tests.verbs.Members;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.CompletionQueue;
@@ -48,7 +48,7 @@ import org.remora.verbs.nic.CompletionQueue;
  * the victim's register keeps its value, and the other processes still decide, with the attacked
  * memory among theirs.
  */
-@Tag("soft-roce")
+@SoftRoce
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class AttackTest {
   /** How many keys around a known one are tried, in each direction of both its parts. */

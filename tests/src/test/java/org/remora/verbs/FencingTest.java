@@ -15,7 +15,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.remora.memory.LegalChange;
@@ -25,13 +24,14 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.tests.support.SoftRoce;
 import org.remora.tests.verbs.Members;
 
 /**
  * Tests over real verbs that a restarted process fences off its previous run, which may still be
  * running.
  */
-@Tag("soft-roce")
+@SoftRoce
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
 class FencingTest {
   private static final long SECONDS_MAX = 100;

@@ -11,7 +11,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.remora.memory.EarlierRuns;
@@ -22,13 +21,14 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.tests.support.SoftRoce;
 import org.remora.tests.verbs.Members;
 
 /**
  * The connection to a memory breaks while its host goes on. Operations in flight complete with
  * {@link Outcome#UNKNOWN}: each has taken effect by then, or never will. The process goes on.
  */
-@Tag("soft-roce")
+@SoftRoce
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
 class UnknownOutcomeTest {
   private static final long SECONDS_MAX = 100;

@@ -2,12 +2,13 @@ package org.remora.topology;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Search;
 
 /** No certificate may ever exceed the exact tolerance, and no witness fall below it. */
-@Tag("campaign")
-@Tag("nightly")
+@Search
+@Nightly
 class CertificateCampaignTest {
 
   @Test

@@ -3,13 +3,14 @@ package org.remora.topology;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.tests.support.Search;
 
 class ExactToleranceTest {
 
+  @Search
   @Test
   void equalsBruteForceOnThousandsOfSmallGraphs() {
     SeedStream chance = Graphs.chance(1);
@@ -57,7 +58,7 @@ class ExactToleranceTest {
     assertThat(result.lower()).isEqualTo(tolerance);
   }
 
-  @Tag("campaign")
+  @Search
   @ParameterizedTest
   @CsvSource({"polarity7, 57, 8, 52", "hypercube6, 64, 6, 51"})
   void knownValuesOfLargerGraphs(String name, int nodes, int degree, int tolerance) {
@@ -102,6 +103,7 @@ class ExactToleranceTest {
     }
   }
 
+  @Search
   @Test
   void aStoppedSearchStillBounds() {
     CompactGraph graph = Graphs.regular(64, 4, 3);

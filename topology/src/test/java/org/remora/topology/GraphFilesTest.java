@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.support.Search;
 
 class GraphFilesTest {
   @TempDir private Path folder;
@@ -53,6 +54,7 @@ class GraphFilesTest {
     }
   }
 
+  @Search
   @Test
   void everyKindOfPlanSurvivesJson() {
     Plan random = Planner.plan(PlanRequest.of(101, 5).withSeed(Graphs.seed(2)));

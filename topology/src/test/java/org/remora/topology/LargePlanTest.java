@@ -6,8 +6,10 @@ import java.io.StringReader;
 import java.io.StringWriter;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.remora.tests.support.Search;
 
 /** Tests plans so large that the planner may skip the bounds on eigenvalues. */
+@Search
 class LargePlanTest {
   private static final Effort QUICK = Effort.standard().attack(1_000);
 

@@ -17,11 +17,14 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.tests.support.Outside;
+import org.remora.tests.support.Seeds;
 
 /**
  * Hundreds of generated files: the links that are read here are those that networkx and Graphviz
  * read. Runs where {@code python3} with networkx, and {@code gvpr}, are installed.
  */
+@Outside
 class OtherReadersTest {
   private static final int FILES = 300;
 
@@ -94,7 +97,7 @@ class OtherReadersTest {
   @Test
   void networkxReadsTheSameLinks() throws Exception {
     assumeTrue(works(folder, "python3", "-c", "import networkx"), "needs python3 with networkx");
-    long seed = new Random().nextInt(1_000_000);
+    long seed = Seeds.SEED;
     Path script = Path.of(OtherReadersTest.class.getResource("networkx_graphs.py").toURI());
     String out =
         run(
@@ -120,7 +123,7 @@ class OtherReadersTest {
   @Test
   void graphvizReadsTheSameLinks() throws Exception {
     assumeTrue(works(folder, "gvpr", "-V"), "needs gvpr of Graphviz");
-    long seed = new Random().nextInt(1_000_000);
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     List<String> command = new ArrayList<>(List.of("gvpr", EDGES));
     for (int i = 0; i < FILES; i++) {

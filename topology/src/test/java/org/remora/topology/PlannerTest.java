@@ -9,10 +9,10 @@ import java.util.List;
 import java.util.Set;
 import org.jgrapht.Graph;
 import org.jgrapht.graph.DefaultEdge;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.tests.support.Search;
 
 class PlannerTest {
 
@@ -30,6 +30,7 @@ class PlannerTest {
     assertThat(checks).allMatch(PlanVerifier.Check::confirmed);
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"24, 4, 19", "24, 6, 21", "32, 8, 29", "183, 14, 171"})
   void reachesTheFiguresToBeat(int n, int d, int tolerance) {
@@ -38,7 +39,7 @@ class PlannerTest {
     assertSound(plan);
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void reachesTheFigureOfAPolarityGraph() {
     reachesTheFiguresToBeat(57, 8, 52);
@@ -58,6 +59,7 @@ class PlannerTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({
     "65, 3",
@@ -104,6 +106,7 @@ class PlannerTest {
     assertSound(plan);
   }
 
+  @Search
   @Test
   void planForFindsTheSmallestDegree() {
     Plan plan = Planner.planFor(request(1000, 2, 3), 900, 40);
@@ -115,6 +118,7 @@ class PlannerTest {
         .hasMessageContaining("no graph of degree up to 10");
   }
 
+  @Search
   @Test
   void zonesAreKeptApart() {
     for (int[] shape : new int[][] {{8, 3, 6}, {24, 8, 8}, {20, 10, 12}, {3, 50, 6}}) {
@@ -131,6 +135,7 @@ class PlannerTest {
     }
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({"21, 5, 4, 1", "5, 30, 8, 2", "12, 25, 6, 1", "9, 12, 11, 2"})
   void anEvenSpreadIsEven(int racks, int size, int degree, int most) {
@@ -194,6 +199,7 @@ class PlannerTest {
     assertThat(ends).isGreaterThan(300 * 8 - 30);
   }
 
+  @Search
   @Test
   void growthKeepsTheCertificateAndRewiresLittle() {
     Plan before = Planner.plan(request(400, 8, 9));
@@ -217,6 +223,7 @@ class PlannerTest {
     assertThat(PlanDiff.between(before, before).isEmpty()).isTrue();
   }
 
+  @Search
   @Test
   void oddDegreesAndZonesGrowToo() {
     List<String> zones = new ArrayList<>();

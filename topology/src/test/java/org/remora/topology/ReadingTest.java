@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.support.Seeds;
 
 /** Graph files as people, spreadsheets and other tools write them. */
 class ReadingTest {
@@ -371,7 +372,7 @@ class ReadingTest {
         "yed.graphml"
       })
   void damagedFilesAreReadOrRefusedButNeverCrash(String name) throws Exception {
-    long seed = new Random().nextInt(1_000_000);
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     Path good = Path.of(ReadingTest.class.getResource("files/" + name).toURI());
     String signs = "[]{}<>\"\\;,:=-+/*#&\n 019";

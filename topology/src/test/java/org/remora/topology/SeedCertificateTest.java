@@ -11,6 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.tests.support.Search;
 
 class SeedCertificateTest {
 
@@ -156,6 +157,7 @@ class SeedCertificateTest {
   }
 
   /** Growing uniform layers of 3 nodes to 5 and back gives every layer equally often. */
+  @Search
   @Test
   void growthAndShrinkageKeepLayersUniform() {
     for (int kind = 0; kind < 2; kind++) {

@@ -8,6 +8,7 @@ import org.ejml.data.DMatrixRMaj;
 import org.ejml.dense.row.factory.DecompositionFactory_DDRM;
 import org.ejml.interfaces.decomposition.EigenDecomposition_F64;
 import org.junit.jupiter.api.Test;
+import org.remora.tests.support.Search;
 
 class SpectrumTest {
 
@@ -45,6 +46,7 @@ class SpectrumTest {
     }
   }
 
+  @Search
   @Test
   void randomVectorsThatDoNotGrowEncloseTheTruth() {
     for (int seed = 0; seed < 12; seed++) {

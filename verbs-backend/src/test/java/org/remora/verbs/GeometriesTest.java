@@ -6,11 +6,12 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.remora.tests.support.Seeds;
 
 class GeometriesTest {
   @Test
   void itBehavesLikeAMap() {
-    SplittableRandom random = new SplittableRandom(1);
+    SplittableRandom random = new SplittableRandom(Seeds.SEED);
     Geometries geometries = new Geometries();
     Map<Integer, Geometry> expected = new HashMap<>();
     for (int i = 0; i < 100; i++) {

@@ -7,8 +7,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.apps.Ran;
+import org.remora.tests.support.Integration;
 
 /** {@code remora agree} on local threads. */
+@Integration
 class AgreeLocalTest {
   private static final String LOCAL = "agree --json --backend local --timeout 60 --algorithm ";
 

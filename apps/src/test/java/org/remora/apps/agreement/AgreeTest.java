@@ -15,6 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.apps.Ran;
+import org.remora.tests.support.Search;
 
 /** {@code remora agree} in the simulator. */
 class AgreeTest {
@@ -219,7 +220,7 @@ class AgreeTest {
 
   @Test
   void aSeedThatWasDrawnIsTold() {
-    Ran first = Ran.remora("agree --algorithm paxos --latency uniform");
+    Ran first = Ran.unseeded("agree", "--algorithm", "paxos", "--latency", "uniform");
     String repeat =
         first.lines().get(first.lines().size() - 1).replaceAll(".* repeat +remora ", "");
     assertThat(Ran.remora(repeat)).isEqualTo(first);
@@ -245,6 +246,7 @@ class AgreeTest {
     assertThat(ran.out()).doesNotContain("\u001b", "\u202e", "\u009b").contains("0x1b5b33316d");
   }
 
+  @Search
   @Test
   void theReportFitsAScreen() {
     Ran ran = Ran.remora(PMP + "--processes 1000 --propose", "x".repeat(65_536));

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.tests.support.Search;
 
 /**
  * Without any one of these rules of Byzantine agreement, {@code remora check} finds a violation.
  * Each search runs the same seeds every time, and ends at the first violation. The last case shows
  * the lower bound: no consensus over static permissions is 2-deciding [ABGMZ19, section 6].
  */
+@Search
 class ByzantineMutationTest {
   /**
    * A seed up to the limit of docs/VERIFICATION.md must fail. Starting at a later seed than 1, and

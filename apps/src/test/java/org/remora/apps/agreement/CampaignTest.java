@@ -9,7 +9,6 @@ import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +22,7 @@ import org.remora.checking.CampaignConfigurations;
 import org.remora.checking.CampaignState;
 import org.remora.checking.Evidence;
 import org.remora.checking.Hunt;
+import org.remora.tests.support.Search;
 
 /**
  * {@code remora campaign} resumes where it stopped, and the violations that it finds can be
@@ -83,6 +83,7 @@ class CampaignTest {
     assertThat(CampaignFile.read(state).configurations()).isEqualTo(read.configurations());
   }
 
+  @Search
   @Test
   void aPlantedMistakeIsReducedToASeedAndALineThatReplays() {
     Ran ran = Ran.remora("campaign --algorithm disk-paxos --runs 250 --mutation keep-own-value");
@@ -105,6 +106,7 @@ class CampaignTest {
     }
   }
 
+  @Search
   @Test
   void whatItFindsStaysFound() throws IOException {
     Path state = folder.resolve("state.json");
@@ -171,7 +173,7 @@ class CampaignTest {
   /**
    * A nightly run: {@code remora.campaign.schedules} over a hundred seeds of each configuration.
    */
-  @Tag("campaign")
+  @Search
   @Test
   void everythingHolds() {
     long seeds = Math.max(1, Long.getLong("remora.campaign.schedules", 100_000) / 100);

@@ -12,7 +12,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,6 +22,7 @@ import org.remora.apps.Main;
 import org.remora.apps.Ran;
 import org.remora.apps.common.ExitCode;
 import org.remora.checking.AgreeAlgorithm;
+import org.remora.tests.support.Search;
 
 class CheckCommandTest {
   private final StringWriter out = new StringWriter();
@@ -116,6 +116,7 @@ class CheckCommandTest {
   }
 
   /** A path, whose middle has crashed. */
+  @Search
   @Test
   void hybridBenOrIsExploredOverAGraph(@TempDir Path folder) throws Exception {
     Path graph = Files.writeString(folder.resolve("path.csv"), "node_a,node_b\n1,2\n2,3\n");
@@ -273,6 +274,7 @@ class CheckCommandTest {
   }
 
   /** A first seed, and a limit on events, only save time. */
+  @Search
   @ParameterizedTest
   @CsvSource({
     "robust-backup --byzantine 1:lie-in-history --processes 3 --memories 1"
@@ -294,7 +296,7 @@ class CheckCommandTest {
     assertThat(out.toString()).contains("disagreement");
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void aFastPathWithoutRevocationIsFoundAndReplays() {
     whatIsBrokenIsFoundAndItsSeedAndItsLineReplay(
@@ -309,6 +311,7 @@ class CheckCommandTest {
     assertThat(Files.readString(picture)).contains("<svg").contains("decides lie1");
   }
 
+  @Search
   @Test
   void aRunThatIsStuckIsAViolation() {
     assertThat(

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,6 +16,8 @@ import org.remora.checking.Evidence;
 import org.remora.checking.Laboratory;
 import org.remora.checking.LogCost;
 import org.remora.checking.Measurement;
+import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Search;
 
 /**
  * Tests that the fault tolerances in {@code remora table} match the runs that it lists as evidence,
@@ -29,6 +30,7 @@ class TableTest {
    */
   private static final Laboratory LAB = new Laboratory(new ParsedCommands(), 1, 24);
 
+  @Search
   @ParameterizedTest
   @CsvSource({
     "paxos, n ≥ 2f+1, -, 2",
@@ -47,6 +49,7 @@ class TableTest {
     assertThat(text.contains(", or aborts")).isEqualTo(algorithm.equals("cheap-quorum"));
   }
 
+  @Search
   @Test
   void oneProcessTooManyDisagreesWithoutTheBound() {
     Evidence found =
@@ -100,8 +103,8 @@ class TableTest {
   }
 
   /** All of it, as users run it. */
-  @Tag("campaign")
-  @Tag("nightly")
+  @Search
+  @Nightly
   @Test
   void theWholeTableHoldsAndAllEvidenceRepeats() throws Exception {
     Ran table = Ran.remora("table --json --evidence");

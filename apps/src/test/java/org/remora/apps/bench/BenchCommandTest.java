@@ -5,16 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.apps.Ran;
+import org.remora.tests.support.Integration;
 
 class BenchCommandTest {
   @TempDir private Path folder;
 
+  @Integration
   @Test
   void measuresOurLogBesideTheFloors() throws IOException {
     Path plot = folder.resolve("bench.svg");
@@ -27,13 +28,13 @@ class BenchCommandTest {
     assertThat(Files.readString(plot)).contains("<svg");
   }
 
-  @Tag("campaign")
+  @Integration
   @Test
   void measuresALiarOverSockets() {
     assertThat(measured("--over tcp --liar equivocates")).contains("Remora, liar equivocates, tcp");
   }
 
-  @Tag("campaign")
+  @Integration
   @Test
   void measuresLogsForByzantineFaults() {
     assertThat(measured("--over local --byzantine"))

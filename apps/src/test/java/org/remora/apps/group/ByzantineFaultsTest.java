@@ -15,19 +15,20 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.KeyValueStore.Summary;
 import org.remora.store.byzantine.ByzantineStoreClient;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Nightly;
 
 /**
  * Replicas of the Byzantine log are killed, paused and restarted under load, one lies, and a memory
  * is lost. Nothing that was acknowledged is lost, clients read nothing old, and the correct
  * replicas have equal digests after each fault.
  */
-@Tag("campaign")
-@Tag("nightly")
+@Integration
+@Nightly
 class ByzantineFaultsTest {
   private static final int KEYS = 3;
   private static final int PAUSE_SECONDS = 3;

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -13,12 +11,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.ThreadLocalRandom;
 import org.remora.apps.Main;
 import org.remora.byzantine.keys.KeyFiles;
 import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.subjects.MemoryProcess;
+import org.remora.tests.support.Ports;
 
 /** Three memories and three replicas of the Byzantine log, a JVM each, and the keys of a client. */
 final class ByzantineStoreGroup implements AutoCloseable {
@@ -67,7 +65,7 @@ final class ByzantineStoreGroup implements AutoCloseable {
       Files.copy(certificate("process-" + p), directory.resolve("process-" + p + ".p12"));
       keys.add(PrivateKey.generate());
       KeyFiles.save(keys.get(p - 1), directory.resolve("process-" + p + ".pem"));
-      doors.add(freePort());
+      doors.add(Ports.reserve());
       text.append("  - listen: unix:p").append(p);
       text.append("\n    clients: ").append(doors.get(p - 1)).append('\n');
     }
@@ -151,19 +149,6 @@ final class ByzantineStoreGroup implements AutoCloseable {
     return Path.of(
         Objects.requireNonNull(ByzantineStoreGroup.class.getResource("/tls/" + name + ".p12"))
             .toURI());
-  }
-
-  /** Below the range from which the system chooses ports. */
-  private static int freePort() {
-    for (int tries = 0; tries < 100; tries++) {
-      int port = ThreadLocalRandom.current().nextInt(20_000, 32_000);
-      try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-        return probe.getLocalPort();
-      } catch (IOException taken) {
-        // Try another one.
-      }
-    }
-    throw new AssertionError("no free port");
   }
 
   @Override

@@ -11,15 +11,16 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.apps.Ran;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 import org.remora.store.StoreSecurity;
+import org.remora.tests.support.Integration;
 
 /** The key-value store on the Byzantine log: three memories and three replicas, a JVM each. */
+@Integration
 class ByzantineStoreTest {
   @TempDir private Path directory;
   private ByzantineStoreGroup group;
@@ -86,7 +87,6 @@ class ByzantineStoreTest {
     assertThat(client(0, "get size")).isEqualTo("large\n");
   }
 
-  @Tag("campaign")
   @Test
   void aSuccessorWithOtherKeysContinuesTheStore() throws Exception {
     String large = "x".repeat(60_000); // the state has several chunks

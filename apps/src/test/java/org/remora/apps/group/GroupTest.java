@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.URISyntaxException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +14,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
@@ -26,6 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.apps.Main;
 import org.remora.apps.Ran;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Ports;
 
 /** A memory, a replica and clients that find and authenticate each other by their group file. */
 class GroupTest {
@@ -85,6 +84,7 @@ class GroupTest {
     }
   }
 
+  @Integration
   @Test
   void aReplicaWhoseRingDiffersEndsWithTheReason() throws Exception {
     Files.writeString(directory.resolve("group.key"), SECRET);
@@ -106,6 +106,7 @@ class GroupTest {
   }
 
   /** A copy of the store, everything lost, and the copy as the beginning of a new group. */
+  @Integration
   @Test
   void aBackupFillsANewGroup() throws Exception {
     Files.writeString(directory.resolve("group.key"), SECRET);
@@ -175,6 +176,7 @@ class GroupTest {
     }
   }
 
+  @Integration
   @Test
   void overIpVersion6() throws Exception {
     Files.writeString(directory.resolve("group.key"), SECRET);
@@ -187,6 +189,7 @@ class GroupTest {
     assertThat(client(group, "get colour").out()).isEqualTo("red\n");
   }
 
+  @Integration
   @Test
   void byCertificates() throws Exception {
     Files.writeString(directory.resolve("password"), "remora\n");
@@ -210,6 +213,7 @@ class GroupTest {
   }
 
   /** Each is empty after its restart, so the next may only follow when it has everything again. */
+  @Integration
   @Test
   void memoriesWithoutAStoreAreRestartedOneAfterTheOther() throws Exception {
     Path group = startWithoutStores();
@@ -229,6 +233,7 @@ class GroupTest {
   }
 
   /** Memory 1 has lost its contents, and memory 2 is gone. An empty one in its place is enough. */
+  @Integration
   @Test
   void aLogThatWaitsForAMemorySaysSo() throws Exception {
     Path group = startWithoutStores();
@@ -281,7 +286,9 @@ class GroupTest {
     for (int m = 1; m <= 3; m++) {
       text.append("  - listen: unix:m").append(m).append('\n');
     }
-    text.append("replicas:\n  - listen: unix:p1\n    clients: ").append(freePort()).append('\n');
+    text.append("replicas:\n  - listen: unix:p1\n    clients: ")
+        .append(Ports.reserve())
+        .append('\n');
     Path group = Files.writeString(directory.resolve("group.yaml"), text);
     for (int m = 1; m <= 3; m++) {
       start("memory " + m, "memory --number " + m + " --group " + group);
@@ -299,7 +306,7 @@ class GroupTest {
             + "\n    store: m1.store\n    fsync: none\nreplicas:\n  - listen: unix:"
             + directory.resolve("p1")
             + "\n    clients: "
-            + freePort()
+            + Ports.reserve()
             + "\n");
   }
 
@@ -338,18 +345,5 @@ class GroupTest {
   private static Path certificate(String name) throws URISyntaxException {
     return Path.of(
         Objects.requireNonNull(GroupTest.class.getResource("/tls/" + name + ".p12")).toURI());
-  }
-
-  /** Chooses below the range of ephemeral ports, which the system assigns to other sockets. */
-  private static int freePort() {
-    for (int tries = 0; tries < 100; tries++) {
-      int port = ThreadLocalRandom.current().nextInt(20_000, 32_000);
-      try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-        return probe.getLocalPort();
-      } catch (IOException taken) {
-        // Another, then.
-      }
-    }
-    throw new AssertionError("no free port");
   }
 }

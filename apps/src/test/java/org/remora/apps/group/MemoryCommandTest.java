@@ -28,7 +28,9 @@ import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
+import org.remora.tests.support.Integration;
 
+@Integration
 final class MemoryCommandTest {
   private static final Region SLOTS =
       Region.of(0, "slots", 4, 64, Permission.open(1), LegalChange.NEVER);

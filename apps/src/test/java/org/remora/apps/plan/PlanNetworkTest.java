@@ -12,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.apps.Ran;
 import org.remora.apps.group.GroupFile;
+import org.remora.tests.support.Search;
 
 /**
  * {@code remora plan --network} with files as networkx, cabling checkers and spreadsheets write
@@ -32,6 +33,7 @@ class PlanNetworkTest {
         more);
   }
 
+  @Search
   @ParameterizedTest
   @CsvSource({
     "fat-tree-4.graphml, 4, '16 hosts (by role), 20 switches', 1, 1.0",

@@ -18,6 +18,7 @@ import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
+import org.remora.tests.support.Search;
 
 /**
  * Tests that the first message of a view fits the size limit of links, although it contains several
@@ -73,6 +74,7 @@ class LargeBatchesTest {
     }
   }
 
+  @Search
   @Test
   void aViewBeginsWithAllBatchesThatTheSettingsAllow() {
     ByzantineLog log =

@@ -2,13 +2,14 @@ package org.remora.byzantine.hybster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.contenders.ContenderProgram;
 import org.remora.testing.Requirement;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /** Tests Hybster in random faulty runs. With a safety rule turned off, some run must fail. */
 class RandomRunsTest {
@@ -21,21 +22,22 @@ class RandomRunsTest {
         worlds, n -> Hybster.of(0, n, 0).log(), log -> HybsterTest.contender(log, rules), more);
   }
 
-  private static void run(int seeds) {
+  private static void run(long first, int seeds) {
     ContenderProgram.Coverage coverage = new ContenderProgram.Coverage();
-    Trials.of(1, seeds).check(trial(WORLDS.processes(3, 4), HybsterRules.KEPT, coverage));
+    Trials.of(first, seeds).check(trial(WORLDS.processes(3, 4), HybsterRules.KEPT, coverage));
     coverage.verify();
   }
 
   @Test
   void everyCommandTakesEffectOnceWhereItsAnswerSays() {
-    run(60);
+    // So few runs cover every case only with some seeds.
+    run(1, 60);
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void campaign() {
-    run(Integer.getInteger("remora.campaign.schedules", 10_000));
+    run(Seeds.SEED, Integer.getInteger("remora.campaign.schedules", 10_000));
   }
 
   private static void isFound(HybsterRules broken) {
@@ -53,6 +55,7 @@ class RandomRunsTest {
         });
   }
 
+  @Search
   @Test
   void toAcceptAViewChangeThatHidesBatchesIsFound() {
     isFound(
@@ -64,6 +67,7 @@ class RandomRunsTest {
         });
   }
 
+  @Search
   @Test
   void toContinueALowerViewIsFound() {
     isFound(

@@ -2,7 +2,6 @@ package org.remora.byzantine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.contenders.LogWorlds;
 import org.remora.byzantine.contenders.ServiceProgram;
@@ -11,6 +10,8 @@ import org.remora.memory.ProcessContext;
 import org.remora.testing.Plan;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /**
  * Tests clients in random runs in which one replica lies or restarts. Every command must take
@@ -45,7 +46,7 @@ class ClientRunsTest {
   }
 
   private static void run(int seeds) {
-    Trials.of(1, seeds).check(trial(ByzantineLogRules.KEPT));
+    Trials.of(Seeds.SEED, seeds).check(trial(ByzantineLogRules.KEPT));
   }
 
   @Test
@@ -53,7 +54,7 @@ class ClientRunsTest {
     run(60);
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void campaign() {
     run(Integer.getInteger("remora.campaign.schedules", 10_000));

@@ -16,6 +16,7 @@ import org.remora.memory.Clock;
 import org.remora.memory.Value;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
+import org.remora.tests.support.Seeds;
 
 /** Tests the clients of the Byzantine log, which must not trust any single replica. */
 class ClientsTest {
@@ -307,7 +308,7 @@ class ClientsTest {
     ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     scene.pass(20);
     byte[] good = scene.signed(1, 1, 1, "command").toBytes();
-    SplittableRandom random = new SplittableRandom(1);
+    SplittableRandom random = new SplittableRandom(Seeds.SEED);
     for (int i = 0; i < 500; i++) {
       byte[] bytes = good.clone();
       bytes[random.nextInt(bytes.length)] ^= (byte) (1 + random.nextInt(255));

@@ -4,12 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /**
  * Tests the Byzantine log in random faulty runs. With a safety rule turned off, some run must fail.
@@ -22,7 +23,8 @@ class RandomRunsTest {
       Stream.of(Liar.values()).flatMap(liar -> Stream.of(Liar.TWINS, liar)).toList();
 
   private static void run(int processes, int runs, List<Liar> liars) {
-    Trials.of(1, runs).check(ReplicasProgram.trial(processes, ByzantineLogRules.KEPT, liars));
+    Trials.of(Seeds.SEED, runs)
+        .check(ReplicasProgram.trial(processes, ByzantineLogRules.KEPT, liars));
   }
 
   @ParameterizedTest(name = "{0} processes")
@@ -40,11 +42,14 @@ class RandomRunsTest {
   @ParameterizedTest(name = "{0} processes")
   @CsvSource({"3, 20", "5, 5"})
   void limitsInBytesDoNotStopTheLog(int processes, int runs) {
-    Trials.of(1, runs).check(ReplicasProgram.trial(processes, ByzantineLogRules.KEPT, LIARS, true));
+    Trials.of(Seeds.SEED, runs)
+        .check(ReplicasProgram.trial(processes, ByzantineLogRules.KEPT, LIARS, true));
   }
 
-  /** {@code remora.from} sets the first seed, {@code remora.campaign.schedules} their number. */
-  @Tag("campaign")
+  /**
+   * {@code remora.test.seed} sets the first seed, {@code remora.campaign.schedules} their number.
+   */
+  @Search
   @ParameterizedTest(name = "{0} processes")
   @CsvSource({"3, 10000", "5, 3000", "7, 300"})
   void campaign(int processes, int runs) {
@@ -52,6 +57,7 @@ class RandomRunsTest {
   }
 
   /** The other rules have tests of their own: these runs rarely or never depend on them. */
+  @Search
   @ParameterizedTest
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,

@@ -2,10 +2,10 @@ package org.remora.byzantine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.byzantine.log.SmallWorld.Result;
+import org.remora.tests.support.Search;
 
 /**
  * Explores the model in {@link SmallWorld}, with two epochs and one entry in each: every execution
@@ -34,7 +34,7 @@ class SmallWorldTest {
         .isEqualTo(new Result(false, false, states, decided));
   }
 
-  @Tag("campaign")
+  @Search
   @ParameterizedTest(name = "liar {0}, {1} steps")
   @CsvSource({"0, 14, 422884, 1", "1, 24, 1535341, 3", "2, 22, 1594861, 2", "3, 26, 1515645, 2"})
   void noLongerExecutionWithThreeMemoriesDecidesTwoHistories(
@@ -55,6 +55,7 @@ class SmallWorldTest {
   }
 
   /** These rules matter only with several memories. The depths are the least that find them. */
+  @Search
   @ParameterizedTest(name = "{0}: {1} steps")
   @CsvSource({"READ_AT_A_MINORITY, 14", "READ_IN_ANY_EPOCH, 15", "COUNT_MARKS_WITH_ENTRIES, 18"})
   void aBrokenRuleIsFoundWithThreeMemories(BrokenRule rule, int depth) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.contenders.LogWorlds;
 import org.remora.byzantine.contenders.ServiceProgram;
@@ -18,6 +17,8 @@ import org.remora.testing.Run;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /**
  * Tests random runs in which a log ends under load and a successor continues it. In each log one
@@ -141,7 +142,7 @@ class SuccessionRunsTest {
   }
 
   private static void run(int seeds) {
-    Trials.of(1, seeds).check(trial(ByzantineLogRules.KEPT));
+    Trials.of(Seeds.SEED, seeds).check(trial(ByzantineLogRules.KEPT));
   }
 
   @Test
@@ -149,12 +150,13 @@ class SuccessionRunsTest {
     run(40);
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void campaign() {
     run(Integer.getInteger("remora.campaign.schedules", 5_000));
   }
 
+  @Search
   @Test
   void sessionsThatBeginAnewAreFound() {
     assertThat(trial(BrokenRule.FORGET_SESSIONS.rules()).find(1, 900)).isPresent();

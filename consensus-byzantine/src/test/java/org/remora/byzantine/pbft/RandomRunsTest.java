@@ -2,12 +2,13 @@ package org.remora.byzantine.pbft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.contenders.ContenderProgram;
 import org.remora.testing.Requirement;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /**
  * Tests PBFT in random faulty runs. With a safety rule turned off, some run must fail. {@link
@@ -24,21 +25,22 @@ class RandomRunsTest {
         more);
   }
 
-  private static void run(int seeds) {
+  private static void run(long first, int seeds) {
     ContenderProgram.Coverage coverage = new ContenderProgram.Coverage();
-    Trials.of(1, seeds).check(trial(PbftRules.KEPT, coverage));
+    Trials.of(first, seeds).check(trial(PbftRules.KEPT, coverage));
     coverage.verify();
   }
 
   @Test
   void everyCommandTakesEffectOnceWhereItsAnswerSays() {
-    run(30);
+    // So few runs cover every case only with some seeds.
+    run(1, 30);
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void campaign() {
-    run(Integer.getInteger("remora.campaign.schedules", 10_000));
+    run(Seeds.SEED, Integer.getInteger("remora.campaign.schedules", 10_000));
   }
 
   private static void isFound(PbftRules broken) {

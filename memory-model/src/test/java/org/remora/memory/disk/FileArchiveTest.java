@@ -18,14 +18,15 @@ import java.util.concurrent.CountDownLatch;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.tests.support.Integration;
 
+@Integration
 class FileArchiveTest {
   @TempDir Path folder;
   @TempDir Path crashed;
@@ -479,7 +480,6 @@ class FileArchiveTest {
 
   /** Waits for the time after which a snapshot is tried again. */
   @Test
-  @Tag("campaign")
   void aGapAsksForASnapshotUntilOneIsComplete() throws Exception {
     try (FileArchive archive = FileArchive.open(folder, false)) {
       contents(archive);

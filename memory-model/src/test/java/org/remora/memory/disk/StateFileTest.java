@@ -16,7 +16,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.memory.Value;
+import org.remora.tests.support.Integration;
 
+@Integration
 class StateFileTest {
   private static final List<Value> PARTS =
       List.of(Value.of("first"), Value.EMPTY, Value.BOTTOM, Value.of("last one"));

@@ -24,8 +24,10 @@ import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.memory.Value;
 import org.remora.socket.LocalMachine;
+import org.remora.tests.support.Integration;
 
 /** A coordination service with three servers. */
+@Integration
 class ClusterTest {
   private static final InetSocketAddress ANY_PORT =
       new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);

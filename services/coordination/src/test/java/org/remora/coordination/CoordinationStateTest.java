@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.Value;
+import org.remora.tests.support.Seeds;
 
 /** Replicas that apply the same commands, or start from a snapshot, have exactly the same state. */
 class CoordinationStateTest {
@@ -71,7 +72,7 @@ class CoordinationStateTest {
 
   @Test
   void replicasAgreeAlsoAfterASnapshotInTheMiddleOfABatch() {
-    long seed = new Random().nextLong();
+    long seed = Seeds.SEED;
     Commands commands = new Commands(seed);
     CoordinationState one = new CoordinationState();
     CoordinationState other = new CoordinationState();

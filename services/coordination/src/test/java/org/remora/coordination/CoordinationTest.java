@@ -22,6 +22,7 @@ import org.remora.coordination.WireClient.Reply;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.socket.Durability;
+import org.remora.tests.support.Seeds;
 
 /** A single server, as its clients see it. */
 class CoordinationTest {
@@ -365,7 +366,7 @@ class CoordinationTest {
 
   @Test
   void nonsenseHarmsNobodyElse() throws IOException {
-    long seed = new Random().nextLong();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     client.create("/a", "x", 0);
     int[] ops = {1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 77, 101};

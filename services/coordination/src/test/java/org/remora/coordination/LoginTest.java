@@ -21,8 +21,11 @@ import org.junit.jupiter.api.Test;
 import org.remora.coordination.WireClient.Reply;
 import org.remora.memory.Value;
 import org.remora.socket.Durability;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Seeds;
 
 /** Clients that authenticate with a name and a password. */
+@Integration
 class LoginTest {
   private LocalCoordination service;
 
@@ -109,7 +112,7 @@ class LoginTest {
 
   @Test
   void nonsenseIsNoProof() throws IOException {
-    long seed = new Random().nextLong();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     for (int i = 0; i < 50; i++) {
       try (WireClient client = WireClient.open(service.address())) {

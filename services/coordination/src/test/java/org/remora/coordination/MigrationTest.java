@@ -33,11 +33,14 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.socket.Durability;
 import org.remora.socket.LocalMachine;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Seeds;
 
 /**
  * The service takes over the data of a real ZooKeeper server. The README beside the data describes
  * how they were made.
  */
+@Integration
 class MigrationTest {
   private static final InetSocketAddress ANY_PORT =
       new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -254,7 +257,7 @@ class MigrationTest {
 
   @Test
   void aDamagedByteIsFoundOrDoesNoHarm() throws IOException {
-    long seed = new Random().nextLong();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     for (int i = 0; i < 150; i++) {
       Path file = last(random.nextBoolean() ? LOG : SNAPSHOT);

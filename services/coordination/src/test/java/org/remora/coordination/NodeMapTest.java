@@ -8,6 +8,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.Value;
+import org.remora.tests.support.Seeds;
 
 class NodeMapTest {
   private static Node node(int number) {
@@ -16,7 +17,7 @@ class NodeMapTest {
 
   @Test
   void itHoldsWhatATreeMapHolds() {
-    long seed = new Random().nextLong();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     TreeMap<String, Node> expected = new TreeMap<>();
     NodeMap map = NodeMap.EMPTY;

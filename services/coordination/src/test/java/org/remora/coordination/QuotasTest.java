@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.Value;
+import org.remora.tests.support.Seeds;
 
 class QuotasTest {
   private static final String STATS = "/zookeeper/quota/a/zookeeper_stats";
@@ -73,7 +74,7 @@ class QuotasTest {
 
   @Test
   void countingStepByStepGivesWhatCountingAllGives() {
-    long seed = new Random().nextLong();
+    long seed = Seeds.SEED;
     Random random = new Random(seed);
     create("/a", "");
     limit("nonsense=,=;;7");

@@ -24,8 +24,10 @@ import org.remora.coordination.WireClient.Reply;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.socket.Durability;
+import org.remora.tests.support.Integration;
 
 /** Clients that connect over TLS. */
+@Integration
 class TlsTest {
   private static final InetSocketAddress ANY_PORT =
       new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);

@@ -14,7 +14,6 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -27,6 +26,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.tests.support.Search;
 
 /**
  * For random small programs, the explorer finds exactly the decisions that a naive search finds.
@@ -200,7 +200,7 @@ class ReductionTest {
     losesNothing(one, other);
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void losesNothingThatAMajorityMayFindIfBothWriteAndLook() {
     losesNothing("wl", "wl");
@@ -230,6 +230,7 @@ class ReductionTest {
     return true;
   }
 
+  @Search
   @Test
   void losesNoDecisionAndInventsNone() {
     long naiveStates = 0;
@@ -262,6 +263,7 @@ class ReductionTest {
         .properties(List.of(Property.always("seen", map -> note(map, decisions))));
   }
 
+  @Search
   @Test
   void losesNoDecisionOfTwoActiveRuns() {
     for (long seed = 1; seed <= WORLDS; seed++) {

@@ -24,6 +24,7 @@ import org.remora.testing.Trial;
 import org.remora.testing.TrialTest;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
+import org.remora.tests.support.Search;
 
 /** The worked example of docs/TESTING.md. */
 class SignedBroadcastTest {
@@ -75,6 +76,7 @@ class SignedBroadcastTest {
   // TESTING: begin planted
   static final Trial PLANTED = TRIAL.with(() -> new SignedBroadcast(false));
 
+  @Search
   @Test
   void aCopyAfterTheLookIsFound() {
     Counterexample found = PLANTED.hunt(1, 1_000).orElseThrow();

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
@@ -19,6 +19,7 @@ import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
+import org.remora.tests.support.Seeds;
 
 /**
  * Measures how much of their speed appends keep when the replicas store their state on disk. Three
@@ -37,6 +38,7 @@ public final class StoreCost {
 
   private static final int WARM_UP_ROUNDS = 3;
   private static final int ROUNDS = Integer.getInteger("rounds", 100);
+  private static final SplittableRandom ORDER = new SplittableRandom(Seeds.SEED);
   private static final long ROUND_NANOS = 300_000_000;
 
   /** Not measured after a switch, because the archives write each record with a delay. */
@@ -66,7 +68,7 @@ public final class StoreCost {
     double[] with = new double[ROUNDS];
     for (int round = -WARM_UP_ROUNDS; round < ROUNDS; round++) {
       // A fixed order could charge periodic work, such as garbage collection, to one of the cases.
-      boolean storesFirst = ThreadLocalRandom.current().nextBoolean();
+      boolean storesFirst = ORDER.nextBoolean();
       double first = group.measure(storesFirst, command, outstanding);
       double second = group.measure(!storesFirst, command, outstanding);
       if (round >= 0) {

@@ -12,12 +12,14 @@ import org.remora.testing.Trial;
 import org.remora.testing.TrialTest;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
+import org.remora.tests.support.Search;
 
 /**
  * Runs the Byzantine algorithms in the testing kit, with the kit's Byzantine behaviours and their
  * own, and an Ω that rotates the leader. The algorithms pass. The kit finds violations of broken
  * ones, and shrinks them.
  */
+@Search
 class KitTest {
   private static final Requirement COMPOSITION =
       Requirement.holds(

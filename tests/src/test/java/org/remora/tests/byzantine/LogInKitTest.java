@@ -24,6 +24,7 @@ import org.remora.testing.Trial;
 import org.remora.testing.TrialTest;
 import org.remora.testing.Trials;
 import org.remora.testing.Worlds;
+import org.remora.tests.support.Search;
 
 /**
  * Runs an application of the Byzantine log in the testing kit, with the Byzantine behaviours of
@@ -98,6 +99,7 @@ class LogInKitTest {
     trials.check(trial(null));
   }
 
+  @Search
   @Test
   void aBrokenRuleIsFound() {
     assertThat(

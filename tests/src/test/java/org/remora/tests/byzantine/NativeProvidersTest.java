@@ -27,8 +27,11 @@ import org.remora.byzantine.keys.PublicKey;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.socket.LocalMachine;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Seeds;
 
 /** Signatures with the native JCA providers on the tests' class path. */
+@Integration
 class NativeProvidersTest {
   private static final Ed25519 BOUNCY_CASTLE = Ed25519.bouncyCastle();
 
@@ -90,7 +93,7 @@ class NativeProvidersTest {
   @EnabledOnOs(value = OS.LINUX, architectures = "amd64")
   void aSignatureWithTorsionIsNone(String name) {
     Ed25519 implementation = SignatureProviders.named(name);
-    Random random = new Random(1);
+    Random random = new Random(Seeds.SEED);
     for (int round = 0; round < 5; round++) {
       byte[] seed = new byte[Ed25519.KEY_BYTES];
       random.nextBytes(seed);

@@ -12,11 +12,14 @@ import org.remora.checking.Given;
 import org.remora.checking.Hunt;
 import org.remora.crash.Mutation;
 import org.remora.testing.Plan;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
 
 /**
  * Agreement, validity and termination of Hybrid Ben-Or over random schedules, graphs and crashes,
  * and mutations that break them.
  */
+@Search
 class HybridBenOrRandomTest {
   private static final int SCHEDULES = 8_000;
   private static final Hunt HUNT = Hunt.of(AgreeAlgorithm.Hybrid.NAME);
@@ -24,7 +27,7 @@ class HybridBenOrRandomTest {
   @Test
   void holdsOverRandomSchedules() {
     int several = 0;
-    for (long seed = 1; seed <= SCHEDULES; seed++) {
+    for (long seed = Seeds.SEED; seed < Seeds.SEED + SCHEDULES; seed++) {
       Plan plan = HUNT.plan(seed);
       Execution run = HUNT.run(plan);
       assertThat(run.violation()).as(plan.toString()).isEmpty();

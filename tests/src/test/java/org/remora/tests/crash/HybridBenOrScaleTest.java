@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -19,16 +18,18 @@ import org.remora.crash.Neighbourhoods;
 import org.remora.sim.Fault;
 import org.remora.testing.Flights;
 import org.remora.testing.Plan;
+import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Search;
 
 /**
  * Hybrid Ben-Or with thousands of processes over sparse graphs of degree 16, while nine out of ten
  * processes crash.
  */
-@Tag("campaign")
+@Search
 class HybridBenOrScaleTest {
   private static final int DEGREE = 16;
 
-  @Tag("nightly")
+  @Nightly
   @ParameterizedTest
   @CsvSource({"constant, 2", "constant, 100", "random, 2"})
   void tenThousandDecide(String latency, int values, TestReporter reporter) {

@@ -19,12 +19,14 @@ import org.remora.checking.Hunt;
 import org.remora.crash.CrashAlgorithm;
 import org.remora.crash.Mutation;
 import org.remora.sim.SimWorld;
+import org.remora.tests.support.Search;
 
 /**
  * Without any one of the safety rules, random schedules find a disagreement. So the tests notice if
  * a rule is lost. Each search runs the seeds of {@code remora check} from 1 on, and must find a
  * disagreement within the limit that docs/VERIFICATION.md lists.
  */
+@Search
 class MutationTest {
   /** The limit for the rules of a new algorithm, until they are in {@link #LIMITS}. */
   private static final int UNMEASURED_LIMIT = 60_000;

@@ -14,8 +14,10 @@ import org.remora.memory.ProcessContext;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
 import org.remora.tests.Jvm;
+import org.remora.tests.support.Integration;
 
 /** The warnings of Paxos about restarts. A JVM of its own has a logger that the test can read. */
+@Integration
 class RestartWarningTest {
   /** Runs one simulated group for each instance, and logs to standard output. */
   static final class Program {

@@ -15,6 +15,7 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.RegionTable;
 import org.remora.sim.Fault;
 import org.remora.testing.Plan;
+import org.remora.tests.support.Search;
 
 /** Runs random plans with restarts on a backend that does not report them, as between JVMs. */
 class UnreportedRestartTest {
@@ -29,6 +30,7 @@ class UnreportedRestartTest {
         .forEach(plan -> assertThat(run(hunt, plan).violation()).as("%s", plan).isEmpty());
   }
 
+  @Search
   @ParameterizedTest
   @ValueSource(strings = {"paxos", "aligned-paxos", "hybrid-ben-or"})
   void aProcessThatVotesAgainIsFound(String algorithm) {

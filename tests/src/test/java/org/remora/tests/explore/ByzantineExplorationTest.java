@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.data.Percentage.withPercentage;
 
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -16,6 +15,8 @@ import org.remora.memory.RegionTable;
 import org.remora.sim.explore.Counterexample;
 import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Report;
+import org.remora.tests.support.Exhaustive;
+import org.remora.tests.support.Search;
 
 /**
  * Explores the broadcast and Cheap Quorum against an adversary that may take any of its steps at
@@ -24,6 +25,7 @@ import org.remora.sim.explore.Report;
  */
 class ByzantineExplorationTest {
   /** Agreement and totality of the broadcast, one of three Byzantine, one memory. */
+  @Search
   @ParameterizedTest(name = "{0} brief looks")
   @CsvSource({"0, 1239", "1, 1542"})
   void theBroadcastIsSafeAndTotalInEveryExecution(int briefLooks, long states) {
@@ -31,7 +33,7 @@ class ByzantineExplorationTest {
   }
 
   /** Totality, whatever the sender shows after somebody has delivered. */
-  @Tag("campaign")
+  @Search
   @Test
   void theBroadcastIsTotalWhateverTheSenderDoes() {
     exhausted(broadcast(3, 1, null).active().explorer(), 1_239);
@@ -43,11 +45,13 @@ class ByzantineExplorationTest {
   }
 
   /** Two signatures over one message make nobody guilty. */
+  @Search
   @Test
   void whoSignsTwiceIsNotFoundGuilty() {
     exhausted(broadcast(3, 1, null).signsTwice().explorer(), 1_251);
   }
 
+  @Search
   @Test
   void comparingSignaturesIsFound() {
     isFound(
@@ -56,26 +60,26 @@ class ByzantineExplorationTest {
   }
 
   /** A sender that lies about its history is not heard, and an honest one is. */
-  @Tag("campaign")
+  @Search
   @Test
   void linksAreSafeInEveryExecution() {
     exhausted(new LinksWorld(1, null).history(), 1_925);
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void noPriorityWithoutEvidenceCountsInAnyExecution() {
     exhausted(new LinksWorld(1, null).preference(), 9_065);
   }
 
   /** Who has decided aborts too, if anybody does. */
-  @Tag("campaign")
+  @Search
   @Test
   void whoHasDecidedServesInEveryExecution() {
     exhausted(new CheapQuorumWorld(2, 1, 0, null).serving().explorer(), 16_016);
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void cheapQuorumIsSafeInEveryExecutionOfTheCorrect() {
     exhausted(cheapQuorum(2, 1, 0, null), 16_016);
@@ -86,19 +90,19 @@ class ByzantineExplorationTest {
     exhausted(cheapQuorum(2, 1, 1, null), 392);
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void followersAreSafeInEveryExecutionWithAByzantineLeader() {
     exhausted(cheapQuorum(3, 1, 1, null), 108_865);
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void threeMemoriesAreSafeForTwentySixEvents() {
     threeMemoriesAreSafe(26, 88_205);
   }
 
-  @Tag("exhaustive")
+  @Exhaustive
   @Test
   void threeMemoriesAreSafeForFortyEightEvents() {
     threeMemoriesAreSafe(48, 10_099_337);
@@ -116,6 +120,7 @@ class ByzantineExplorationTest {
     assertThat(report.states()).isCloseTo(states, withPercentage(0.01));
   }
 
+  @Search
   @Test
   void copyingAfterLookingIsFound() {
     isFound(broadcast(3, 1, Mutation.COPY_AFTER_LOOKING).explorer(), "agreement");
@@ -126,6 +131,7 @@ class ByzantineExplorationTest {
     isFound(broadcast(3, 1, Mutation.DELIVER_WITHOUT_L2).explorer(), "totality");
   }
 
+  @Search
   @Test
   void anUncheckedHistoryIsFound() {
     isFound(new LinksWorld(1, Mutation.HISTORY_UNCHECKED).history(), "agreement");
@@ -138,13 +144,14 @@ class ByzantineExplorationTest {
         "a priority without evidence is ignored");
   }
 
+  @Search
   @Test
   void signingWithoutDomainIsFound() {
     isFound(broadcast(3, 1, Mutation.SIGN_WITHOUT_DOMAIN).othersSend().explorer(), "agreement");
   }
 
   /** Of four processes two are Byzantine: their L1 alone make an L2. */
-  @Tag("campaign")
+  @Search
   @Test
   void tooFewProcessesAreFound() {
     isFound(broadcast(4, 2, Mutation.TOO_FEW_PROCESSES).explorer(), "agreement");
@@ -176,7 +183,7 @@ class ByzantineExplorationTest {
   }
 
   /** Signatures from an earlier run are worth nothing. */
-  @Tag("campaign")
+  @Search
   @Test
   void theBroadcastIsSafeInItsSecondRun() {
     exhausted(broadcast(3, 1, null).secondRun().explorer(), 1_239);

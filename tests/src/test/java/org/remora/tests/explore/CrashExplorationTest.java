@@ -3,7 +3,6 @@ package org.remora.tests.explore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -14,6 +13,8 @@ import org.remora.memory.RegionTable;
 import org.remora.sim.explore.Counterexample;
 import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Report;
+import org.remora.tests.support.Exhaustive;
+import org.remora.tests.support.Search;
 
 /**
  * Explores the algorithms for crash faults with two proposers that both lead. The numbers of states
@@ -50,7 +51,7 @@ class CrashExplorationTest {
     assertThat(report.states()).isEqualTo(states);
   }
 
-  @Tag("campaign")
+  @Search
   @ParameterizedTest(name = "{0} {1}x{2}, {3} and {4} retries")
   @CsvSource({
     "PROTECTED_MEMORY_PAXOS, 2, 3, 1, 0, 288078",
@@ -67,7 +68,7 @@ class CrashExplorationTest {
   }
 
   /** One retry of each process: tens of millions of states. They take up to 4 GB. */
-  @Tag("exhaustive")
+  @Exhaustive
   @ParameterizedTest(name = "{0}")
   @CsvSource({"PROTECTED_MEMORY_PAXOS, 30125463", "DISK_PAXOS, 90457952"})
   void isSafeInEveryExecutionOfTheLargestWorlds(CrashAlgorithm algorithm, long states) {
@@ -77,6 +78,7 @@ class CrashExplorationTest {
   }
 
   /** Crashes as events of their own find nothing that executions without them do not have. */
+  @Search
   @ParameterizedTest(name = "{0} {1}x{2}")
   @CsvSource({
     "DISK_PAXOS, 2, 2, 1, 1, 6547",
@@ -121,7 +123,7 @@ class CrashExplorationTest {
     assertThat(report.states()).isEqualTo(states);
   }
 
-  @Tag("exhaustive")
+  @Exhaustive
   @ParameterizedTest(name = "{0} 2x3, process {1} restarts")
   @CsvSource({
     "PROTECTED_MEMORY_PAXOS, 1, 2744758",
@@ -153,7 +155,7 @@ class CrashExplorationTest {
     assertThat(report.states()).isEqualTo(states);
   }
 
-  @Tag("exhaustive")
+  @Exhaustive
   @Test
   void isSafeBesideAnEarlierRunOverThreeMemories() {
     isSafeBesideAnEarlierRun(CrashAlgorithm.PROTECTED_MEMORY_PAXOS, 3, 2, 944122);
@@ -262,7 +264,7 @@ class CrashExplorationTest {
   }
 
   /** As long as it takes from the start: without a beginning. */
-  @Tag("campaign")
+  @Search
   @Test
   void memoriesUnpreparedAreFound() {
     isFound(
@@ -270,7 +272,7 @@ class CrashExplorationTest {
             .expiriesMax(1, 1));
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void anIgnoredPromiseIsFound() {
     isFound(
@@ -287,6 +289,7 @@ class CrashExplorationTest {
    * Rules that no execution of these worlds needs: nothing is violated, and the space is exhausted.
    * Why, and from which size on they are needed, stands in VERIFICATION.md.
    */
+  @Search
   @ParameterizedTest(name = "{0} {1} {2}x{3}, {4} retries")
   @CsvSource({
     "PROTECTED_MEMORY_PAXOS, IGNORE_HIGHER_PROPOSAL, 2, 1, 1, 343",

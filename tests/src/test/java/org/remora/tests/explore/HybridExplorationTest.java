@@ -2,7 +2,6 @@ package org.remora.tests.explore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -12,6 +11,8 @@ import org.remora.crash.Neighbourhoods;
 import org.remora.sim.explore.Counterexample;
 import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Report;
+import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Search;
 
 /**
  * Explores Hybrid Ben-Or with the possible outcomes of its coins. The numbers of states are pinned:
@@ -34,6 +35,7 @@ class HybridExplorationTest {
     }
   }
 
+  @Search
   @ParameterizedTest(name = "{0} {1}, coins {2}")
   @CsvSource({
     "EDGE, ab, ??, 112954",
@@ -44,8 +46,8 @@ class HybridExplorationTest {
   }
 
   /** All three processes; and no shared memory at all, where two take each other's value. */
-  @Tag("campaign")
-  @Tag("nightly")
+  @Search
+  @Nightly
   @ParameterizedTest(name = "{0} {1}, coins {2}, {3} rounds")
   @CsvSource({"PATH, aba, ===, 1, 4917917", "THREE_ALONE, aab, //=, 2, 9773021"})
   void threeProcessesAreSafeInEveryExecution(
@@ -79,14 +81,14 @@ class HybridExplorationTest {
   }
 
   /** Three processes are enough: the middle one counts its neighbours' messages. */
-  @Tag("campaign")
+  @Search
   @Test
   void countingMessagesIsFoundAmongThree() {
     aMutationIsFound(Graph.PATH, "aba", 1, "agreement", Mutation.COUNT_MESSAGES, 2_316_702);
   }
 
   /** Rules that no execution of these worlds needs: who speaks for all sees what all see. */
-  @Tag("campaign")
+  @Search
   @ParameterizedTest(name = "{2} {0} {1}")
   @CsvSource({
     "EDGE, ab, SKIP_PHASE_P, 700",

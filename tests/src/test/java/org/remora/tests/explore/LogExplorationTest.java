@@ -3,7 +3,6 @@ package org.remora.tests.explore;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -17,6 +16,7 @@ import org.remora.sim.explore.Counterexample;
 import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Property;
 import org.remora.sim.explore.Report;
+import org.remora.tests.support.Search;
 
 /**
  * Explores the replicated log with two replicas that both lead. The numbers of states are pinned:
@@ -44,7 +44,7 @@ class LogExplorationTest {
     exhausts(log.explorer(SESSIONS).expiriesMax(1, expiries1).expiriesMax(2, expiries2), states);
   }
 
-  @Tag("campaign")
+  @Search
   @ParameterizedTest(name = "2x{0}, ring {1}, window {2}, {3} and {4} expiries, messages: {5}")
   @CsvSource({
     "1, 1, 1, 0, 0, true, 14329",
@@ -63,7 +63,7 @@ class LogExplorationTest {
   }
 
   /** Process 2 follows at first, and leads from some time on. */
-  @Tag("campaign")
+  @Search
   @Test
   void isSafeWhenTheLeaderChanges() {
     exhausts(
@@ -75,6 +75,7 @@ class LogExplorationTest {
   }
 
   /** A process restarts at any step, without its state. */
+  @Search
   @ParameterizedTest(name = "ring {0}, window {1}, process {2} restarts")
   @CsvSource({"4, 2, 1, 11105", "4, 2, 2, 6793", "1, 1, 1, 17215", "1, 1, 2, 13269"})
   void isSafeWithARestartAtAnyStep(int ring, int window, int restarting, long states) {
@@ -86,12 +87,13 @@ class LogExplorationTest {
   }
 
   /** The earlier run of process 1 goes on leading beside the new one. */
-  @Tag("campaign")
+  @Search
   @Test
   void isSafeBesideAnEarlierRun() {
     exhausts(replaced(), 91091);
   }
 
+  @Search
   @Test
   void anEarlierRunThatIsNotFencedIsFound() {
     isFound(replaced().unfenced());
@@ -104,7 +106,7 @@ class LogExplorationTest {
   }
 
   /** The new run finds the promise of the previous one, and leads after another attempt. */
-  @Tag("campaign")
+  @Search
   @ParameterizedTest(name = "process {0} restarts")
   @CsvSource({"1, 80397", "2, 62988"})
   void aSessionFromBeforeARestartIsKnownAfterIt(int restarting, long states) {
@@ -127,7 +129,7 @@ class LogExplorationTest {
     exhausts(reads(writer, null).expiriesMax(1, expiries), states);
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void readsOfOneWhoLedAreLinearizable() {
     readsAreLinearizable(2, 1, 18106);
@@ -153,6 +155,7 @@ class LogExplorationTest {
   }
 
   /** One of two commands is acknowledged just as the term ends; in the next one it is found. */
+  @Search
   @Test
   void whatIsAppliedAgainIsFound() {
     isFound(
@@ -164,6 +167,7 @@ class LogExplorationTest {
   }
 
   /** With one memory: process 1 overwrites what process 2 has not learned. */
+  @Search
   @Test
   void whatIsOverwrittenIsMissed() {
     isFound(
@@ -175,6 +179,7 @@ class LogExplorationTest {
   }
 
   /** The log has moved to memory 2, and process 1 goes on at memory 1. */
+  @Search
   @Test
   void whatIsLeftAtOldMembersIsMissed() {
     isFound(
@@ -191,7 +196,7 @@ class LogExplorationTest {
    * With three memories, after a beginning. The entry of one leader is at memory 1 only; the other
    * one has decided at memories 2 and 3, or is about to. Then the first leads again.
    */
-  @Tag("campaign")
+  @Search
   @ParameterizedTest(name = "{0}")
   @CsvSource({
     "ADOPT_LOWEST, false, 1, 0, p1 p1=m1:7 p1=m2:6 p1=m1:1 p2 p2=m2:7 p2=m3:6 p2=m2:1 p2=m3:1"
@@ -213,7 +218,7 @@ class LogExplorationTest {
   }
 
   /** Two entries are decided, the first with memories 1 and 2, the second with 1 and 3. */
-  @Tag("campaign")
+  @Search
   @ParameterizedTest(name = "{0}")
   @CsvSource({
     "STOP_AT_FIRST_HOLE, 2, p1 p1=m1:7 p1=m2:6 p1=m3:6 p1=m1:2 p1=m2:1 p1>m3.1 m3>p1 p2 p2=m2:7",
@@ -238,7 +243,7 @@ class LogExplorationTest {
 
   private static final String SLOT = "p1=m3:1 ";
 
-  @Tag("campaign")
+  @Search
   @ParameterizedTest
   @EnumSource(names = {"HIDE_GAPS", "STOP_IN_GAPS"})
   void whatLiesBehindAGapIsMissed(LogMutation mutation) {
@@ -251,7 +256,7 @@ class LogExplorationTest {
     return LogRivals.of(3, 2, 1, LogRivals.opens(7, 1)).withLeads(Leads.ALWAYS, Leads.LATER);
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void whatLiesBehindAGapIsFound() {
     exhausts(afterGap(gap().explorer(SESSIONS), SLOT), 2458);

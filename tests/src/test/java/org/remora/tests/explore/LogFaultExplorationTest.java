@@ -4,7 +4,6 @@ import static org.remora.tests.explore.LogExplorationTest.exhausts;
 import static org.remora.tests.explore.LogExplorationTest.isFound;
 
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.remora.checking.LogRivals;
 import org.remora.checking.LogRivals.Leads;
@@ -12,6 +11,8 @@ import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LogMutation;
 import org.remora.memory.ProcessSet;
 import org.remora.sim.explore.Explorer;
+import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Search;
 
 /**
  * Explores the replicated log with two leaders and one more fault: a write outlives its term, a
@@ -37,12 +38,13 @@ class LogFaultExplorationTest {
     return LogRivals.of(1, 4, 2, LogRivals.appendsAndThen(LogRivals.opens(1, 1)));
   }
 
+  @Search
   @Test
   void whatAStragglerOverwritesIsMissed() {
     isFound(straggler(stragglers().broken(LogMutation.FORGET_STRAGGLERS)));
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void stragglersAreAwaited() {
     exhausts(straggler(stragglers()), 36_862);
@@ -93,6 +95,7 @@ class LogFaultExplorationTest {
   }
 
   /** Process 2 misses what was overwritten, and gets a snapshot. */
+  @Search
   @Test
   void sessionsMissingInASnapshotAreMissed() {
     isFound(
@@ -126,9 +129,9 @@ class LogFaultExplorationTest {
     isFound(restarted(reading().broken(LogMutation.NUMBER_READS_AGAIN)));
   }
 
-  @Tag("campaign")
+  @Search
   @Test
-  @Tag("nightly")
+  @Nightly
   void whoStartsAgainTakesNoAnswerToTheOneBefore() {
     exhausts(restarted(reading()).expiriesMax(1, 1), 360_837);
   }
@@ -156,28 +159,29 @@ class LogFaultExplorationTest {
         .after(LogRivals.schedule(beginning));
   }
 
+  @Search
   @Test
   void whatAMemoryHasLostIsMissed() {
     LogRivals log = losing(1L, 1L, 1L).broken(LogMutation.CONFUSE_INCARNATIONS);
     isFound(comesBack(log, DECIDED + "p2=m4:6"));
   }
 
-  @Tag("campaign")
+  @Search
   @Test
-  @Tag("nightly")
+  @Nightly
   void aMemoryThatHasLostItsContentsIsNoMember() {
     exhausts(comesBack(losing(1L, 1L, 1L), DECIDED), 10_183);
   }
 
-  @Tag("campaign")
+  @Search
   @Test
   void aLogThatBeginsWithAMajorityBeginsTwice() {
     isFound(comesBack(losing().broken(LogMutation.BEGIN_WITHOUT_ALL), EMPTY));
   }
 
-  @Tag("campaign")
+  @Search
   @Test
-  @Tag("nightly")
+  @Nightly
   void aLogBeginsOnce() {
     exhausts(comesBack(losing(), EMPTY), 30_763);
   }

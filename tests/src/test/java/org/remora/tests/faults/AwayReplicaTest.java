@@ -10,7 +10,6 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.log.LogSettings;
@@ -23,6 +22,7 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 import org.remora.socket.LocalMachine;
+import org.remora.tests.support.Integration;
 
 /** A replica stalls for millions of entries, and catches up while the log goes on. */
 class AwayReplicaTest {
@@ -66,7 +66,7 @@ class AwayReplicaTest {
   }
 
   @Test
-  @Tag("campaign")
+  @Integration
   void catchesUpBySnapshotWhileTheLogRuns() throws Exception {
     AtomicInteger restored = new AtomicInteger();
     HeartbeatOmega.Settings detector = new HeartbeatOmega.Settings(10_000_000, 60, 6, 2, false);

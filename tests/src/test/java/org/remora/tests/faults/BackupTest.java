@@ -6,11 +6,11 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
 import org.remora.store.backup.StoreBackup;
+import org.remora.tests.support.Integration;
 
 /**
  * A backup is made while the store changes. Then everything else is lost, and a new group restores
@@ -22,7 +22,7 @@ class BackupTest {
 
   @TempDir private Path directory;
 
-  @Tag("campaign")
+  @Integration
   @Test
   void everythingIsThereAgainAfterTheLossOfAllStores() throws Exception {
     Path backup = directory.resolve("backup");

@@ -14,20 +14,21 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Seeds;
 
 /**
  * One group of three memories and three replicas goes through one fault after another, in an order
  * that a seed determines. After each fault, every acknowledged change is present exactly once, all
  * replicas have the same state, and the clients' history is linearizable.
  *
- * <p>{@code remora.campaign.rounds} sets the number of faults, and {@code remora.seed} repeats an
- * order.
+ * <p>{@code remora.campaign.rounds} sets the number of faults, and {@code remora.test.seed} repeats
+ * an order.
  */
-@Tag("campaign")
+@Integration
 class FaultCampaignTest {
   private static final int ROUNDS = Integer.getInteger("remora.campaign.rounds", 100);
 
@@ -46,7 +47,7 @@ class FaultCampaignTest {
   private static final String OTHER_LOG = "log:\n  ring: 128\n  window: 16\n  entry-bytes: 32768\n";
 
   @TempDir private Path directory;
-  private final long seed = Long.getLong("remora.seed", System.nanoTime());
+  private final long seed = Seeds.SEED;
   private final SplittableRandom random = new SplittableRandom(seed);
   private StoreCluster cluster;
   private StoreLoad load;

@@ -6,15 +6,17 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Seeds;
 
 /**
  * Kills the leader repeatedly while clients change the store. No acknowledged change is lost, none
  * is applied twice, and the clients' history is linearizable. The killed replica restarts under its
  * number.
  */
+@Integration
 class KilledLeaderTest {
   private static final int KILLS = Integer.getInteger("remora.campaign.kills", 100);
   private static final String LOG = "log:\n  ring: 256\n  window: 16\n  entry-bytes: 16384\n";
@@ -40,9 +42,8 @@ class KilledLeaderTest {
   }
 
   @Test
-  @Tag("campaign")
   void nothingIsLostOverManyKills() throws Exception {
-    long seed = Long.getLong("remora.seed", System.nanoTime());
+    long seed = Seeds.SEED;
     System.out.println("seed " + seed);
     SplittableRandom random = new SplittableRandom(seed);
     Histogram gaps = new Histogram(3);

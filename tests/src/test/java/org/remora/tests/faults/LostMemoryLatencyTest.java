@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.crash.HeartbeatOmega;
@@ -16,6 +15,8 @@ import org.remora.crash.log.ReplicatedLog;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Value;
 import org.remora.socket.SocketProcess;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Nightly;
 
 /**
  * Measures how long an append takes with all memories, and while a minority of them is gone. The
@@ -52,8 +53,8 @@ class LostMemoryLatencyTest {
   }
 
   @Test
-  @Tag("campaign")
-  @Tag("nightly")
+  @Integration
+  @Nightly
   void whileAMinorityOfTheMemoriesIsGone() throws Exception {
     try (StoreCluster cluster = new StoreCluster(directory, 3, 0, 1, 0, false, "");
         SocketProcess process =

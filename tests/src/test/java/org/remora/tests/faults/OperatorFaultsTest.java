@@ -12,16 +12,17 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
+import org.remora.tests.support.Integration;
 
 /**
  * Tests incidents in the operation of a running group, such as replaced members, restarts, and full
  * or read-only disks. Each test uses the smallest group that shows the effect.
  */
+@Integration
 class OperatorFaultsTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final String LOG = "log:\n  ring: 256\n  window: 16\n  entry-bytes: 16384\n";
@@ -138,7 +139,6 @@ class OperatorFaultsTest {
   }
 
   /** The memory has no store. That of the killed replica may lack the last changes. */
-  @Tag("campaign")
   @Test
   void acceptLossSaysWhatCouldBeMissing() throws Exception {
     try (StoreCluster cluster = new StoreCluster(directory, 1, 0, 2, 0, false, LOG)) {
@@ -183,7 +183,6 @@ class OperatorFaultsTest {
   }
 
   /** The store of replica 1 is a link to a directory on a small disk. */
-  @Tag("campaign")
   @Test
   void aReplicaWhoseDiskIsFullLeavesTheLeadUntilThereIsRoom() throws Exception {
     Path disk = Files.createDirectory(directory.resolve("disk"));
@@ -219,7 +218,6 @@ class OperatorFaultsTest {
     }
   }
 
-  @Tag("campaign")
   @Test
   void aMemoryOnAReadOnlyDiskSaysSoAndLosesNothing() throws Exception {
     Path disk = Files.createDirectory(directory.resolve("disk"));
@@ -252,7 +250,6 @@ class OperatorFaultsTest {
   }
 
   /** The memory has the last entries, and no replica has those before them. */
-  @Tag("campaign")
   @Test
   void aLogWhoseBeginningNobodyHasSaysSo() throws Exception {
     String log = "log:\n  ring: 64\n  window: 16\n  entry-bytes: 16384\n";
@@ -274,7 +271,6 @@ class OperatorFaultsTest {
   }
 
   /** A new leader would write something, so heartbeats are slow enough to keep the first one. */
-  @Tag("campaign")
   @Test
   void aReplicaThatRestartsWhereNobodyWritesIsReady() throws Exception {
     String log = LOG + "  heartbeat-micros: 1000000\n";
@@ -296,7 +292,6 @@ class OperatorFaultsTest {
    * No member has a store, and no client writes. Each memory is killed as soon as the previous one
    * is reported as complete: by the leader's status and by {@code --wait-ready} in turn.
    */
-  @Tag("campaign")
   @Test
   void memoriesWithoutStoresRestartOneAfterTheOther() throws Exception {
     try (StoreCluster cluster = new StoreCluster(directory, 3, 0, 3, 0, false, LOG)) {

@@ -8,16 +8,18 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Seeds;
 
 /**
  * A group of release 0.1 is upgraded member by member while clients use it, as docs/UPGRADING.md
  * describes. No acknowledged change is lost, and none is applied twice.
  */
-@Tag("campaign")
+@Integration
 class RollingUpgradeTest {
   /**
    * The ring is so short that a replica that restarts needs a snapshot. The failure detector of
@@ -32,7 +34,7 @@ class RollingUpgradeTest {
   private static String old = "";
 
   @TempDir private Path directory;
-  private final long seed = Long.getLong("remora.seed", System.nanoTime());
+  private final long seed = Seeds.SEED;
   private final SplittableRandom random = new SplittableRandom(seed);
 
   @BeforeAll
@@ -46,13 +48,13 @@ class RollingUpgradeTest {
   }
 
   @Test
-  @Tag("nightly")
+  @Nightly
   void replicasFirst() throws Exception {
     upgrade(List.of(-1, -2, -3, 1, 2, 3));
   }
 
   @Test
-  @Tag("nightly")
+  @Nightly
   void memoriesFirst() throws Exception {
     upgrade(List.of(1, 2, 3, -1, -2, -3));
   }

@@ -6,7 +6,6 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +22,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -37,6 +35,7 @@ import org.remora.socket.Security;
 import org.remora.socket.SocketProcess;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
+import org.remora.tests.support.Ports;
 
 /**
  * {@code remora memory} and {@code remora replica}, each in its own process. If wanted, there is a
@@ -195,19 +194,10 @@ final class StoreCluster implements AutoCloseable {
     return gate;
   }
 
-  /** Chooses below the range of ephemeral ports, which the system assigns to other sockets. */
-  private static List<InetSocketAddress> freePorts(int count) throws IOException {
-    Set<Integer> ports = new HashSet<>();
-    while (ports.size() < count) {
-      int port = ThreadLocalRandom.current().nextInt(20_000, 32_000);
-      try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
-        ports.add(probe.getLocalPort());
-      } catch (IOException taken) {
-        // Another, then.
-      }
-    }
-    return ports.stream()
-        .map(port -> new InetSocketAddress(InetAddress.getLoopbackAddress(), port))
+  private static List<InetSocketAddress> freePorts(int count) {
+    return Stream.generate(
+            () -> new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.reserve()))
+        .limit(count)
         .toList();
   }
 

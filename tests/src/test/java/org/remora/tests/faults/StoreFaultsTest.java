@@ -10,23 +10,25 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Seeds;
 
 /**
  * Faults of processes, networks and disks while clients use the store. No change is lost or applied
  * twice, no two replicas differ, and the group recovers by itself.
  */
-@Tag("campaign")
+@Integration
 class StoreFaultsTest {
   private static final String LOG = "log:\n  ring: 256\n  window: 16\n  entry-bytes: 32768\n";
   private static final int CLIENTS = 4;
 
   @TempDir private Path directory;
-  private final long seed = Long.getLong("remora.seed", System.nanoTime());
+  private final long seed = Seeds.SEED;
 
   /** The body of a test, with a cluster and its clients. */
   private interface Story {
@@ -62,7 +64,7 @@ class StoreFaultsTest {
   }
 
   @Test
-  @Tag("nightly")
+  @Nightly
   void aLeaderThatStopsForAWhile() throws Exception {
     tell(
         0,
@@ -85,7 +87,7 @@ class StoreFaultsTest {
   }
 
   @Test
-  @Tag("nightly")
+  @Nightly
   void aMemoryThatStopsForAWhile() throws Exception {
     tell(
         0,
@@ -203,7 +205,7 @@ class StoreFaultsTest {
   }
 
   @Test
-  @Tag("nightly")
+  @Nightly
   void aMemoryIsKilledAndComesBackWithItsContents() throws Exception {
     try (StoreCluster cluster = new StoreCluster(directory, 3, 0, 3, 0, false, LOG)) {
       for (int m = 1; m <= 3; m++) {
@@ -230,7 +232,7 @@ class StoreFaultsTest {
    * Each in turn, and twice: in the end nothing is left of the memories that the log began with.
    */
   @Test
-  @Tag("nightly")
+  @Nightly
   void aMemoryIsKilledAndComesBackWithoutItsContents() throws Exception {
     tell(
         0,

@@ -27,11 +27,13 @@ import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
+import org.remora.tests.support.Integration;
 
 /**
  * All replicas stop, after many more entries than the memories hold, and restart from their
  * archives on disk.
  */
+@Integration
 class LogArchiveTest {
   private static final long SECONDS_MAX = 60;
   private static final PreSharedKeys KEYS =

@@ -18,8 +18,10 @@ import org.remora.crash.log.ReplicatedLog;
 import org.remora.memory.Costs;
 import org.remora.memory.Value;
 import org.remora.socket.LocalMachine;
+import org.remora.tests.support.Integration;
 
 /** The log on real threads, with real heartbeats. */
+@Integration
 class LogLocalTest {
   private static final long SECONDS_MAX = 60;
 

@@ -16,8 +16,10 @@ import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
+import org.remora.tests.support.Integration;
 
 /** The log over sockets, also with a memory that keeps a journal. */
+@Integration
 class LogOverSocketsTest extends RemoteLogConformance {
   private static final PreSharedKeys KEYS =
       PreSharedKeys.ofGroup("a secret of the group".getBytes(StandardCharsets.UTF_8));

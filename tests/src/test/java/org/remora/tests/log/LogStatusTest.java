@@ -24,11 +24,13 @@ import org.remora.memory.Value;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
 import org.remora.socket.LocalMachine;
+import org.remora.tests.support.Integration;
 
 /**
  * The status that a replica reports is up to date, and every request gets an answer, also when the
  * process ends.
  */
+@Integration
 class LogStatusTest {
   private static final long DELAY = Clock.DELAY_NANOS;
   private static final LogSettings SETTINGS =

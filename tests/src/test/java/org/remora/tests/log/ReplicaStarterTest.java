@@ -33,11 +33,14 @@ import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Seeds;
 
 /**
  * Replicas started by {@link ReplicatedLog#start}, also with settings that differ from those of the
  * log or its memories.
  */
+@Integration
 class ReplicaStarterTest {
   private static final LogSettings SETTINGS = LogSettings.of(1).withRing(64, 8);
   private static final LogSettings FEW_SESSIONS = SETTINGS.withQueues(1024, 1024, 2);
@@ -50,6 +53,8 @@ class ReplicaStarterTest {
       return super.apply(index, Value.ofWord(command.length()));
     }
   }
+
+  private final SplittableRandom seeds = new SplittableRandom(Seeds.SEED);
 
   @TempDir private Path directory;
   private final List<AutoCloseable> running = new ArrayList<>();
@@ -71,7 +76,7 @@ class ReplicaStarterTest {
   }
 
   private SocketProcess process(int self) throws IOException {
-    return process(self, new SplittableRandom().nextLong());
+    return process(self, seeds.nextLong());
   }
 
   private SocketProcess process(int self, long seed) throws IOException {

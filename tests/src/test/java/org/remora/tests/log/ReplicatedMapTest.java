@@ -24,8 +24,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Value;
 import org.remora.tests.Jvm;
+import org.remora.tests.support.Integration;
 
 /** The README's replicated map, as three processes that reach each other over sockets. */
+@Integration
 class ReplicatedMapTest {
   private static final Path TOP = Path.of("").toAbsolutePath().getParent();
   private static final Path PROGRAM =

@@ -27,11 +27,13 @@ import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.Jvm;
+import org.remora.tests.support.Integration;
 
 /**
  * Three replicas in JVMs of their own run a program that throws wherever the log calls it. Each
  * request that causes an exception fails with that error, and all replicas keep running.
  */
+@Integration
 class ThrowingProgramTest {
   private static final PreSharedKeys KEY = PreSharedKeys.ofGroup(new byte[32]);
   private static final int RING = 64;

@@ -18,8 +18,10 @@ import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
+import org.remora.tests.support.Integration;
 
 /** A log whose window is larger than the queue of a memory's connection. */
+@Integration
 final class FullQueueTest {
   private static final PreSharedKeys KEYS =
       PreSharedKeys.ofGroup("the key of this test".getBytes(StandardCharsets.UTF_8));

@@ -32,11 +32,13 @@ import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
+import org.remora.tests.support.Integration;
 
 /**
  * Tests that a memory host reads the journals of earlier releases, and refuses a journal that
  * another JVM has open.
  */
+@Integration
 final class KeptJournalsTest {
   private static final Endpoint ANYWHERE = Endpoint.tcp("127.0.0.1", 0);
   private static final PreSharedKeys KEYS = PreSharedKeys.ofGroup(new byte[16]);

@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,8 +25,12 @@ import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Ports;
+import org.remora.tests.support.Processes;
 
 /** {@code remora memory} in its own process, which is killed while it works. */
+@Integration
 final class KilledHostTest {
   private static final String SECRET = "00112233445566778899aabbccddeeff";
   private static final Region SLOTS =
@@ -39,7 +41,7 @@ final class KilledHostTest {
   @Test
   void whatADurableHostAcknowledgedIsThereAfterItWasKilled() throws Exception {
     Files.writeString(directory.resolve("key"), SECRET);
-    Endpoint endpoint = freePort();
+    Endpoint endpoint = Endpoint.tcp("127.0.0.1", Ports.reserve());
     Process killed = start(endpoint);
     try (SocketProcess process =
         SocketProcess.of(
@@ -107,7 +109,8 @@ final class KilledHostTest {
 
   private Process start(Endpoint endpoint) throws Exception {
     Process host =
-        new ProcessBuilder(
+        Processes.start(
+            new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx128m",
                 "-cp",
@@ -123,19 +126,11 @@ final class KilledHostTest {
                 "--store",
                 directory.resolve("store").toString(),
                 "--fsync",
-                "none")
-            .redirectError(ProcessBuilder.Redirect.INHERIT)
-            .start();
+                "none"));
     BufferedReader out =
         new BufferedReader(new InputStreamReader(host.getInputStream(), StandardCharsets.UTF_8));
     assertThat(out.readLine()).isEqualTo("memory 1 listens at " + endpoint);
     return host;
-  }
-
-  private static Endpoint freePort() throws Exception {
-    try (ServerSocket probe = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return Endpoint.tcp("127.0.0.1", probe.getLocalPort());
-    }
   }
 
   private static void await(String what, BooleanSupplier condition) {

@@ -23,11 +23,13 @@ import org.remora.memory.disk.StartFile;
 import org.remora.socket.Endpoint;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
+import org.remora.tests.support.Integration;
 
 /**
  * Processes 1 and 2 of three decide red with Paxos over sockets. Then process 1 restarts and
  * proposes blue, and process 3 starts for the first time.
  */
+@Integration
 final class RestartedAcceptorTest {
   private static final Value RED = Value.of("red");
   private static final Value BLUE = Value.of("blue");

@@ -23,11 +23,13 @@ import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.Jvm;
+import org.remora.tests.support.Integration;
 
 /**
  * Process 1 of two decides over three memory hosts, ends, and restarts under its number. Process 2
  * never runs, so only the memories know the decision.
  */
+@Integration
 final class RestartedProcessTest {
   private static final PreSharedKeys KEYS =
       PreSharedKeys.ofGroup("of this test alone".getBytes(StandardCharsets.UTF_8));

@@ -27,8 +27,10 @@ import org.remora.memory.Machine;
 import org.remora.memory.Value;
 import org.remora.socket.SocketMachine;
 import org.remora.tests.SocketTransport;
+import org.remora.tests.support.Integration;
 
 /** The algorithms, unchanged, with memories and processes behind sockets. */
+@Integration
 final class SocketAgreementTest {
   private static final long SECONDS_MAX = 60;
   private static final List<SocketTransport> TRANSPORTS = List.of(SocketTransport.values());

@@ -17,11 +17,14 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Processes;
 
 /**
  * Programs that were compiled with release 0.1, commit {@code af19900}, run with today's classes.
  * Their sources stand beside them, in {@code programs-0.1}.
  */
+@Integration
 class EarlierProgramsTest {
   private final List<Process> processes = new ArrayList<>();
 
@@ -51,8 +54,7 @@ class EarlierProgramsTest {
                     + System.getProperty("java.class.path"),
                 program));
     command.addAll(List.of(arguments));
-    Process started =
-        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    Process started = Processes.start(new ProcessBuilder(command));
     processes.add(started);
     return started;
   }

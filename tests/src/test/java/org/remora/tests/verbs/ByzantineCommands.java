@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -23,6 +21,7 @@ import org.remora.byzantine.keys.KeyFiles;
 import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.keys.PublicKey;
+import org.remora.tests.support.Ports;
 
 /**
  * The commands of a Byzantine group over RDMA, each on a thread; {@link PlayedCardTest} runs this.
@@ -90,11 +89,9 @@ class ByzantineCommands {
     }
     yaml.append("replicas:\n");
     for (int p = 1; p <= 3; p++) {
-      try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-        yaml.append(
-            "  - listen: tcp:%s:761%d\n    clients: %d\n"
-                .formatted(Pair.address(), p, free.getLocalPort()));
-      }
+      yaml.append(
+          "  - listen: tcp:%s:761%d\n    clients: %d\n"
+              .formatted(Pair.address(), p, Ports.reserve()));
     }
     Files.writeString(directory.resolve("group.yaml"), yaml);
   }

@@ -4,15 +4,15 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
-import org.junit.jupiter.api.Tag;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.memory.RunningMachine;
 import org.remora.memory.Signer;
 import org.remora.tests.byzantine.ByzantineLogConformance;
+import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.VerbsMachine;
 
 /** The Byzantine log with memories behind an RDMA card. */
-@Tag("soft-roce")
+@SoftRoce
 class ByzantineLogOverRdmaTest extends ByzantineLogConformance {
   @Override
   protected RunningMachine machine(IntFunction<Signer> signers) throws IOException {

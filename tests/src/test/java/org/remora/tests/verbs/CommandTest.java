@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.Jvm;
+import org.remora.tests.support.SoftRoce;
 
 /** The {@code remora} commands that use an RDMA card, started from the command line. */
-@Tag("soft-roce")
+@SoftRoce
 class CommandTest {
   private static final String MAIN = "org.remora.apps.Main";
 

@@ -3,9 +3,6 @@ package org.remora.tests.verbs;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.remora.tests.verbs.ByzantineCommands.remora;
 
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,6 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.tests.support.Ports;
 
 /**
  * Adds a replica to a group over RDMA, with the commands of the manual, each on a thread; {@link
@@ -58,11 +56,9 @@ class GrowingCommands {
     assertThat(remora(after, "client", "--patience=100", "get", "colour")).isEqualTo("blue\n");
   }
 
-  private static String replica(int number) throws IOException {
-    try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      return "  - listen: tcp:%s:771%d\n    clients: %d\n    store: replica-%d\n"
-          .formatted(Pair.address(), number, free.getLocalPort(), number);
-    }
+  private static String replica(int number) {
+    return "  - listen: tcp:%s:771%d\n    clients: %d\n    store: replica-%d\n"
+        .formatted(Pair.address(), number, Ports.reserve(), number);
   }
 
   private Thread start(Path group, String command, int number) {

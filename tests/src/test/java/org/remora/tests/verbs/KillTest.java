@@ -7,18 +7,19 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.tests.Jvm;
+import org.remora.tests.support.Nightly;
+import org.remora.tests.support.SoftRoce;
 
 /**
  * Processes and memories run in their own JVMs, each at its own address. SIGKILL ends a memory, the
  * leader and a follower, in this order. The others still decide.
  */
-@Tag("soft-roce")
-@Tag("nightly")
+@SoftRoce
+@Nightly
 class KillTest {
   private static final int PROCESSES = 3;
   private static final int MEMORIES = 3;

@@ -19,7 +19,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.management.ObjectName;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.remora.memory.LegalChange;
@@ -28,6 +27,8 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.tests.support.Nightly;
+import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.VerbsMachine;
 import org.remora.verbs.nic.Access;
 
@@ -39,8 +40,8 @@ import org.remora.verbs.nic.Access;
  * <p>Each test runs in its own JVM, whose whole heap is resident from the start. So only leaks make
  * its resident memory grow.
  */
-@Tag("soft-roce")
-@Tag("nightly")
+@SoftRoce
+@Nightly
 class LeakTest {
   private static final int CONNECTS = Integer.getInteger("remora.soft-roce.connects", 200);
   private static final int OPERATIONS = Integer.getInteger("remora.soft-roce.operations", 20_000);

@@ -4,18 +4,18 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.log.LogSettings;
 import org.remora.memory.Host;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.tests.log.RemoteLogConformance;
+import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.MemoryHost;
 import org.remora.verbs.VerbsNode;
 
 /** The log over RDMA. */
-@Tag("soft-roce")
+@SoftRoce
 class LogOverRdmaTest extends RemoteLogConformance {
   private static final int PORT = 7_500;
 

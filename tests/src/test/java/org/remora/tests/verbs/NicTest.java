@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.nic.Access;
 import org.remora.verbs.nic.CompletionQueue;
 import org.remora.verbs.nic.Nic;
@@ -18,7 +18,7 @@ import org.remora.verbs.nic.RegisteredMemory;
 import org.remora.verbs.nic.SendList;
 
 /** The verbs binding itself, over an RDMA card. */
-@Tag("soft-roce")
+@SoftRoce
 class NicTest {
   /** The same through a libdisni that is not ours to load: here one that lies in a directory. */
   @Test

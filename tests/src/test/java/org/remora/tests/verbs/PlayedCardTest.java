@@ -7,17 +7,18 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.support.Integration;
 
 /**
  * Tests the RDMA backend on emulated cards that behave differently from Soft-RoCE. It runs the
  * conformance suites, and injects faults that need the emulation.
  */
+@Integration
 class PlayedCardTest {
   @TempDir private static Path directory;
   private static PlayedCard card;
@@ -57,7 +58,6 @@ class PlayedCardTest {
     theMemoriesConformOn("inline=0 depth=4 keys=1 reads=1");
   }
 
-  @Tag("campaign")
   @ParameterizedTest
   @ValueSource(strings = {"inline=101 keys=1 reads=1", "atomics=0"})
   void theMemoriesConformOn(String provider) throws Exception {
@@ -71,7 +71,6 @@ class PlayedCardTest {
     assertThat(ran.code()).as(ran.said()).isZero();
   }
 
-  @Tag("campaign")
   @Test
   void bothLogsRun() throws Exception {
     PlayedCard.Ran ran =

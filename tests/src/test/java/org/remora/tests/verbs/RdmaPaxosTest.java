@@ -1,11 +1,11 @@
 package org.remora.tests.verbs;
 
 import java.net.InetSocketAddress;
-import org.junit.jupiter.api.Tag;
+import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.channel.Transport;
 
 /** Paxos over RDMA SEND and RECV, in the virtual machine with Soft-RoCE. */
-@Tag("soft-roce")
+@SoftRoce
 final class RdmaPaxosTest extends PaxosOverChannels {
   @Override
   Transport transport() {

@@ -12,7 +12,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
@@ -21,6 +20,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.MemoryHost;
 import org.remora.verbs.VerbsNode;
 
@@ -28,7 +28,7 @@ import org.remora.verbs.VerbsNode;
  * Connections to memories that break or cannot be established: which operations complete, and which
  * never do.
  */
-@Tag("soft-roce")
+@SoftRoce
 class ReconnectTest {
   private static final long SECONDS_MAX = 100;
   private static final int PORT = 7_300;

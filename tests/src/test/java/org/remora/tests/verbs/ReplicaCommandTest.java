@@ -15,19 +15,19 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
 import org.remora.tests.Jvm;
+import org.remora.tests.support.SoftRoce;
 
 /**
  * The key-value store over RDMA: {@code remora memory} and {@code remora replica}, each in its own
  * JVM, and clients over HTTP.
  */
-@Tag("soft-roce")
+@SoftRoce
 class ReplicaCommandTest {
   private static final String SECRET = "00112233445566778899aabbccddeeff";
   private static final int MEMBERS = 3;

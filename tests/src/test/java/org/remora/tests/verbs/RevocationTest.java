@@ -9,10 +9,10 @@ import java.util.Arrays;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.nic.Access;
 import org.remora.verbs.nic.CompletionQueue;
 import org.remora.verbs.nic.MemoryWindow;
@@ -24,7 +24,7 @@ import org.remora.verbs.nic.SendList;
  * write in flight still takes effect after the revocation has returned. Only the first way must
  * prevent that on every device; {@code MemoryHost} uses it.
  */
-@Tag("soft-roce")
+@SoftRoce
 class RevocationTest {
   private static final int ROUNDS = Integer.getInteger("remora.soft-roce.revocations", 300);
   private static final int BYTES = 4096;

@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.remora.crash.Consensus;
@@ -24,6 +23,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.MemoryHost;
 import org.remora.verbs.VerbsNode;
 
@@ -31,7 +31,7 @@ import org.remora.verbs.VerbsNode;
  * Two nodes with an RDMA card each. The network between them is a network namespace, which can stop
  * forwarding packets.
  */
-@Tag("soft-roce")
+@SoftRoce
 class TwoCardsTest {
   private static final long SECONDS_MAX = 100;
   private static final int PORT = 7_400;

@@ -10,7 +10,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -31,11 +30,12 @@ import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.VerbsMachine;
 import org.remora.verbs.WorkRequests;
 
 /** Every algorithm, unchanged, over memories behind an RDMA card. */
-@Tag("soft-roce")
+@SoftRoce
 class VerbsAlgorithmsTest {
   private static final long SECONDS_MAX = 100;
 

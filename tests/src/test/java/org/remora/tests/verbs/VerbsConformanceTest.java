@@ -5,15 +5,15 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.api.Tag;
 import org.remora.tests.MemoryConformance;
 import org.remora.tests.ProcessConformance;
 import org.remora.tests.RunningTestMachine;
 import org.remora.tests.TestMachine;
+import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.VerbsMachine;
 
 /** The conformance suite over verbs. */
-@Tag("soft-roce")
+@SoftRoce
 final class VerbsConformanceTest {
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 

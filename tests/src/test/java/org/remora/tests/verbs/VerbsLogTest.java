@@ -10,7 +10,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.Omega;
@@ -23,11 +22,12 @@ import org.remora.crash.log.ReplicatedLog;
 import org.remora.memory.Costs;
 import org.remora.memory.Value;
 import org.remora.tests.log.Sum;
+import org.remora.tests.support.SoftRoce;
 import org.remora.verbs.VerbsMachine;
 import org.remora.verbs.WorkRequests;
 
 /** The replicated log, unchanged, over memories behind an RDMA card. */
-@Tag("soft-roce")
+@SoftRoce
 class VerbsLogTest {
   private static final long SECONDS_MAX = 100;
   private static final int RING = 64;

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.remora.tests.support.Processes;
 
 /** An echo server that runs in a separate process, so that a test can kill it. */
 final class EchoProcess {
@@ -41,8 +42,7 @@ final class EchoProcess {
     command.add(EchoProcess.class.getName());
     command.add(transport.toString());
     command.add(anyPort.getAddress().getHostAddress());
-    Process process =
-        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
+    Process process = Processes.start(new ProcessBuilder(command));
     BufferedReader out =
         new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
     String first = out.readLine();

@@ -14,6 +14,7 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.remora.tests.support.Seeds;
 import org.remora.verbs.channel.HostileFabric.Mischief;
 
 /**
@@ -284,7 +285,7 @@ public abstract class HostilePeerConformance extends ChannelKit {
   /** Random bits of random frames are turned around; whatever it does, only that channel ends. */
   @Test
   public final void spoiledFramesHarmNobody() throws IOException {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     SplittableRandom random = new SplittableRandom(seed);
     RdmaSelector servers = selector(SMALL);
     RdmaSelector honest = selector(SMALL);

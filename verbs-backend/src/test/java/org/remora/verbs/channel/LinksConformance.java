@@ -23,6 +23,7 @@ import org.remora.memory.Run;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.tests.support.Seeds;
 
 /**
  * Tests that links deliver each message once, in order and with its true sender, over every
@@ -217,7 +218,7 @@ public abstract class LinksConformance {
   /** Connections that break, again and again, lose nothing and repeat nothing. */
   @Test
   public final void brokenConnectionsLoseNothing() throws Exception {
-    long seed = System.nanoTime();
+    long seed = Seeds.SEED;
     SplittableRandom random = new SplittableRandom(seed);
     AtomicInteger cuts = new AtomicInteger();
     Transport brittle =

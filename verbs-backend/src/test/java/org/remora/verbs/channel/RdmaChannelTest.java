@@ -6,11 +6,12 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.remora.tests.support.Nightly;
+import org.remora.tests.support.SoftRoce;
 
 /** Runs the channel conformance suites over RDMA, in the virtual machine with Soft-RoCE. */
-@Tag("soft-roce")
+@SoftRoce
 final class RdmaChannelTest {
   private static Transport device() {
     return Transport.rdma(System.getProperty("remora.rdma.device", "rxe0"));
@@ -87,7 +88,7 @@ final class RdmaChannelTest {
   }
 
   @Nested
-  @Tag("nightly")
+  @Nightly
   final class HostilePeers extends HostilePeerConformance {
     @Override
     protected Transport transport() {

@@ -2,16 +2,23 @@ package org.remora.verbs.channel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
+import org.remora.tests.support.Integration;
 
 /** Runs the channel conformance suites over TCP on the loopback interface. */
+@Integration
 final class TcpChannelTest {
   private static InetSocketAddress loopback() {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
@@ -26,19 +33,32 @@ final class TcpChannelTest {
     warm.bothEndsCloseAtOnce();
     warm.aRefusedConnectionIsAnEvent();
     warm.nothingLeaks();
-    int before = descriptors();
+    List<String> before = descriptors();
     for (int i = 0; i < 10; i++) {
       channels.closeDeliversWhatWasWritten();
       channels.bothEndsCloseAtOnce();
       channels.aRefusedConnectionIsAnEvent();
     }
     channels.nothingLeaks();
-    assertThat(descriptors()).isLessThanOrEqualTo(before);
+    assertThat(descriptors()).isSubsetOf(before);
   }
 
-  private static int descriptors() {
-    String[] open = new File("/proc/self/fd").list();
-    return open == null ? 0 : open.length;
+  /**
+   * The open sockets, pipes and selectors. Files are left out: the JVM opens some at any time, such
+   * as those of its control group.
+   */
+  private static List<String> descriptors() throws IOException {
+    List<String> open = new ArrayList<>();
+    try (DirectoryStream<Path> all = Files.newDirectoryStream(Path.of("/proc/self/fd"))) {
+      for (Path descriptor : all) {
+        try {
+          open.add(descriptor.getFileName() + " " + Files.readSymbolicLink(descriptor));
+        } catch (NoSuchFileException closedMeanwhile) {
+          continue;
+        }
+      }
+    }
+    return open.stream().filter(each -> !each.contains(" /")).toList();
   }
 
   @Nested

@@ -14,8 +14,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.remora.tests.support.Integration;
 
 /** Tests that DiSNI's patched classes load the native library from the path that we give. */
+@Integration
 class ClassPatchTest {
   private static final Map<String, String> TEXTS =
       Map.of("loadLibrary", "load", "disni", "/somewhere/libdisni.so");

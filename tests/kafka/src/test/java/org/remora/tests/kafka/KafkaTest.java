@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -23,6 +22,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AdminClient;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
@@ -37,15 +37,16 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.tests.support.Outside;
+import org.remora.tests.support.Ports;
 
 /**
  * A Kafka broker in ZooKeeper mode, with its state in three servers of the coordination service.
  * The servers are killed and restarted while topics are created and messages are sent.
  */
-@Tag("campaign")
+@Outside
 class KafkaTest {
   private static final int SERVERS = 3;
   private static final long SECONDS_MAX = 180;
@@ -120,16 +121,8 @@ class KafkaTest {
     assertThat(received()).containsExactlyInAnyOrderElementsOf(messages);
   }
 
-  private static List<Integer> freePorts(int count) throws IOException {
-    List<ServerSocket> held = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      held.add(new ServerSocket(0, 1, LOOPBACK));
-    }
-    List<Integer> free = held.stream().map(ServerSocket::getLocalPort).toList();
-    for (ServerSocket socket : held) {
-      socket.close();
-    }
-    return free;
+  private static List<Integer> freePorts(int count) {
+    return Stream.generate(Ports::reserve).limit(count).toList();
   }
 
   private void writeGroup() throws IOException {

@@ -3,7 +3,6 @@ package org.remora.tests.zookeeper;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -14,6 +13,7 @@ import org.apache.zookeeper.server.ZooKeeperServer;
 import org.remora.coordination.CoordinationSettings;
 import org.remora.coordination.LocalCoordination;
 import org.remora.socket.Durability;
+import org.remora.tests.support.Ports;
 
 /**
  * Puts a {@link LocalCoordination} in the place of the server that a test of ZooKeeper or Curator
@@ -32,12 +32,7 @@ public final class Substitute extends ServerCnxnFactory {
   @Override
   public void configure(InetSocketAddress asked, int max, int backlog, boolean secure)
       throws IOException {
-    int port = asked.getPort();
-    if (port == 0) {
-      try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-        port = free.getLocalPort();
-      }
-    }
+    int port = asked.getPort() == 0 ? Ports.reserve() : asked.getPort();
     address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
     connectionsMax = max;
   }

@@ -1,0 +1,16 @@
+package org.remora.tests.support;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Inherited;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.Tag;
+
+/** A test of the {@link Search} tier with many millions of states: {@code -Pexhaustive}. */
+@Search
+@Tag("exhaustive")
+@Inherited
+@Target({ElementType.TYPE, ElementType.METHOD})
+@Retention(RetentionPolicy.RUNTIME)
+public @interface Exhaustive {}

@@ -1,0 +1,18 @@
+package org.remora.tests.support;
+
+/**
+ * The seed from which every random choice of a test follows. It is not the testing kit's {@code
+ * remora.seed}, which reduces a trial to one run.
+ */
+public final class Seeds {
+  /** The system property that sets {@link #SEED}. */
+  public static final String PROPERTY = "remora.test.seed";
+
+  /**
+   * The seed, 1 by default. A test that needs many seeds counts up from it. A value that is no
+   * number fails every test that uses it.
+   */
+  public static final long SEED = Long.parseLong(System.getProperty(PROPERTY, "1"));
+
+  private Seeds() {}
+}
