@@ -3,110 +3,145 @@ package org.remora.tests.upgrade;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.BufferedReader;
-import java.io.File;
-import java.io.IOException;
-import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
+import java.io.ByteArrayOutputStream;
+import java.net.InetSocketAddress;
+import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import javax.tools.ToolProvider;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.upgrade.Jvms.Jvm;
 
 /**
- * Programs that were compiled with release 0.1, commit {@code af19900}, run with today's classes.
- * Their sources stand beside them, in {@code programs-0.1}.
+ * Programs that were compiled with earlier releases run with today's classes, and their sources
+ * still compile.
  */
 class EarlierProgramsTest {
-  private final List<Process> processes = new ArrayList<>();
+  private static final String OF_01 = "programs-0.1";
+  private static final String OF_7143F597 = "programs-7143f597";
 
   @TempDir private Path directory;
+  private Jvms jvms;
+
+  @BeforeEach
+  void begin() {
+    jvms = new Jvms(directory);
+  }
 
   @AfterEach
-  void end() throws InterruptedException {
-    for (Process process : processes) {
-      process.destroyForcibly().waitFor();
+  void end() {
+    jvms.close();
+  }
+
+  private Jvm start(String programs, String main, String... arguments) throws Exception {
+    return jvms.start(Records.path(programs), main, arguments);
+  }
+
+  /** Runs a program to its end, and returns its output. */
+  private String run(String programs, String main, String... arguments) throws Exception {
+    return start(programs, main, arguments).awaitExit(0);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {OF_01, OF_7143F597})
+  void theSourcesCompile(String programs) throws Exception {
+    List<String> arguments = new ArrayList<>(List.of("-proc:none", "-d", directory.toString()));
+    arguments.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    try (Stream<Path> files = Files.list(Records.path(programs))) {
+      files.map(Path::toString).filter(file -> file.endsWith(".java")).forEach(arguments::add);
     }
-  }
-
-  private static Path resource(String name) throws Exception {
-    return Path.of(
-        Objects.requireNonNull(EarlierProgramsTest.class.getResource(name), name).toURI());
-  }
-
-  private Process start(String program, String... arguments) throws Exception {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx128m",
-                "-cp",
-                resource("programs-0.1")
-                    + File.pathSeparator
-                    + System.getProperty("java.class.path"),
-                program));
-    command.addAll(List.of(arguments));
-    Process started =
-        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.INHERIT).start();
-    processes.add(started);
-    return started;
-  }
-
-  /** What a program prints until it ends. */
-  private String run(String program, String... arguments) throws Exception {
-    Process process = start(program, arguments);
-    try (BufferedReader out = process.inputReader(StandardCharsets.UTF_8)) {
-      String printed = out.lines().collect(joining("\n"));
-      assertThat(process.waitFor()).as(printed).isZero();
-      return printed;
-    }
+    ByteArrayOutputStream printed = new ByteArrayOutputStream();
+    int code =
+        ToolProvider.getSystemJavaCompiler()
+            .run(null, printed, printed, arguments.toArray(String[]::new));
+    assertThat(code).as(printed.toString(Charset.defaultCharset())).isZero();
   }
 
   @Test
   void decideWithProtectedMemoryPaxos() throws Exception {
-    assertThat(run("Decide")).matches("decided: (red|blue) and \\1");
+    assertThat(run(OF_01, "Decide")).matches("decided: (red|blue) and \\1");
   }
 
   @Test
   void decideAmongByzantineProcesses() throws Exception {
-    assertThat(run("DecideAmongLiars")).isEqualTo("decided: red\ndecided: red\ndecided: red");
+    assertThat(run(OF_01, "DecideAmongLiars"))
+        .isEqualTo("decided: red\ndecided: red\ndecided: red");
   }
 
   /** The journals were written by the same program, with that release. */
   @Test
   void goOnWithTheLogInTheirJournals() throws Exception {
-    for (int m = 1; m <= 3; m++) {
-      Files.copy(resource("log-0.1/memory-" + m), directory.resolve("memory-" + m));
-    }
+    Records.unpack("log-0.1", directory);
     String words = IntStream.rangeClosed(1, 30).mapToObj(i -> " " + i).collect(joining());
-    assertThat(run("LogOnDisk", directory.toString())).isEqualTo("words:" + words);
-    assertThat(run("LogOnDisk", directory.toString(), "more"))
+    assertThat(run(OF_01, "LogOnDisk", directory.toString())).isEqualTo("words:" + words);
+    assertThat(run(OF_01, "LogOnDisk", directory.toString(), "more"))
         .isEqualTo("words:" + words + " more");
   }
 
   /** The README's map, which had no "ready" yet. */
   @Test
   void shareAMapThatSurvivesOneOfThem() throws Exception {
-    for (int self = 1; self <= 3; self++) {
-      start("ReplicatedMap", Integer.toString(self), directory.toString(), "a secret of the three");
+    List<Jvm> maps = new ArrayList<>();
+    for (String self : List.of("1", "2", "3")) {
+      maps.add(start(OF_01, "ReplicatedMap", self, directory.toString(), "a secret of the three"));
     }
-    assertThat(ask(1, "colour=red")).isEqualTo("was null");
-    assertThat(ask(3, "colour")).isEqualTo("is red");
+    assertThat(maps.get(0).ask("colour=red")).isEqualTo("was null");
+    assertThat(maps.get(2).ask("colour")).isEqualTo("is red");
 
-    processes.get(0).destroyForcibly().waitFor();
+    maps.get(0).kill();
 
-    assertThat(ask(2, "colour=blue")).isEqualTo("was red");
-    assertThat(ask(3, "colour")).isEqualTo("is blue");
+    assertThat(maps.get(1).ask("colour=blue")).isEqualTo("was red");
+    assertThat(maps.get(2).ask("colour")).isEqualTo("is blue");
   }
 
-  private String ask(int self, String line) throws IOException {
-    Process process = processes.get(self - 1);
-    new PrintWriter(process.outputWriter(StandardCharsets.UTF_8), true).println(line);
-    return process.inputReader(StandardCharsets.UTF_8).readLine();
+  @Test
+  void restartTheCrashLog() throws Exception {
+    assertThat(run(OF_7143F597, "CrashLog"))
+        .isEqualTo("leader 1, failed true, words: one\nleader 1, failed true, words: one two");
+  }
+
+  @Test
+  void runTheByzantineLogWithALiar() throws Exception {
+    assertThat(run(OF_7143F597, "LogWithALiar")).isEqualTo("words: one two");
+  }
+
+  @Test
+  void serveTheStoreOnBothLogs() throws Exception {
+    assertThat(run(OF_7143F597, "Stores"))
+        .isEqualTo("true red blue\nkeys in the backup: 1\ntrue red blue");
+  }
+
+  @Test
+  void embedTheCoordinationService() throws Exception {
+    Jvm program = start(OF_7143F597, "Coordinate");
+    InetSocketAddress testing = program.awaitClientAddress();
+    try (ZooClient client = ZooClient.await(testing, ZooClient.NEW_SESSION)) {
+      client.create("/colour", "red", 0);
+    }
+    assertThat(program.ask("")).isEqualTo("restarted");
+    try (ZooClient client = ZooClient.await(testing, ZooClient.NEW_SESSION)) {
+      assertThat(client.dump("/colour").get(0)).startsWith("/colour 'red'");
+    }
+    program.writeLine("");
+    try (ZooClient client = ZooClient.await(program.awaitClientAddress(), ZooClient.NEW_SESSION)) {
+      assertThat(client.create("/colour", "blue", 0)).isEqualTo("/colour");
+    }
+    program.writeLine("");
+    assertThat(program.awaitExit(0)).isEqualTo("UP");
+  }
+
+  @Test
+  void findABugWithTheTestingKit() throws Exception {
+    assertThat(run(OF_7143F597, "Claim"))
+        .isEqualTo("careful: holds\ncareless: breaks agreement, minimal true");
   }
 }

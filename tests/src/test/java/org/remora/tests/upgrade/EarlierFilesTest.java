@@ -1,0 +1,161 @@
+package org.remora.tests.upgrade;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.upgrade.JournalledMemory.FENCED;
+import static org.remora.tests.upgrade.JournalledMemory.SLOTS;
+import static org.remora.tests.upgrade.JournalledMemory.WORDS;
+
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.apps.Main;
+import org.remora.apps.group.GroupFile;
+import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.Replica;
+import org.remora.crash.log.ReplicatedLog;
+import org.remora.memory.EarlierRuns;
+import org.remora.memory.Outcome;
+import org.remora.memory.Value;
+import org.remora.memory.disk.StartFile;
+import org.remora.socket.Endpoint;
+import org.remora.socket.MemoryHost;
+import org.remora.socket.PreSharedKeys;
+import org.remora.socket.SocketProcess;
+import org.remora.store.KeyValueStore;
+import org.remora.store.StoreCommand;
+import org.remora.store.backup.Restoration;
+
+/** Today's code reads single files of earlier releases, and continues with them. */
+class EarlierFilesTest {
+  @TempDir private Path directory;
+
+  @ParameterizedTest
+  @CsvSource({"2, clean", "2, unclean", "3, clean", "3, unclean", "3, compacted"})
+  void aJournalKeepsItsRegistersPermissionsAndEpochs(int format, String end) throws Exception {
+    Records.unpack("files-7143f597/journals", directory);
+    Path journal = directory.resolve(format + "-" + end + ".journal");
+    Path started = directory.resolve("memory.started");
+    assertThat(ByteBuffer.wrap(Files.readAllBytes(journal)).getInt(8)).isEqualTo(format);
+    Value more = Value.of("more");
+    try (JournalledMemory memory = new JournalledMemory(journal, started)) {
+      memory.define(SLOTS);
+      memory.define(WORDS);
+      assertThat(memory.read(SLOTS))
+          .isEqualTo(IntStream.range(0, 64).mapToObj(JournalledMemory::slot).toList());
+      assertThat(memory.read(WORDS)).extracting(Value::word).containsExactly(0L, 0L, 77L, 0L);
+      // Process 2 has taken the permission from process 1.
+      assertThat(memory.write(1, 0, more)).isEqualTo(Outcome.NAK);
+      assertThat(memory.write(2, 0, more)).isEqualTo(Outcome.ACK);
+      if (format == 3) {
+        checkFence(memory);
+      }
+    }
+    try (JournalledMemory memory = new JournalledMemory(journal, started)) {
+      memory.define(SLOTS);
+      assertThat(memory.read(SLOTS)).startsWith(more, JournalledMemory.slot(1));
+    }
+  }
+
+  /** Process 1 has asked for epoch 9, and process 2 for epoch 4. */
+  private static void checkFence(JournalledMemory memory) throws Exception {
+    memory.define(FENCED);
+    Value none = Value.BOTTOM;
+    assertThat(memory.readFenced(4))
+        .containsExactly(Value.of("epoch 0"), none, none, none, Value.of("epoch 4"), none);
+    assertThat(memory.writeFenced(2, 0, Value.of("late"))).isEqualTo(Outcome.NAK);
+    assertThat(memory.wish(3, 12)).isEqualTo(9);
+    assertThat(memory.writeFenced(2, 9, Value.of("epoch 9"))).isEqualTo(Outcome.ACK);
+  }
+
+  @Test
+  void theRecordsOfFirstStartsAreRecognised() throws Exception {
+    Records.unpack("files-7143f597/journals", directory);
+    assertThat(StartFile.record(directory.resolve("process.started"))).isEqualTo(EarlierRuns.SOME);
+    assertThatThrownBy(
+            () ->
+                new JournalledMemory(directory.resolve("new"), directory.resolve("memory.started"))
+                    .close())
+        .hasMessageContaining("has lost its contents");
+  }
+
+  @Test
+  void aBackupFillsANewStore() throws Exception {
+    Path backup = Records.path("files-7143f597/store/store.backup");
+    Map<String, String> keys = Records.keys(backup.resolveSibling("keys.txt"));
+    Endpoint anywhere = Endpoint.tcp("127.0.0.1", 0);
+    PreSharedKeys security = PreSharedKeys.ofGroup(new byte[16]);
+    try (MemoryHost host = MemoryHost.of(1, anywhere, security).start();
+        SocketProcess process =
+            SocketProcess.of(
+                    1,
+                    new SocketProcess.Group(List.of(anywhere), List.of(host.endpoint())),
+                    security)
+                .start()) {
+      LogSettings log = LogSettings.of(1);
+      Replica replica = ReplicatedLog.start(process, new KeyValueStore(), log);
+      new Restoration(backup, log).start(replica).get(60, SECONDS);
+      Records.Store restored = Records.Store.of(replica.capture().get(60, SECONDS).parts());
+      assertThat(restored.keys()).isEqualTo(keys);
+      assertThat(restored).isEqualTo(Records.Store.ofBackup(backup));
+
+      Value swap = StoreCommand.setIf("records/2", Value.of("swapped"), Value.EMPTY).encode();
+      assertThat(KeyValueStore.Result.decode(replica.appendAndWait(swap)).done()).isTrue();
+    }
+  }
+
+  /** {@link EarlierGroupsTest} runs the other group files. */
+  @Test
+  void aGroupFileForRdmaKeepsItsMeaning() throws Exception {
+    Path path = Records.path("files-7143f597/groups/rdma.yaml");
+    GroupFile file = GroupFile.read(path);
+    assertThat(file.group()).isEqualTo(new SocketProcess.Group(hosts(7201), hosts(7101)));
+    assertThat(file.clients())
+        .extracting(InetSocketAddress::getPort)
+        .containsExactly(7301, 7302, 7303);
+    assertThat(file.storeOf(1)).isEqualTo(path.resolveSibling("replica-1.store"));
+    assertThat(file.storeOf(2)).isNull();
+    assertThat(file.log())
+        .extracting(
+            LogSettings::ring,
+            LogSettings::window,
+            LogSettings::entryBytes,
+            LogSettings::snapshotBytesMax,
+            LogSettings::processes)
+        .containsExactly(512, 32, 32_768, 8L << 30, 2);
+  }
+
+  private static List<Endpoint> hosts(int port) {
+    return IntStream.rangeClosed(1, 3).mapToObj(i -> Endpoint.tcp("127.0.0." + i, port)).toList();
+  }
+
+  /** Release 0.1 writes the same bytes. */
+  @Test
+  void plansVerifyAndGrow() throws Exception {
+    Records.unpack("files-7143f597/plans", directory);
+    for (String plan : List.of("exact.json", "seeded.json", "zones.json")) {
+      remora("plan", "verify", directory.resolve(plan).toString());
+    }
+    String seeded = directory.resolve("seeded.json").toString();
+    String next = directory.resolve("next.json").toString();
+    remora("plan", "grow", seeded, "--add=new", "--output=" + next);
+    remora("plan", "verify", next);
+  }
+
+  private static void remora(String... arguments) {
+    StringWriter printed = new StringWriter();
+    PrintWriter out = new PrintWriter(printed);
+    assertThat(Main.run(out, out, arguments)).as("%s", printed).isZero();
+  }
+}

@@ -1,0 +1,144 @@
+package org.remora.tests.upgrade;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.remora.store.StoreClient;
+import org.remora.store.StoreSecurity;
+import org.remora.tests.upgrade.Jvms.Jvm;
+
+/** Today's commands continue groups that commit {@code 7143f597} ran, with their group files. */
+class EarlierGroupsTest {
+  private static final String MEMORY = "memory --group group.yaml --number 1";
+
+  @TempDir private Path directory;
+  private Jvms jvms;
+
+  @BeforeEach
+  void begin() {
+    jvms = new Jvms(directory);
+  }
+
+  @AfterEach
+  void end() {
+    jvms.close();
+  }
+
+  /** The replica needs its snapshot and its records: the memory has only the last 16 entries. */
+  @Test
+  void theKeyValueStoreHasAllKeysAndTakesMore() throws Exception {
+    Records.unpack("files-7143f597/store", directory);
+    jvms.remora(MEMORY).readLine();
+    Jvm replica = jvms.remora("replica --group group.yaml --number 2");
+    StoreClient client = clientOf(replica);
+    Records.Store store = contents(client, "before");
+    assertThat(store.keys()).isEqualTo(Records.keys(directory.resolve("keys.txt")));
+    assertThat(store).isEqualTo(Records.Store.ofBackup(directory.resolve("store.backup")));
+
+    assertThat(client.setIf("snapshot/2", "swapped", "again").done()).isTrue();
+    Records.Store changed = contents(client, "changed");
+    assertThat(changed.keys()).containsEntry("snapshot/2", "again");
+    replica.stop();
+    client = clientOf(jvms.remora("replica --group group.yaml --number 2"));
+    assertThat(contents(client, "restarted")).isEqualTo(changed);
+  }
+
+  private StoreClient clientOf(Jvm replica) throws Exception {
+    byte[] key = HexFormat.of().parseHex(Files.readString(directory.resolve("group.key")).strip());
+    return new StoreClient(
+        List.of(replica.awaitClientAddress()),
+        0,
+        Duration.ofMinutes(1),
+        StoreSecurity.ofGroup(key));
+  }
+
+  private Records.Store contents(StoreClient client, String name) throws Exception {
+    try {
+      client.backup(directory.resolve(name), bytes -> {});
+    } catch (StoreClient.NoAnswerException e) {
+      throw new AssertionError(jvms.errors(), e);
+    }
+    return Records.Store.ofBackup(directory.resolve(name));
+  }
+
+  @Test
+  void theCoordinationServiceHasAllNodesAndSessionsAndTakesMore() throws Exception {
+    Records.unpack("files-7143f597/coordination", directory);
+    List<String> sessions = Files.readAllLines(directory.resolve("sessions.txt"));
+    assertThat(sessions).as("one in the snapshot, one in the records").hasSize(2);
+    jvms.remora(MEMORY).readLine();
+    String command = "coordination --group group.yaml --number 2 --session-millis-max 3600000";
+    Jvm server = jvms.remora(command);
+    InetSocketAddress address = server.awaitClientAddress();
+    List<String> changed;
+    try (ZooClient first = ZooClient.await(address, sessions.get(0));
+        ZooClient second = ZooClient.await(address, sessions.get(1))) {
+      second.login("user:secret");
+      assertThat(second.dump("/"))
+          .containsExactlyElementsOf(Files.readAllLines(directory.resolve("nodes.txt")));
+
+      for (String top : List.of("/snapshot", "/records")) {
+        assertThat(second.create(top + "/queue/item-", "", ZooClient.SEQUENTIAL))
+            .isEqualTo(top + "/queue/item-0000000012");
+      }
+      first.call(ZooClient.CLOSE_SESSION);
+      second.call(ZooClient.SET_DATA, "/snapshot", "more", 20);
+      changed = second.dump("/");
+      assertThat(changed)
+          .noneMatch(node -> node.startsWith("/snapshot/ephemeral"))
+          .anyMatch(node -> node.startsWith("/records/ephemeral"));
+    }
+    server.stop();
+    address = jvms.remora(command).awaitClientAddress();
+    try (ZooClient second = ZooClient.await(address, sessions.get(1))) {
+      second.login("user:secret");
+      assertThat(second.dump("/")).isEqualTo(changed);
+    }
+  }
+
+  @Test
+  void aByzantineStoreContinuesWithTheFinalStateOfItsPredecessor() throws Exception {
+    unpackByzantineGroup();
+    Jvm memory = jvms.remora("memory --group next.yaml --number 1");
+    // The recorded sessions are those of client 1. Their numbers come from another clock.
+    ByzantineStore store = ByzantineStore.start(jvms, directory.resolve("next.yaml"), 2);
+    memory.readLine();
+    for (Map.Entry<String, String> key : Records.keys(directory.resolve("keys.txt")).entrySet()) {
+      assertThat(store.run("get", key.getKey())).isEqualTo(key.getValue());
+    }
+    store.run(1, "get", "deleted");
+    store.run("cas", "colour", "blue", "green");
+    assertThat(store.run("get", "colour")).isEqualTo("green");
+  }
+
+  /** The name of the incarnation file and the log's region both follow from the group file. */
+  @Test
+  void aMemoryOfAByzantineStoreStartsWithItsJournalOnly() throws Exception {
+    unpackByzantineGroup();
+    Jvm memory = jvms.remora(MEMORY);
+    assertThat(memory.readLine()).startsWith("memory 1 listens");
+    memory.stop();
+
+    Files.delete(directory.resolve("memory-1.store"));
+    Jvm emptied = jvms.remora(MEMORY);
+    assertThat(emptied.process().inputReader(UTF_8).readLine()).isNull();
+    emptied.awaitExit(2);
+    assertThat(emptied.errors()).contains("has lost its contents");
+  }
+
+  private void unpackByzantineGroup() throws Exception {
+    Records.unpack("files-7143f597/byzantine", directory);
+    Records.unpack("/tls", directory.resolve("certificates"));
+  }
+}
