@@ -3,7 +3,8 @@ package org.remora.coordination;
 import org.remora.memory.Value;
 
 /**
- * The result of applying one request ({@link Item}) to the coordination service's replicated state.
+ * The result of applying one request ({@link Command}) to the coordination service's replicated
+ * state.
  *
  * @param error one of {@link Errors}
  * @param zxid the id of the transaction that the request committed; if the request committed

@@ -13,9 +13,9 @@ import org.remora.memory.ValueReader;
  * @param run a random number that the server generates when it starts; the server recognizes its
  *     own batches by this number
  * @param time the server's clock, in milliseconds since 1970
- * @param items the requests, in the order in which they take effect
+ * @param commands the requests, in the order in which they take effect
  */
-record Batch(long run, long time, List<Item> items) {
+record Batch(long run, long time, List<Command> commands) {
   /**
    * The first byte of batches and snapshots, so that an unknown format is rejected instead of
    * misread.
@@ -45,8 +45,8 @@ record Batch(long run, long time, List<Item> items) {
 
   Value encode() {
     RecordWriter writer =
-        putFormat(new RecordWriter(1024)).putLong(run).putLong(time).putInt(items.size());
-    items.forEach(item -> item.encode(writer));
+        putFormat(new RecordWriter(1024)).putLong(run).putLong(time).putInt(commands.size());
+    commands.forEach(command -> command.encode(writer));
     return writer.toValue();
   }
 
@@ -60,11 +60,11 @@ record Batch(long run, long time, List<Item> items) {
     takeFormat(reader);
     long run = reader.takeLong();
     long time = reader.takeLong();
-    List<Item> items = new ArrayList<>();
+    List<Command> commands = new ArrayList<>();
     for (int left = Records.takeCount(reader); left > 0; left--) {
-      items.add(Item.decode(reader));
+      commands.add(Command.decode(reader));
     }
     reader.end();
-    return new Batch(run, time, items);
+    return new Batch(run, time, commands);
   }
 }

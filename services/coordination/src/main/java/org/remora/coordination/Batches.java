@@ -33,16 +33,18 @@ final class Batches {
   /** While at least this many bytes wait for a batch, clients' writes wait at their connections. */
   private static final long WAITING_BYTES_MAX = 16L << 20;
 
-  /** Added to the size of each waiting item, for the memory that it occupies besides its bytes. */
-  private static final int ITEM_BYTES = 256;
+  /**
+   * Added to the size of each waiting command, for the memory that it occupies besides its bytes.
+   */
+  private static final int OVERHEAD_BYTES = 256;
 
-  private record Waiting(Item item, Consumer<Answer> receiver) {}
+  private record Waiting(Command command, Consumer<Answer> receiver) {}
 
   private final ProcessContext process;
   private final Replica replica;
   private final int commandBytes;
 
-  /** About how large a batch may be, unless a single item is larger. */
+  /** About how large a batch may be, unless a single command is larger. */
   private final int batchBytes;
 
   private final long run;
@@ -66,7 +68,7 @@ final class Batches {
     this.process = process;
     this.replica = replica;
     this.commandBytes = commandBytes;
-    batchBytes = Math.min(commandBytes, Part.TOTAL_MAX / 4);
+    batchBytes = Math.min(commandBytes, Fragment.TOTAL_MAX / 4);
     this.run = run;
   }
 
@@ -75,7 +77,7 @@ final class Batches {
     lost = listener;
   }
 
-  /** Sets the listener for the end of each batch, unless {@link #isFull}. It may add items. */
+  /** Sets the listener for the end of each batch, unless {@link #isFull}. It may add commands. */
   void onRoom(Runnable listener) {
     room = listener;
   }
@@ -88,12 +90,12 @@ final class Batches {
   /**
    * Adds to the next batch.
    *
-   * @param receiver gets the answer while the batch is applied, right after this item; never called
-   *     if the batch is lost
+   * @param receiver gets the answer while the batch is applied, right after this command; never
+   *     called if the batch is lost
    */
-  void add(Item item, Consumer<Answer> receiver) {
-    waiting.add(new Waiting(item, receiver));
-    waitingBytes += ITEM_BYTES + sizeOf(item);
+  void add(Command command, Consumer<Answer> receiver) {
+    waiting.add(new Waiting(command, receiver));
+    waitingBytes += OVERHEAD_BYTES + sizeOf(command);
   }
 
   /**
@@ -101,9 +103,9 @@ final class Batches {
    * expire because the log is busy.
    */
   void addHeard(List<Long> sessions) {
-    Item heard = new Item.Heard(sessions);
+    Command heard = new Command.Heard(sessions);
     waiting.addFirst(new Waiting(heard, answer -> {}));
-    waitingBytes += ITEM_BYTES + sizeOf(heard);
+    waitingBytes += OVERHEAD_BYTES + sizeOf(heard);
   }
 
   /** The age of the batch in flight, in nanoseconds; 0 if there is none. */
@@ -131,57 +133,57 @@ final class Batches {
     do {
       Waiting next = waiting.remove();
       sent.add(next);
-      bytes += sizeOf(next.item);
-      waitingBytes -= ITEM_BYTES + sizeOf(next.item);
-    } while (!waiting.isEmpty() && bytes + sizeOf(waiting.element().item) < batchBytes);
+      bytes += sizeOf(next.command);
+      waitingBytes -= OVERHEAD_BYTES + sizeOf(next.command);
+    } while (!waiting.isEmpty() && bytes + sizeOf(waiting.element().command) < batchBytes);
     Batch batch =
-        new Batch(run, System.currentTimeMillis(), sent.stream().map(Waiting::item).toList());
+        new Batch(run, System.currentTimeMillis(), sent.stream().map(Waiting::command).toList());
     underWay = true;
     since = process.clock().now();
     Value encoded = batch.encode();
-    append(Part.split(replica.process(), run + appended, encoded, commandBytes).iterator());
+    append(Fragment.split(replica.process(), run + appended, encoded, commandBytes).iterator());
   }
 
-  /** The approximate size of an item in a batch. A batch larger than a command is sent in parts. */
-  private static int sizeOf(Item item) {
-    if (item instanceof Item.Request request) {
+  /** The approximate size of a command in a batch. A batch larger than a log command is split. */
+  private static int sizeOf(Command command) {
+    if (command instanceof Command.Request request) {
       int identities = 0;
       for (Identity identity : request.identities()) {
         identities += 16 + identity.id().length();
       }
       return 32 + identities + request.record().length();
     }
-    if (item instanceof Item.Resume resume) {
+    if (command instanceof Command.Resume resume) {
       return 64 + resume.password().length(); // as long as the client likes
     }
-    if (item instanceof Item.Sweep sweep) {
+    if (command instanceof Command.Sweep sweep) {
       return 64 + sweep.path().length();
     }
-    if (item instanceof Item.BeginReconfig begin) {
+    if (command instanceof Command.BeginReconfig begin) {
       return 64 + begin.record().length();
     }
-    if (item instanceof Item.EndReconfig end) {
+    if (command instanceof Command.EndReconfig end) {
       return 64 + end.data().length();
     }
-    return item instanceof Item.Heard heard ? 8 + 8 * heard.sessions().size() : 64;
+    return command instanceof Command.Heard heard ? 8 + 8 * heard.sessions().size() : 64;
   }
 
-  private void append(Iterator<Value> parts) {
-    append(parts.next(), parts);
+  private void append(Iterator<Value> fragments) {
+    append(fragments.next(), fragments);
   }
 
-  private void append(Value part, Iterator<Value> rest) {
+  private void append(Value fragment, Iterator<Value> rest) {
     var unused =
         replica
-            .append(part, ROOM_NANOS)
-            .whenComplete((answer, failure) -> appended(part, rest, failure));
+            .append(fragment, ROOM_NANOS)
+            .whenComplete((answer, failure) -> appended(fragment, rest, failure));
   }
 
-  private void appended(Value part, Iterator<Value> rest, @Nullable Throwable failure) {
+  private void appended(Value fragment, Iterator<Value> rest, @Nullable Throwable failure) {
     Throwable cause = failure instanceof CompletionException wrapped ? wrapped.getCause() : failure;
     if (cause instanceof OverloadedException) {
       // The command was not submitted, so it is safe to try again.
-      process.clock().after(RETRY_NANOS, () -> append(part, rest));
+      process.clock().after(RETRY_NANOS, () -> append(fragment, rest));
       return;
     }
     if (cause instanceof ClosedReplicaException) {
@@ -208,7 +210,7 @@ final class Batches {
     }
   }
 
-  /** Passes on the answer to an applied item, if it is from a batch of this server. */
+  /** Passes on the answer to an applied command, if it is from a batch of this server. */
   void answered(long batchRun, int number, Answer answer) {
     if (batchRun == run && number < sent.size()) {
       sent.get(number).receiver.accept(answer);

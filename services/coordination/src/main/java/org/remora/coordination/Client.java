@@ -207,13 +207,13 @@ final class Client {
       server
           .batches()
           .add(
-              new Item.Request(
+              new Command.Request(
                   session.id, number, identities, op, body, server.settings().enforcesQuotas()),
               answer -> answered(request, answer));
     } else if (op == Ops.RECONFIG) {
       phase = Phase.WAITING;
-      // An empty item serves as a barrier: it is answered after all earlier requests.
-      server.batches().add(new Item.Heard(List.of()), answer -> reconfigure(xid, body));
+      // An empty command serves as a barrier: it is answered after all earlier requests.
+      server.batches().add(new Command.Heard(List.of()), answer -> reconfigure(xid, body));
     } else {
       ClientRequest request = new ClientRequest(xid, op, body, identities, System.nanoTime());
       if (line.isEmpty()) {
@@ -255,9 +255,11 @@ final class Client {
     }
     phase = Phase.OPENING;
     Value proof = id == 0 ? server.newPassword(PASSWORD_BYTES) : password;
-    Item item =
-        id == 0 ? new Item.Open(proof, timeout, zxid) : new Item.Resume(id, proof, timeout, zxid);
-    server.batches().add(item, answer -> connected(answer, proof, timeout, asksReadOnly));
+    Command command =
+        id == 0
+            ? new Command.Open(proof, timeout, zxid)
+            : new Command.Resume(id, proof, timeout, zxid);
+    server.batches().add(command, answer -> connected(answer, proof, timeout, asksReadOnly));
   }
 
   /**

@@ -18,9 +18,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A coordination server's socket to one client. The event loop queues output, and writes small
- * amounts to the socket directly. The socket thread ({@link Door}) writes the remaining output, and
- * does all reading. Both directions are bounded: reading pauses while much input waits to be
- * processed, and a client that does not read its watch events is disconnected.
+ * amounts to the socket directly. The socket thread ({@link SocketLoop}) writes the remaining
+ * output, and does all reading. Both directions are bounded: reading pauses while much input waits
+ * to be processed, and a client that does not read its watch events is disconnected.
  */
 final class Connection {
   private static final Logger LOG = LoggerFactory.getLogger(CoordinationServer.class);
@@ -54,7 +54,7 @@ final class Connection {
 
   private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-  private final Door door;
+  private final SocketLoop sockets;
 
   /** The engine of a TLS connection; null once the client's certificate has been read. */
   private @Nullable SSLEngine engine;
@@ -77,7 +77,7 @@ final class Connection {
   private boolean hasInputEnded;
 
   Connection(
-      Door door,
+      SocketLoop sockets,
       SocketChannel channel,
       SelectionKey key,
       Clients clients,
@@ -86,7 +86,7 @@ final class Connection {
       throws IOException {
     this.engine = engine;
     tls = engine == null ? null : Pipe.underTls(channel, tlsScratch, engine);
-    this.door = door;
+    this.sockets = sockets;
     this.channel = channel;
     this.key = key;
     from = (InetSocketAddress) channel.getRemoteAddress();
@@ -117,7 +117,7 @@ final class Connection {
 
   private void flush() {
     if (!flushAsked.getAndSet(true)) {
-      door.flush(this);
+      sockets.flush(this);
     }
   }
 
@@ -150,9 +150,9 @@ final class Connection {
   }
 
   /**
-   * Writes the queued output, unless it must be encrypted: the door's thread does that.
+   * Writes the queued output, unless it must be encrypted: the socket thread does that.
    *
-   * @return whether the door's thread must continue: to encrypt, to wait for room in the socket, to
+   * @return whether the socket thread must continue: to encrypt, to wait for room in the socket, to
    *     resume reading, or to close the connection
    */
   boolean writeNow() {
@@ -171,7 +171,7 @@ final class Connection {
     return more;
   }
 
-  // Called on the door's thread.
+  // Called on the socket thread.
 
   /** Reads into the buffer. Returns the number of bytes; −1 at the end of the stream. */
   int read(ByteBuffer target) throws IOException {
@@ -233,7 +233,7 @@ final class Connection {
     }
     if (wantsRoom && outBytes.get() < CONGESTED_BYTES / 2) {
       wantsRoom = false;
-      door.proceed(client);
+      sockets.proceed(client);
     }
     readsPaused = finishing || inBytes.get() > READ_BYTES_MAX;
     if (readsPaused && !finishing && inBytes.get() < READ_BYTES_MAX / 2) {

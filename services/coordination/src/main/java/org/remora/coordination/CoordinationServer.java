@@ -23,10 +23,10 @@ public final class CoordinationServer implements AutoCloseable {
   private final ProcessContext process;
   private final CoordinationState state;
   private final Clients clients;
-  private final Keeper keeper;
+  private final SessionTracker tracker;
   private final Replica replica;
-  private final Words words;
-  private final Door door;
+  private final FourLetterCommands fourLetterCommands;
+  private final SocketLoop sockets;
 
   private CoordinationServer(
       ProcessContext process,
@@ -46,14 +46,15 @@ public final class CoordinationServer implements AutoCloseable {
             state, batches, settings, new Reconfiguration(replica, settings, state, batches));
     batches.onLost(
         () -> clients.closeAll("it is unknown whether the clients' pending requests took effect"));
-    keeper = new Keeper(process, replica, clients);
+    tracker = new SessionTracker(process, replica, clients);
     batches.onRoom(
         () -> {
-          keeper.batchEnded();
+          tracker.batchEnded();
           clients.proceedWithWrites();
         });
-    words = new Words(process, clients, keeper, () -> address().getPort());
-    door = new Door(process, clients, address, batches::flush, words);
+    fourLetterCommands =
+        new FourLetterCommands(process, clients, tracker, () -> address().getPort());
+    sockets = new SocketLoop(process, clients, address, batches::flush, fourLetterCommands);
   }
 
   /**
@@ -100,27 +101,27 @@ public final class CoordinationServer implements AutoCloseable {
       try {
         migration.run(replica, log);
       } catch (IOException | RuntimeException e) {
-        server.door.close();
+        server.sockets.close();
         throw e;
       }
     }
     process.execute(
         () -> {
           state.observe(server.clients);
-          server.keeper.start();
+          server.tracker.start();
         });
-    server.door.start();
+    server.sockets.start();
     return server;
   }
 
   /** Where clients connect, with the port that the system chose. */
   public InetSocketAddress address() {
-    return door.address();
+    return sockets.address();
   }
 
   /** Where clients connect over TLS, with the port that the system chose; null if they cannot. */
   public @Nullable InetSocketAddress tlsAddress() {
-    return door.tlsAddress();
+    return sockets.tlsAddress();
   }
 
   /**
@@ -135,7 +136,7 @@ public final class CoordinationServer implements AutoCloseable {
             health ->
                 health.serves()
                     ? CompletableFuture.supplyAsync(
-                        () -> keeper.serves() ? health : Health.CUT_OFF, process::execute)
+                        () -> tracker.serves() ? health : Health.CUT_OFF, process::execute)
                     : CompletableFuture.completedFuture(health));
   }
 
@@ -144,7 +145,7 @@ public final class CoordinationServer implements AutoCloseable {
    * Number} or a text. Completes on the event loop, so wait with a time limit.
    */
   public CompletableFuture<Map<String, Object>> figures() {
-    return CompletableFuture.supplyAsync(words::figures, process::execute);
+    return CompletableFuture.supplyAsync(fourLetterCommands::figures, process::execute);
   }
 
   /** Expires a session as if its client had timed out. Completes when the session is gone. */
@@ -163,17 +164,19 @@ public final class CoordinationServer implements AutoCloseable {
     // If the client is heard from meanwhile, the session stays, so try again.
     clients
         .batches()
-        .add(new Item.Expire(id, session.heard), answer -> process.execute(() -> expire(id, gone)));
+        .add(
+            new Command.Expire(id, session.heard),
+            answer -> process.execute(() -> expire(id, gone)));
     clients.batches().flush();
   }
 
   /** Closes all connections. The sessions continue at other servers, or time out. */
   @Override
   public void close() {
-    door.close();
+    sockets.close();
     process.execute(
         () -> {
-          keeper.end();
+          tracker.end();
           state.observe(null);
         });
   }

@@ -46,10 +46,10 @@ public final class CoordinationState implements StateMachine {
   private final TreeMap<Long, Session> sessions = new TreeMap<>();
 
   /** The paths of all containers and TTL nodes. */
-  private final TreeSet<String> mortals = new TreeSet<>();
+  private final TreeSet<String> expirable = new TreeSet<>();
 
   private final PartialBatches partial = new PartialBatches();
-  private final Adoption adoption = new Adoption();
+  private final StateImport stateImport = new StateImport();
   private @Nullable Reconfig reconfig;
   private @Nullable StateObserver observer;
 
@@ -111,18 +111,18 @@ public final class CoordinationState implements StateMachine {
     return reconfig;
   }
 
-  NavigableSet<String> mortals() {
-    return mortals;
+  NavigableSet<String> expirable() {
+    return expirable;
   }
 
   /**
-   * Applies one part of a batch. The last part executes all requests of the batch.
+   * Applies one fragment of a batch. The last one executes all requests of the batch.
    *
-   * @return the answers; empty while parts are missing
+   * @return the answers; empty while fragments are missing
    */
   @Override
-  public Value apply(long index, Value command) {
-    Value whole = partial.add(Part.decode(command));
+  public Value apply(long index, Value fragment) {
+    Value whole = partial.add(Fragment.decode(fragment));
     if (whole == null) {
       return Value.EMPTY;
     }
@@ -133,9 +133,9 @@ public final class CoordinationState implements StateMachine {
     if (batch.time() > time || batch.time() < time - CORRECTION_MILLIS) {
       time = batch.time();
     }
-    RecordWriter answers = new RecordWriter(32 * batch.items().size());
-    for (int i = 0; i < batch.items().size(); i++) {
-      Answer answer = perform(batch.items().get(i));
+    RecordWriter answers = new RecordWriter(32 * batch.commands().size());
+    for (int i = 0; i < batch.commands().size(); i++) {
+      Answer answer = perform(batch.commands().get(i));
       answers.putInt(answer.error()).putLong(answer.zxid()).putValue(answer.body());
       if (observer != null) {
         observer.answered(batch.run(), i, answer);
@@ -144,34 +144,34 @@ public final class CoordinationState implements StateMachine {
     return answers.toValue();
   }
 
-  private Answer perform(Item item) {
+  private Answer perform(Command command) {
     try {
       RecordWriter reply = new RecordWriter();
-      if (item instanceof Item.Request request) {
+      if (command instanceof Command.Request request) {
         perform(request, reply);
-      } else if (item instanceof Item.Open open) {
+      } else if (command instanceof Command.Open open) {
         open(open, reply);
-      } else if (item instanceof Item.Resume resume) {
+      } else if (command instanceof Command.Resume resume) {
         resume(resume, reply);
-      } else if (item instanceof Item.Heard heard) {
+      } else if (command instanceof Command.Heard heard) {
         heard.sessions().forEach(this::touch);
-      } else if (item instanceof Item.Expire expire) {
+      } else if (command instanceof Command.Expire expire) {
         Session session = sessions.get(expire.session());
         // Expire it only if the client was not heard from since the proposer looked.
         if (session != null && session.heard == expire.heard()) {
           end(session);
         }
-      } else if (item instanceof Item.Sweep sweep) {
+      } else if (command instanceof Command.Sweep sweep) {
         Transaction transaction = begin(0, List.of(), false);
         transaction.sweep(sweep.path());
         commit(transaction);
-      } else if (item instanceof Item.Adopt adopt) {
-        adopt(adopt);
-      } else if (item instanceof Item.Members members) {
+      } else if (command instanceof Command.ImportPiece piece) {
+        importPiece(piece);
+      } else if (command instanceof Command.Members members) {
         list(members.data());
-      } else if (item instanceof Item.BeginReconfig begin) {
+      } else if (command instanceof Command.BeginReconfig begin) {
         beginReconfig(begin);
-      } else if (item instanceof Item.EndReconfig end) {
+      } else if (command instanceof Command.EndReconfig end) {
         endReconfig(end);
       }
       return new Answer(Errors.OK, zxid, reply.toValue());
@@ -182,7 +182,7 @@ public final class CoordinationState implements StateMachine {
     }
   }
 
-  private void beginReconfig(Item.BeginReconfig begin) {
+  private void beginReconfig(Command.BeginReconfig begin) {
     if (reconfig != null) {
       throw new Refusal(Errors.RECONFIG_IN_PROGRESS);
     }
@@ -192,7 +192,7 @@ public final class CoordinationState implements StateMachine {
     reconfig = new Reconfig(step, begin.server(), begin.record());
   }
 
-  private void endReconfig(Item.EndReconfig end) {
+  private void endReconfig(Command.EndReconfig end) {
     if (reconfig != null && reconfig.id == end.id()) {
       reconfig = null;
       list(end.data());
@@ -217,19 +217,19 @@ public final class CoordinationState implements StateMachine {
   }
 
   /** Collects the state of another service, and switches to it with the last piece. */
-  private void adopt(Item.Adopt next) {
+  private void importPiece(Command.ImportPiece next) {
     if (zxid != 0) {
       // A client has connected first. Its session and its changes must not be lost.
-      adoption.drop();
+      stateImport.drop();
       throw new Refusal(Errors.NODE_EXISTS);
     }
-    List<Value> pieces = adoption.add(next);
+    List<Value> pieces = stateImport.add(next);
     if (pieces.isEmpty()) {
       return;
     }
     CoordinationState other = new CoordinationState();
     other.restore(pieces.iterator());
-    adoption.end(next.origin(), other.zxid);
+    stateImport.end(next.origin(), other.zxid);
     root = other.root;
     zxid = other.zxid;
     sessions.putAll(other.sessions);
@@ -243,7 +243,7 @@ public final class CoordinationState implements StateMachine {
     }
   }
 
-  private void perform(Item.Request request, RecordWriter reply) {
+  private void perform(Command.Request request, RecordWriter reply) {
     Session session = sessions.get(request.session());
     if (session == null) {
       throw new Refusal(Errors.SESSION_EXPIRED);
@@ -306,13 +306,13 @@ public final class CoordinationState implements StateMachine {
           put(owner.ephemerals, change.path(), gone);
         }
       }
-      case CONTAINER, TTL -> put(mortals, change.path(), gone);
+      case CONTAINER, TTL -> put(expirable, change.path(), gone);
       case PERSISTENT -> {}
     }
   }
 
   private void reindex() {
-    mortals.clear();
+    expirable.clear();
     Tree.walk(
         "", root, (path, node) -> index(new Change(Change.Type.CREATED, path, 0, node, List.of())));
   }
@@ -325,7 +325,7 @@ public final class CoordinationState implements StateMachine {
     }
   }
 
-  private void open(Item.Open open, RecordWriter reply) {
+  private void open(Command.Open open, RecordWriter reply) {
     requireSeen(open.zxid());
     zxid++;
     do {
@@ -336,7 +336,7 @@ public final class CoordinationState implements StateMachine {
     reply.putLong(session.id).putLong(session.connection);
   }
 
-  private void resume(Item.Resume resume, RecordWriter reply) {
+  private void resume(Command.Resume resume, RecordWriter reply) {
     requireSeen(resume.zxid());
     Session session = sessions.get(resume.session());
     if (session == null || !session.password.equals(resume.password())) {
@@ -376,14 +376,14 @@ public final class CoordinationState implements StateMachine {
 
   /**
    * Ignores the question. Returns the last transaction and the source of imported state: {@link
-   * Adoption#origin} and {@link Adoption#zxid}.
+   * StateImport#origin} and {@link StateImport#zxid}.
    */
   @Override
   public Value query(Value question) {
     return new RecordWriter()
         .putLong(zxid)
-        .putText(adoption.origin())
-        .putLong(adoption.zxid())
+        .putText(stateImport.origin())
+        .putLong(stateImport.zxid())
         .toValue();
   }
 
@@ -452,13 +452,13 @@ public final class CoordinationState implements StateMachine {
           .putLong(session.heard);
     }
     partial.encode(head);
-    adoption.encode(head, reconfig != null);
+    stateImport.encode(head, reconfig != null);
     if (reconfig != null) {
       head.putLong(reconfig.id).putInt(reconfig.server).putValue(reconfig.record);
     }
     List<Value> first = new ArrayList<>();
     first.add(head.toValue());
-    first.addAll(adoption.pieces());
+    first.addAll(stateImport.pieces());
     return new TreeParts(first, root);
   }
 
@@ -482,7 +482,7 @@ public final class CoordinationState implements StateMachine {
       sessions.put(session.id, session);
     }
     partial.restore(head);
-    adoption.restore(head, parts);
+    stateImport.restore(head, parts);
     reconfig =
         head.isAtEnd()
             ? null

@@ -54,7 +54,7 @@ final class FrameReader {
           throw new BadLengthException(claimed);
         }
         word = letters;
-        claimed = Words.argumentBytes(letters);
+        claimed = FourLetterCommands.argumentBytes(letters);
       }
       isFirst = false;
       head.clear();

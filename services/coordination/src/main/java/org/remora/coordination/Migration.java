@@ -162,14 +162,14 @@ public final class Migration {
    * Checks that ZooKeeper has written nothing since the import: this service would lack those
    * changes.
    */
-  private void requireSame(long adopted) throws IOException {
+  private void requireSame(long imported) throws IOException {
     DataDirectory directory;
     try {
       directory = new DataDirectory(data, log);
     } catch (IOException gone) {
       return; // the files are needed for the import only
     }
-    if (directory.goesBeyond(adopted)) {
+    if (directory.goesBeyond(imported)) {
       throw new RefusedException(
           "ZooKeeper has written to "
               + data
@@ -195,12 +195,13 @@ public final class Migration {
     int number = 0;
     for (Iterator<Value> pieces = state.capture(); pieces.hasNext(); number++) {
       Value piece = pieces.next();
-      Item item = new Item.Adopt(series, number, !pieces.hasNext(), origin, piece);
-      Value batch = new Batch(series, System.currentTimeMillis(), List.of(item)).encode();
+      Command command = new Command.ImportPiece(series, number, !pieces.hasNext(), origin, piece);
+      Value batch = new Batch(series, System.currentTimeMillis(), List.of(command)).encode();
       Value answer = Value.EMPTY;
-      for (Value part : Part.split(replica.process(), number, batch, settings.commandBytes())) {
+      for (Value fragment :
+          Fragment.split(replica.process(), number, batch, settings.commandBytes())) {
         try {
-          answer = append(replica, part);
+          answer = append(replica, fragment);
         } catch (SessionEndedException unknown) {
           return isDone(replica, origin);
         }
@@ -225,11 +226,11 @@ public final class Migration {
     return found.takeLong() != 0 && Records.takePath(found).equals(origin);
   }
 
-  private static Value append(Replica replica, Value part)
+  private static Value append(Replica replica, Value fragment)
       throws SessionEndedException, ExecutionException, InterruptedException {
     while (true) {
       try {
-        return replica.append(part, WAIT_NANOS).get();
+        return replica.append(fragment, WAIT_NANOS).get();
       } catch (ExecutionException e) {
         if (e.getCause() instanceof SessionEndedException ended) {
           throw ended;

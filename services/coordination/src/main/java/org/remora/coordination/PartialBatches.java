@@ -7,11 +7,11 @@ import org.remora.memory.ValueReader;
 
 /**
  * Reassembles batches of client requests from the replicated log. A large batch is split over
- * several log commands ({@link Part}). This class holds the parts of a batch until the last part is
- * applied. It holds at most one incomplete batch for each replica that submits batches.
+ * several log commands ({@link Fragment}). This class holds the fragments of a batch until the last
+ * fragment is applied. It holds at most one incomplete batch for each replica that submits batches.
  */
 final class PartialBatches {
-  /** A batch of which the first parts have arrived. */
+  /** A batch of which the first fragments have arrived. */
   private static final class Begun {
     final long batch;
     final byte[] bytes;
@@ -28,28 +28,28 @@ final class PartialBatches {
 
   private final TreeMap<Integer, Begun> begun = new TreeMap<>();
 
-  /** Adds a part. Returns the whole batch if this was its last part, else null. */
-  @Nullable Value add(Part part) {
-    if (part.offset() == 0 && part.bytes().length() == part.total()) {
-      begun.remove(part.member());
-      return part.bytes();
+  /** Adds a fragment. Returns the whole batch if this was its last fragment, else null. */
+  @Nullable Value add(Fragment fragment) {
+    if (fragment.offset() == 0 && fragment.bytes().length() == fragment.total()) {
+      begun.remove(fragment.member());
+      return fragment.bytes();
     }
-    Begun before = begun.remove(part.member());
-    if (part.offset() == 0) {
-      before = new Begun(part.batch(), new byte[part.total()], 0);
+    Begun before = begun.remove(fragment.member());
+    if (fragment.offset() == 0) {
+      before = new Begun(fragment.batch(), new byte[fragment.total()], 0);
     } else if (before == null
-        || before.batch != part.batch()
-        || before.bytes.length != part.total()
-        || before.length != part.offset()) {
+        || before.batch != fragment.batch()
+        || before.bytes.length != fragment.total()
+        || before.length != fragment.offset()) {
       // The replica has abandoned this batch and started another, or was restarted.
       return null;
     }
-    part.bytes().copyTo(before.bytes, part.offset());
-    before.length += part.bytes().length();
-    if (before.length == part.total()) {
+    fragment.bytes().copyTo(before.bytes, fragment.offset());
+    before.length += fragment.bytes().length();
+    if (before.length == fragment.total()) {
       return Value.of(before.bytes);
     }
-    begun.put(part.member(), before);
+    begun.put(fragment.member(), before);
     return null;
   }
 

@@ -34,13 +34,13 @@ import org.slf4j.LoggerFactory;
  * a ZooKeeper observer that has not been started yet. Used on the event loop.
  *
  * <p>A request takes several log entries, because the log changes one member at a time. {@link
- * Item.BeginReconfig} stores the request in the replicated state, which admits one request at a
+ * Command.BeginReconfig} stores the request in the replicated state, which admits one request at a
  * time. The server to which the client is connected then makes the changes, and {@link
- * Item.EndReconfig} writes the resulting members to the {@code ConfigNode}. If that server fails,
- * the leader continues from the stored request. If the server was only suspected of having failed,
- * it and the leader may work on the request concurrently. Each change carries the membership that
- * its proposer last saw. If the membership has changed since then, the log ignores the change. So a
- * late change cannot undo a later request.
+ * Command.EndReconfig} writes the resulting members to the {@code ConfigNode}. If that server
+ * fails, the leader continues from the stored request. If the server was only suspected of having
+ * failed, it and the leader may work on the request concurrently. Each change carries the
+ * membership that its proposer last saw. If the membership has changed since then, the log ignores
+ * the change. So a late change cannot undo a later request.
  */
 final class Reconfiguration {
   /** {@code server.5=HOST:PORT:PORT[:ROLE][;[HOST:]PORT]}. */
@@ -82,7 +82,7 @@ final class Reconfiguration {
     return Tree.get(state.root(), Paths.CONFIG);
   }
 
-  /** Called in each round of the {@link Keeper} in which the log answers. */
+  /** Called in each round of the {@link SessionTracker} in which the log answers. */
   void round(Configuration members, boolean leads) {
     if (servers.isEmpty()) {
       return;
@@ -94,7 +94,7 @@ final class Reconfiguration {
       publish(members, leads);
     } else if (isLeftOver(pending, members)) {
       var unused = end(pending, members);
-    } else if (leads && changing == 0 && rounds >= Keeper.ROUNDS_PER_TICK) {
+    } else if (leads && changing == 0 && rounds >= SessionTracker.ROUNDS_PER_TICK) {
       rounds = 0;
       LOG.warn(
           "another server began a reconfig request but did not complete it within one tick"
@@ -124,7 +124,7 @@ final class Reconfiguration {
     Value listed = node().data();
     Value data = ConfigNode.of(members, settings, unknownObservers(), version(members));
     if (members.index() > ConfigNode.version(listed) || (leads && !data.equals(listed))) {
-      batches.add(new Item.Members(data), answer -> {});
+      batches.add(new Command.Members(data), answer -> {});
       batches.flush();
     }
   }
@@ -144,17 +144,17 @@ final class Reconfiguration {
    * @param leaving numbers of the servers to remove
    * @param members whether {@code joining} names all future members
    */
-  private record Wish(
+  private record Target(
       SortedMap<Integer, String> joining, NavigableSet<Integer> leaving, boolean members) {
     /** Parses a request, without the version at its end. */
-    static Wish of(Value record) {
+    static Target of(Value record) {
       ValueReader reader = new ValueReader(record);
       String joining = Records.takeText(reader);
       String leaving = Records.takeText(reader);
       String members = Records.takeText(reader);
       return members == null
-          ? new Wish(lines(joining), numbers(leaving), false)
-          : new Wish(lines(VERSION.matcher(members).replaceFirst("")), new TreeSet<>(), true);
+          ? new Target(lines(joining), numbers(leaving), false)
+          : new Target(lines(VERSION.matcher(members).replaceFirst("")), new TreeSet<>(), true);
     }
 
     /** Whether a server stays as it is. */
@@ -205,14 +205,14 @@ final class Reconfiguration {
     if (expected != -1 && expected != version(now)) {
       throw new Refusal(Errors.BAD_VERSION);
     }
-    Wish wish = Wish.of(record);
+    Target target = Target.of(record);
     AccessRules.require(node().access(), Access.WRITE, identities);
-    check(now, wish);
-    return append(new Item.BeginReconfig(replica.process(), version(now), record))
+    check(now, target);
+    return append(new Command.BeginReconfig(replica.process(), version(now), record))
         .thenCompose(
             answer ->
                 switch (answer.error()) {
-                  case Errors.OK -> begun(wish);
+                  case Errors.OK -> begun(target);
                   // The members have changed since the checks above, so repeat those.
                   case Errors.BAD_VERSION -> perform(record, identities);
                   default -> throw new Refusal(answer.error());
@@ -227,18 +227,19 @@ final class Reconfiguration {
     return reader.takeLong();
   }
 
-  /** Completes right after the item is applied; never if its batch is lost. */
-  private CompletableFuture<Answer> append(Item item) {
+  /** Completes right after the command is applied; never if its batch is lost. */
+  private CompletableFuture<Answer> append(Command command) {
     CompletableFuture<Answer> answer = new CompletableFuture<>();
-    batches.add(item, answer::complete);
+    batches.add(command, answer::complete);
     batches.flush();
     return answer;
   }
 
   /** Continues with the request that the state has just accepted. */
-  private CompletableFuture<Value> begun(Wish wish) {
+  private CompletableFuture<Value> begun(Target target) {
     Reconfig request = Objects.requireNonNull(state.reconfig());
-    wish.joining
+    target
+        .joining
         .tailMap(servers.size() + 1)
         .keySet()
         .forEach(
@@ -290,15 +291,15 @@ final class Reconfiguration {
   }
 
   /** Refuses a request that cannot be fulfilled. */
-  private void check(Configuration now, Wish wish) {
-    for (int server : wish.joining.keySet()) {
-      if (server < 1 || (server > servers.size() && wish.addsParticipant(server))) {
+  private void check(Configuration now, Target target) {
+    for (int server : target.joining.keySet()) {
+      if (server < 1 || (server > servers.size() && target.addsParticipant(server))) {
         throw new Refusal(Errors.BAD_ARGUMENTS);
       }
     }
     // A request whose result does not fit into a batch could never end.
-    if (IntStream.rangeClosed(1, servers.size()).noneMatch(server -> wish.hasMemory(server, now))
-        || listing(now, wish).length() > FrameReader.BYTES_MAX) {
+    if (IntStream.rangeClosed(1, servers.size()).noneMatch(server -> target.hasMemory(server, now))
+        || listing(now, target).length() > FrameReader.BYTES_MAX) {
       throw new Refusal(Errors.BAD_ARGUMENTS);
     }
   }
@@ -307,28 +308,28 @@ final class Reconfiguration {
    * Plans the remaining changes, additions first: so no intermediate group is smaller than both the
    * old and the new one.
    */
-  private Queue<Change> steps(Configuration now, Wish wish) {
+  private Queue<Change> steps(Configuration now, Target target) {
     Queue<Change> steps = new ArrayDeque<>();
     for (int server = 1; server <= servers.size(); server++) {
-      if (wish.hasMemory(server, now) && !now.memories().contains(server)) {
+      if (target.hasMemory(server, now) && !now.memories().contains(server)) {
         steps.add(new Change(Change.Kind.ADD_MEMORY, server));
       }
-      if (wish.hasReplica(server, now) && !now.replicas().contains(server)) {
+      if (target.hasReplica(server, now) && !now.replicas().contains(server)) {
         steps.add(new Change(Change.Kind.ADD_REPLICA, server));
       }
     }
     for (int server = 1; server <= servers.size(); server++) {
-      if (!wish.hasMemory(server, now) && now.memories().contains(server)) {
+      if (!target.hasMemory(server, now) && now.memories().contains(server)) {
         steps.add(new Change(Change.Kind.REMOVE_MEMORY, server));
       }
     }
     int self = replica.process();
     for (int server = 1; server <= servers.size(); server++) {
-      if (!wish.hasReplica(server, now) && now.replicas().contains(server) && server != self) {
+      if (!target.hasReplica(server, now) && now.replicas().contains(server) && server != self) {
         steps.add(new Change(Change.Kind.REMOVE_REPLICA, server));
       }
     }
-    if (!wish.hasReplica(self, now) && now.replicas().contains(self)) {
+    if (!target.hasReplica(self, now) && now.replicas().contains(self)) {
       // Last, because this server cannot continue after that.
       steps.add(new Change(Change.Kind.REMOVE_REPLICA, self));
     }
@@ -336,7 +337,7 @@ final class Reconfiguration {
   }
 
   private boolean isComplete(Reconfig request, Configuration now) {
-    return steps(now, Wish.of(request.record())).isEmpty();
+    return steps(now, Target.of(request.record())).isEmpty();
   }
 
   /** Whether this server should end a request because the client's server has removed itself. */
@@ -349,7 +350,7 @@ final class Reconfiguration {
   /** Makes the remaining changes of a request, ends it, and returns the reply. */
   private CompletableFuture<Value> complete(Reconfig request, Configuration now) {
     changing++;
-    return change(request, steps(now, Wish.of(request.record())))
+    return change(request, steps(now, Target.of(request.record())))
         .whenComplete(
             (done, failure) -> {
               changing--;
@@ -398,20 +399,20 @@ final class Reconfiguration {
     if (!request.equals(state.reconfig())) {
       return CompletableFuture.completedFuture(reply(node().data()));
     }
-    Value data = listing(now, Wish.of(request.record()));
+    Value data = listing(now, Target.of(request.record()));
     if (!now.replicas().contains(replica.process())) {
       // This server has left. The remaining ones compute the same data from the stored request.
       return CompletableFuture.completedFuture(reply(data));
     }
-    return append(new Item.EndReconfig(request.id(), data))
+    return append(new Command.EndReconfig(request.id(), data))
         .thenApply(answer -> reply(node().data()));
   }
 
   /** Lists these members, and the observers outside the group file as the client wishes them. */
-  private Value listing(Configuration now, Wish wish) {
+  private Value listing(Configuration now, Target target) {
     SortedMap<Integer, String> unknown = unknownObservers();
-    unknown.keySet().removeIf(server -> !wish.keeps(server));
-    unknown.putAll(wish.joining.tailMap(servers.size() + 1));
+    unknown.keySet().removeIf(server -> !target.keeps(server));
+    unknown.putAll(target.joining.tailMap(servers.size() + 1));
     unknown.values().removeIf(line -> !ConfigNode.isObserver(line)); // group files may differ
     long version = version(now) + (unknown.equals(unknownObservers()) ? 0 : 1);
     return ConfigNode.of(now, settings, unknown, version);

@@ -11,10 +11,10 @@ interface StateObserver {
   void changed(Change change);
 
   /**
-   * An item took effect, or was refused.
+   * A command took effect, or was refused.
    *
-   * @param run {@link Batch#run} of the item's batch
-   * @param number the index of the item in the batch, from 0
+   * @param run {@link Batch#run} of the command's batch
+   * @param number the index of the command in the batch, from 0
    */
   void answered(long run, int number, Answer answer);
 

@@ -24,9 +24,10 @@ class ConfigNodeTest {
         index);
   }
 
-  private Node apply(Item item) {
+  private Node apply(Command command) {
     state.apply(
-        0, Part.split(1, state.step(), new Batch(7, 0, List.of(item)).encode(), 1_000).get(0));
+        0,
+        Fragment.split(1, state.step(), new Batch(7, 0, List.of(command)).encode(), 1_000).get(0));
     return Tree.get(state.root(), Paths.CONFIG);
   }
 
@@ -44,7 +45,7 @@ class ConfigNodeTest {
   @Test
   void aSnapshotHasTheRequestInProgress() {
     Value idle = state.snapshot();
-    apply(new Item.BeginReconfig(3, 1, Value.of("request")));
+    apply(new Command.BeginReconfig(3, 1, Value.of("request")));
     CoordinationState other = new CoordinationState();
     other.restore(state.snapshot());
     assertThat(other.reconfig()).isNotNull().isEqualTo(state.reconfig());
@@ -54,23 +55,23 @@ class ConfigNodeTest {
 
   @Test
   void aRequestEndsOnlyOnce() {
-    apply(new Item.BeginReconfig(3, 1, Value.of("first")));
+    apply(new Command.BeginReconfig(3, 1, Value.of("first")));
     long first = state.reconfig().id();
-    Node node = apply(new Item.EndReconfig(first, members(2, "192.0.2.1")));
-    apply(new Item.BeginReconfig(3, 2, Value.of("second")));
-    assertThat(apply(new Item.EndReconfig(first, members(3, "192.0.2.2")))).isSameAs(node);
+    Node node = apply(new Command.EndReconfig(first, members(2, "192.0.2.1")));
+    apply(new Command.BeginReconfig(3, 2, Value.of("second")));
+    assertThat(apply(new Command.EndReconfig(first, members(3, "192.0.2.2")))).isSameAs(node);
     assertThat(state.reconfig().record()).isEqualTo(Value.of("second"));
   }
 
   @Test
   void onlyANewListIsATransaction() {
-    apply(new Item.Members(members(1, "192.0.2.1")));
+    apply(new Command.Members(members(1, "192.0.2.1")));
     assertThat(state.zxid()).as("an import is still possible").isZero();
-    apply(new Item.Open(Value.of("password"), 1_000, 0));
-    Node node = apply(new Item.Members(members(16, "192.0.2.2")));
+    apply(new Command.Open(Value.of("password"), 1_000, 0));
+    Node node = apply(new Command.Members(members(16, "192.0.2.2")));
     assertThat(node.mzxid()).isEqualTo(2);
     assertThat(node.version()).isEqualTo(-1);
-    assertThat(apply(new Item.Members(members(16, "192.0.2.2")))).isSameAs(node);
-    assertThat(apply(new Item.Members(members(15, "192.0.2.3")))).isSameAs(node);
+    assertThat(apply(new Command.Members(members(16, "192.0.2.2")))).isSameAs(node);
+    assertThat(apply(new Command.Members(members(15, "192.0.2.3")))).isSameAs(node);
   }
 }

@@ -27,18 +27,18 @@ class CoordinationStateTest {
       return random.nextBoolean() ? path : path + "/" + (char) ('a' + random.nextInt(4));
     }
 
-    private Item item() {
+    private Command command() {
       long session = Math.max(1, opened - random.nextInt(5)); // one of the last
       int kind = random.nextInt(20);
       if (kind == 0 || opened == 0) {
         opened++;
-        return new Item.Open(Value.of("secret"), 1_000, 0);
+        return new Command.Open(Value.of("secret"), 1_000, 0);
       }
       if (kind == 1) {
-        return new Item.Request(session, 1, List.of(), Ops.CLOSE_SESSION, Value.EMPTY, false);
+        return new Command.Request(session, 1, List.of(), Ops.CLOSE_SESSION, Value.EMPTY, false);
       }
       if (kind == 2) {
-        return new Item.Sweep(path());
+        return new Command.Sweep(path());
       }
       if (kind < 12) {
         int flags = random.nextInt(5);
@@ -46,26 +46,26 @@ class CoordinationStateTest {
         String data = "x".repeat(random.nextInt(3_000));
         RecordWriter record = WireClient.creation(path(), data, flags, Access.OPEN);
         int op = container ? Ops.CREATE_CONTAINER : Ops.CREATE_2;
-        return new Item.Request(session, 1, List.of(), op, record.toValue(), false);
+        return new Command.Request(session, 1, List.of(), op, record.toValue(), false);
       }
       RecordWriter record = new RecordWriter().putText(path());
       if (kind < 16) {
         record.putInt(-1);
-        return new Item.Request(session, 1, List.of(), Ops.DELETE, record.toValue(), false);
+        return new Command.Request(session, 1, List.of(), Ops.DELETE, record.toValue(), false);
       }
       record.putValue(Value.of("new")).putInt(-1);
-      return new Item.Request(session, 1, List.of(), Ops.SET_DATA, record.toValue(), false);
+      return new Command.Request(session, 1, List.of(), Ops.SET_DATA, record.toValue(), false);
     }
 
     /** The commands of one batch, of which the last makes it take effect. */
     List<Value> next() {
-      List<Item> items = new ArrayList<>();
+      List<Command> commands = new ArrayList<>();
       for (int i = 0; i <= random.nextInt(4); i++) {
-        items.add(item());
+        commands.add(command());
       }
       time += random.nextInt(1_000);
-      return Part.split(
-          1 + random.nextInt(3), batch++, new Batch(7, time, items).encode(), COMMAND_BYTES);
+      return Fragment.split(
+          1 + random.nextInt(3), batch++, new Batch(7, time, commands).encode(), COMMAND_BYTES);
     }
   }
 

@@ -216,9 +216,9 @@ class MigrationTest {
     List<Value> pieces = new ArrayList<>();
     imported.capture().forEachRemaining(pieces::add);
     for (int i = 0; i < pieces.size(); i++) {
-      Item piece = new Item.Adopt(7, i, i == pieces.size() - 1, "there", pieces.get(i));
+      Command piece = new Command.ImportPiece(7, i, i == pieces.size() - 1, "there", pieces.get(i));
       Value batch = new Batch(7, 1_000, List.of(piece)).encode();
-      for (Value part : Part.split(1, i, batch, 1_000)) {
+      for (Value part : Fragment.split(1, i, batch, 1_000)) {
         one.apply(i, part);
         other.apply(i, part);
         Value snapshot = one.snapshot();

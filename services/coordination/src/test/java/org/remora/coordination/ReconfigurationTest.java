@@ -62,7 +62,7 @@ class ReconfigurationTest {
       process.execute(
           () -> {
             state.observe(clients);
-            new Keeper(process, replica, clients).start();
+            new SessionTracker(process, replica, clients).start();
           });
     }
     settle();

@@ -6,9 +6,28 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 
-/** One entry of a {@link Batch}: a client's request, or a command of the server itself. */
-sealed interface Item {
-  /** Encodes the item for {@link #decode}. */
+/** One entry of a {@link Batch}: a client's request, or one that the server makes itself. */
+sealed interface Command {
+  /**
+   * The first byte of each encoded command. Logs on disk hold these numbers, so none may change.
+   */
+  final class Kind {
+    private static final int REQUEST = 0;
+    private static final int OPEN = 1;
+    private static final int RESUME = 2;
+    private static final int HEARD = 3;
+    private static final int EXPIRE = 4;
+    private static final int SWEEP = 5;
+    private static final int IMPORT_PIECE = 6;
+    private static final int REQUEST_WITH_QUOTAS = 7;
+    private static final int MEMBERS = 8;
+    private static final int BEGIN_RECONFIG = 9;
+    private static final int END_RECONFIG = 10;
+
+    private Kind() {}
+  }
+
+  /** Encodes the command for {@link #decode}. */
   void encode(RecordWriter writer);
 
   /**
@@ -28,10 +47,13 @@ sealed interface Item {
       int op,
       Value record,
       boolean enforcesQuotas)
-      implements Item {
+      implements Command {
     @Override
     public void encode(RecordWriter writer) {
-      writer.putByte(enforcesQuotas ? 7 : 0).putLong(session).putLong(connection);
+      writer
+          .putByte(enforcesQuotas ? Kind.REQUEST_WITH_QUOTAS : Kind.REQUEST)
+          .putLong(session)
+          .putLong(connection);
       Records.putIdentities(writer, identities);
       writer.putInt(op).putValue(record);
     }
@@ -42,26 +64,31 @@ sealed interface Item {
    *
    * @param zxid the last transaction that the client has seen
    */
-  record Open(Value password, int timeoutMillis, long zxid) implements Item {
+  record Open(Value password, int timeoutMillis, long zxid) implements Command {
     @Override
     public void encode(RecordWriter writer) {
-      writer.putByte(1).putValue(password).putInt(timeoutMillis).putLong(zxid);
+      writer.putByte(Kind.OPEN).putValue(password).putInt(timeoutMillis).putLong(zxid);
     }
   }
 
   /** Moves a session to a new connection. */
-  record Resume(long session, Value password, int timeoutMillis, long zxid) implements Item {
+  record Resume(long session, Value password, int timeoutMillis, long zxid) implements Command {
     @Override
     public void encode(RecordWriter writer) {
-      writer.putByte(2).putLong(session).putValue(password).putInt(timeoutMillis).putLong(zxid);
+      writer
+          .putByte(Kind.RESUME)
+          .putLong(session)
+          .putValue(password)
+          .putInt(timeoutMillis)
+          .putLong(zxid);
     }
   }
 
   /** The clients of these sessions are alive. */
-  record Heard(List<Long> sessions) implements Item {
+  record Heard(List<Long> sessions) implements Command {
     @Override
     public void encode(RecordWriter writer) {
-      writer.putByte(3).putInt(sessions.size());
+      writer.putByte(Kind.HEARD).putInt(sessions.size());
       sessions.forEach(writer::putLong);
     }
   }
@@ -72,26 +99,26 @@ sealed interface Item {
    * @param heard the value of {@link Session#heard} that the proposer has seen for the whole
    *     time-out
    */
-  record Expire(long session, long heard) implements Item {
+  record Expire(long session, long heard) implements Command {
     @Override
     public void encode(RecordWriter writer) {
-      writer.putByte(4).putLong(session).putLong(heard);
+      writer.putByte(Kind.EXPIRE).putLong(session).putLong(heard);
     }
   }
 
   /** Deletes a container or TTL node if it has expired. */
-  record Sweep(String path) implements Item {
+  record Sweep(String path) implements Command {
     @Override
     public void encode(RecordWriter writer) {
-      writer.putByte(5).putText(path);
+      writer.putByte(Kind.SWEEP).putText(path);
     }
   }
 
   /** Sets the data of the {@link ConfigNode}, unless that has a later version. */
-  record Members(Value data) implements Item {
+  record Members(Value data) implements Command {
     @Override
     public void encode(RecordWriter writer) {
-      writer.putByte(8).putValue(data);
+      writer.putByte(Kind.MEMBERS).putValue(data);
     }
   }
 
@@ -99,14 +126,14 @@ sealed interface Item {
    * Accepts a {@code reconfig} request, unless another one is in progress.
    *
    * @param server the number of the client's server
-   * @param version the version of the members that the request was checked against. The item is
+   * @param version the version of the members that the request was checked against. The command is
    *     refused if the {@link ConfigNode} has a later one
    * @param record as the client sent it
    */
-  record BeginReconfig(int server, long version, Value record) implements Item {
+  record BeginReconfig(int server, long version, Value record) implements Command {
     @Override
     public void encode(RecordWriter writer) {
-      writer.putByte(9).putInt(server).putLong(version).putValue(record);
+      writer.putByte(Kind.BEGIN_RECONFIG).putInt(server).putLong(version).putValue(record);
     }
   }
 
@@ -116,10 +143,10 @@ sealed interface Item {
    *
    * @param id {@link CoordinationState.Reconfig#id} of the request
    */
-  record EndReconfig(long id, Value data) implements Item {
+  record EndReconfig(long id, Value data) implements Command {
     @Override
     public void encode(RecordWriter writer) {
-      writer.putByte(10).putLong(id).putValue(data);
+      writer.putByte(Kind.END_RECONFIG).putLong(id).putValue(data);
     }
   }
 
@@ -131,52 +158,54 @@ sealed interface Item {
    * @param last whether this is the last piece, which completes the import
    * @param origin where the state comes from, human-readable
    */
-  record Adopt(long series, int number, boolean last, String origin, Value piece) implements Item {
+  record ImportPiece(long series, int number, boolean last, String origin, Value piece)
+      implements Command {
     @Override
     public void encode(RecordWriter writer) {
-      writer.putByte(6).putLong(series).putInt(number).putBoolean(last);
+      writer.putByte(Kind.IMPORT_PIECE).putLong(series).putInt(number).putBoolean(last);
       writer.putText(origin).putValue(piece);
     }
   }
 
   /**
-   * Decodes an item.
+   * Decodes a command.
    *
-   * @throws MalformedValueException if the bytes are not a valid item
+   * @throws MalformedValueException if the bytes are not a valid command
    */
-  static Item decode(ValueReader reader) {
+  static Command decode(ValueReader reader) {
     int kind = reader.takeByte();
     return switch (kind) {
-      case 0, 7 ->
+      case Kind.REQUEST, Kind.REQUEST_WITH_QUOTAS ->
           new Request(
               reader.takeLong(),
               reader.takeLong(),
               Records.takeIdentities(reader),
               reader.takeInt(),
               reader.takeValue(),
-              kind == 7);
-      case 1 -> new Open(Records.takeCopy(reader), reader.takeInt(), reader.takeLong());
-      case 2 ->
+              kind == Kind.REQUEST_WITH_QUOTAS);
+      case Kind.OPEN -> new Open(Records.takeCopy(reader), reader.takeInt(), reader.takeLong());
+      case Kind.RESUME ->
           new Resume(reader.takeLong(), reader.takeValue(), reader.takeInt(), reader.takeLong());
-      case 3 -> {
+      case Kind.HEARD -> {
         List<Long> sessions = new ArrayList<>();
         for (int left = Records.takeCount(reader); left > 0; left--) {
           sessions.add(reader.takeLong());
         }
         yield new Heard(sessions);
       }
-      case 4 -> new Expire(reader.takeLong(), reader.takeLong());
-      case 5 -> new Sweep(Records.takePath(reader));
-      case 6 ->
-          new Adopt(
+      case Kind.EXPIRE -> new Expire(reader.takeLong(), reader.takeLong());
+      case Kind.SWEEP -> new Sweep(Records.takePath(reader));
+      case Kind.IMPORT_PIECE ->
+          new ImportPiece(
               reader.takeLong(),
               reader.takeInt(),
               Records.takeBoolean(reader),
               Records.takePath(reader),
               reader.takeValue());
-      case 8 -> new Members(Records.takeCopy(reader));
-      case 9 -> new BeginReconfig(reader.takeInt(), reader.takeLong(), Records.takeCopy(reader));
-      case 10 -> new EndReconfig(reader.takeLong(), Records.takeCopy(reader));
+      case Kind.MEMBERS -> new Members(Records.takeCopy(reader));
+      case Kind.BEGIN_RECONFIG ->
+          new BeginReconfig(reader.takeInt(), reader.takeLong(), Records.takeCopy(reader));
+      case Kind.END_RECONFIG -> new EndReconfig(reader.takeLong(), Records.takeCopy(reader));
       default -> throw new MalformedValueException("unknown kind of item: " + kind);
     };
   }

@@ -18,14 +18,14 @@ import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
 
 /** When the sessions of silent clients end, in virtual time. Times are in milliseconds. */
-class KeeperTest {
+class SessionTrackerTest {
   private static final long NANOS = 1_000_000;
   private static final long EVENTS_MAX = 10_000_000;
   private static final int TIMEOUT = 1_000;
   private static final CoordinationSettings SETTINGS =
       CoordinationSettings.DEFAULT.withTickMillis(100).withSweepMillis(5);
 
-  /** Two rounds of the keeper, and the time that an append takes. */
+  /** Two rounds of the tracker, and the time that an append takes. */
   private static final long SLACK = 60;
 
   private final List<CoordinationState> states = new ArrayList<>();
@@ -51,7 +51,7 @@ class KeeperTest {
       process.execute(
           () -> {
             state.observe(clients);
-            new Keeper(process, replica, clients).start();
+            new SessionTracker(process, replica, clients).start();
           });
     }
   }
@@ -73,7 +73,7 @@ class KeeperTest {
   /** Opens a session and returns its id. */
   private long open(long time, int server) {
     List<Long> opened = new ArrayList<>();
-    Item open = new Item.Open(Value.of("password"), TIMEOUT, 0);
+    Command open = new Command.Open(Value.of("password"), TIMEOUT, 0);
     at(
         time,
         server,
@@ -125,14 +125,14 @@ class KeeperTest {
     request(2_102, session, Ops.CREATE_CONTAINER, WireClient.creation("/a", "", 4, Access.OPEN));
     request(2_103, session, Ops.CREATE, WireClient.creation("/a/b", "", 0, Access.OPEN));
     request(2_104, session, Ops.DELETE, new RecordWriter().putText("/a/b").putInt(-1));
-    world.run(() -> !states.get(0).mortals().isEmpty(), EVENTS_MAX);
-    world.run(() -> states.get(0).mortals().isEmpty(), EVENTS_MAX);
+    world.run(() -> !states.get(0).expirable().isEmpty(), EVENTS_MAX);
+    world.run(() -> states.get(0).expirable().isEmpty(), EVENTS_MAX);
     assertThat(world.now() / NANOS).isBetween(2_104L, 2_110L);
   }
 
   private void request(long time, long session, int op, RecordWriter record) {
-    Item item = new Item.Request(session, 1, List.of(), op, record.toValue(), false);
-    at(time, 1, clients -> clients.batches().add(item, answer -> {}));
+    Command command = new Command.Request(session, 1, List.of(), op, record.toValue(), false);
+    at(time, 1, clients -> clients.batches().add(command, answer -> {}));
   }
 
   /** The connection closes before the server has reported the client's last request. */

@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * itself, because waking the socket thread would take longer. Otherwise the socket thread writes
  * them, so that the writing does not delay the replicated log.
  */
-final class Door {
+final class SocketLoop {
   private static final Logger LOG = LoggerFactory.getLogger(CoordinationServer.class);
 
   private static final int SCRATCH_BYTES = 64 * 1024;
@@ -67,7 +67,7 @@ final class Door {
   private final ProcessContext process;
   private final Clients clients;
   private final Runnable afterRound;
-  private final Words words;
+  private final FourLetterCommands fourLetterCommands;
   private final int perAddress;
   private final Selector selector;
   private final Listener first;
@@ -133,19 +133,19 @@ final class Door {
    * Starts to listen. Clients are served only after {@link #start}.
    *
    * @param afterRound runs on the event loop after the frames of each round
-   * @param words answers four-letter words, on the event loop
+   * @param fourLetterCommands answers commands such as {@code stat}, on the event loop
    */
-  Door(
+  SocketLoop(
       ProcessContext process,
       Clients clients,
       InetSocketAddress at,
       Runnable afterRound,
-      Words words)
+      FourLetterCommands fourLetterCommands)
       throws IOException {
     this.process = process;
     this.clients = clients;
     this.afterRound = afterRound;
-    this.words = words;
+    this.fourLetterCommands = fourLetterCommands;
     perAddress = clients.settings().connectionsPerAddress();
     ClientTls tls = clients.settings().tls();
     selector = Selector.open();
@@ -374,7 +374,7 @@ final class Door {
           String word = connection.frames.word();
           if (frame != null && word != null) {
             connection.endInput();
-            round.add(() -> words.answer(client, word, frame));
+            round.add(() -> fourLetterCommands.answer(client, word, frame));
             return;
           }
           if (frame != null) {

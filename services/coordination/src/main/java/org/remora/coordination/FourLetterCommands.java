@@ -28,7 +28,7 @@ import org.remora.memory.ValueReader;
  * Answers ZooKeeper's four-letter commands, such as {@code stat}, with which operators and some
  * clients query the status of a server. Used on the event loop.
  */
-final class Words {
+final class FourLetterCommands {
   /**
    * The ZooKeeper release whose protocol this server speaks. Clients read it to find out which
    * requests are supported.
@@ -42,16 +42,17 @@ final class Words {
   private static final Set<String> ASK_THE_LOG = Set.of("srvr", "stat", "mntr", "cons", "dump");
 
   private final Clients clients;
-  private final Keeper keeper;
+  private final SessionTracker tracker;
   private final ProcessContext process;
   private final IntSupplier port;
   private final int servers;
   private final long startedAt = System.nanoTime();
 
-  Words(ProcessContext process, Clients clients, Keeper keeper, IntSupplier port) {
+  FourLetterCommands(
+      ProcessContext process, Clients clients, SessionTracker tracker, IntSupplier port) {
     this.process = process;
     this.clients = clients;
-    this.keeper = keeper;
+    this.tracker = tracker;
     this.port = port;
     servers = process.processes();
   }
@@ -102,7 +103,7 @@ final class Words {
   }
 
   private String text(String word, Value argument) {
-    if (!keeper.serves() && ASK_THE_LOG.contains(word)) {
+    if (!tracker.serves() && ASK_THE_LOG.contains(word)) {
       return "This ZooKeeper instance is not currently serving requests\n";
     }
     return switch (word) {
@@ -140,7 +141,7 @@ final class Words {
   }
 
   private String mode() {
-    return servers == 1 ? "standalone" : keeper.leads() ? "leader" : "follower";
+    return servers == 1 ? "standalone" : tracker.leads() ? "leader" : "follower";
   }
 
   private static String decimal(double value) {

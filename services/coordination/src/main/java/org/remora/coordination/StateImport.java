@@ -11,7 +11,7 @@ import org.remora.memory.ValueReader;
  * arrives in pieces, as commands of the log. Every replica collects the same pieces, and switches
  * to the imported state when it applies the last piece.
  */
-final class Adoption {
+final class StateImport {
   private long series;
   private final List<Value> pieces = new ArrayList<>();
   private String origin = "";
@@ -33,7 +33,7 @@ final class Adoption {
   }
 
   /** Adds a piece. Returns all pieces if this was the last one, else an empty list. */
-  List<Value> add(Item.Adopt next) {
+  List<Value> add(Command.ImportPiece next) {
     if (next.number() == 0) {
       pieces.clear();
       series = next.series();

@@ -15,10 +15,10 @@ import org.slf4j.LoggerFactory;
  * <p>Every server reports, through the log, which clients it has heard from. Only the leader's
  * server expires sessions. It counts a client's silence only while the log is committing commands,
  * because otherwise the reports cannot get through, and a live client would lose its session. A new
- * leader counts each silence from zero. The command that expires a session ({@link Item.Expire})
+ * leader counts each silence from zero. The command that expires a session ({@link Command.Expire})
  * has no effect if a server has reported that client again in the meantime.
  */
-final class Keeper {
+final class SessionTracker {
   private static final Logger LOG = LoggerFactory.getLogger(CoordinationServer.class);
 
   /** Rounds per tick. The shortest time-out by default is 2 ticks, which is 8 rounds. */
@@ -57,7 +57,7 @@ final class Keeper {
   private boolean leads;
   private boolean ended;
 
-  Keeper(ProcessContext process, Replica replica, Clients clients) {
+  SessionTracker(ProcessContext process, Replica replica, Clients clients) {
     this.process = process;
     this.replica = replica;
     this.clients = clients;
@@ -122,11 +122,12 @@ final class Keeper {
     if (!led) {
       answeredAt = process.clock().now();
     }
-    // Add an item even while a batch is in flight, but not while the log does not answer: the items
+    // Add a command even while a batch is in flight, but not while the log does not answer: the
+    // commands
     // would pile up.
     if (!clients.state().sessions().isEmpty() && clients.batches().silentNanos() < 2 * roundNanos) {
-      // This item is empty. Its answer shows that the log works.
-      clients.batches().add(new Item.Heard(List.of()), answer -> watch());
+      // This command is empty. Its answer shows that the log works.
+      clients.batches().add(new Command.Heard(List.of()), answer -> watch());
     }
     clients.batches().flush();
   }
@@ -143,7 +144,7 @@ final class Keeper {
       } else if (lived - silence.since > 1_000_000L * session.timeoutMillis) {
         clients
             .batches()
-            .add(new Item.Expire(session.id, session.heard), answer -> expired(session));
+            .add(new Command.Expire(session.id, session.heard), answer -> expired(session));
       }
       still.put(session.id, silence);
     }
@@ -170,7 +171,7 @@ final class Keeper {
       sweptAt = now;
       sweep();
       if (awaitsDeletions) {
-        clients.batches().add(new Item.Heard(List.of()), answer -> awaitsDeletions = false);
+        clients.batches().add(new Command.Heard(List.of()), answer -> awaitsDeletions = false);
         clients.batches().flush();
       }
     }
@@ -180,13 +181,13 @@ final class Keeper {
   private void sweep() {
     CoordinationState state = clients.state();
     int left = SWEPT_AT_ONCE;
-    for (String path : state.mortals().tailSet(sweptTo, false)) {
+    for (String path : state.expirable().tailSet(sweptTo, false)) {
       if (left-- == 0) {
         return;
       }
       sweptTo = path;
       if (Transaction.isOver(Tree.find(state.root(), path), System.currentTimeMillis())) {
-        clients.batches().add(new Item.Sweep(path), answer -> {});
+        clients.batches().add(new Command.Sweep(path), answer -> {});
         awaitsDeletions = true;
       }
     }
