@@ -4,11 +4,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
+import org.remora.coordination.server.Server;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
-import org.remora.crash.log.ReplicaStatus;
 import org.remora.crash.log.ReplicaStatus.Health;
 import org.remora.memory.ProcessContext;
 
@@ -20,41 +19,10 @@ import org.remora.memory.ProcessContext;
  * started the replica must close the replica afterwards.
  */
 public final class CoordinationServer implements AutoCloseable {
-  private final ProcessContext process;
-  private final CoordinationState state;
-  private final Clients clients;
-  private final SessionTracker tracker;
-  private final Replica replica;
-  private final FourLetterCommands fourLetterCommands;
-  private final SocketLoop sockets;
+  private final Server server;
 
-  private CoordinationServer(
-      ProcessContext process,
-      Replica replica,
-      CoordinationState state,
-      LogSettings log,
-      InetSocketAddress address,
-      CoordinationSettings settings)
-      throws IOException {
-    this.process = process;
-    this.state = state;
-    this.replica = replica;
-    long run = ThreadLocalRandom.current().nextLong();
-    Batches batches = new Batches(process, replica, log.commandBytes(), run);
-    clients =
-        new Clients(
-            state, batches, settings, new Reconfiguration(replica, settings, state, batches));
-    batches.onLost(
-        () -> clients.closeAll("it is unknown whether the clients' pending requests took effect"));
-    tracker = new SessionTracker(process, replica, clients);
-    batches.onRoom(
-        () -> {
-          tracker.batchEnded();
-          clients.proceedWithWrites();
-        });
-    fourLetterCommands =
-        new FourLetterCommands(process, clients, tracker, () -> address().getPort());
-    sockets = new SocketLoop(process, clients, address, batches::flush, fourLetterCommands);
+  private CoordinationServer(Server server) {
+    this.server = server;
   }
 
   /**
@@ -93,35 +61,30 @@ public final class CoordinationServer implements AutoCloseable {
       CoordinationSettings settings,
       @Nullable Migration migration)
       throws IOException {
-    CoordinationServer server =
-        new CoordinationServer(process, replica, state, log, address, settings);
+    Server server =
+        new Server(process, replica, state.replicated(), log, address, settings.forServer());
     if (migration != null) {
       // Import only after listening has succeeded: if ZooKeeper still runs, its address is in use,
       // and its files are not final.
       try {
         migration.run(replica, log);
       } catch (IOException | RuntimeException e) {
-        server.sockets.close();
+        server.closeSockets();
         throw e;
       }
     }
-    process.execute(
-        () -> {
-          state.observe(server.clients);
-          server.tracker.start();
-        });
-    server.sockets.start();
-    return server;
+    server.start();
+    return new CoordinationServer(server);
   }
 
   /** Where clients connect, with the port that the system chose. */
   public InetSocketAddress address() {
-    return sockets.address();
+    return server.address();
   }
 
   /** Where clients connect over TLS, with the port that the system chose; null if they cannot. */
   public @Nullable InetSocketAddress tlsAddress() {
-    return sockets.tlsAddress();
+    return server.tlsAddress();
   }
 
   /**
@@ -129,15 +92,7 @@ public final class CoordinationServer implements AutoCloseable {
    * answer its appends. Completes on the event loop, so wait with a time limit.
    */
   public CompletableFuture<Health> health() {
-    return replica
-        .status()
-        .thenApply(ReplicaStatus::health)
-        .thenCompose(
-            health ->
-                health.serves()
-                    ? CompletableFuture.supplyAsync(
-                        () -> tracker.serves() ? health : Health.CUT_OFF, process::execute)
-                    : CompletableFuture.completedFuture(health));
+    return server.health();
   }
 
   /**
@@ -145,39 +100,17 @@ public final class CoordinationServer implements AutoCloseable {
    * Number} or a text. Completes on the event loop, so wait with a time limit.
    */
   public CompletableFuture<Map<String, Object>> figures() {
-    return CompletableFuture.supplyAsync(fourLetterCommands::figures, process::execute);
+    return server.figures();
   }
 
   /** Expires a session as if its client had timed out. Completes when the session is gone. */
   CompletableFuture<@Nullable Void> expire(long session) {
-    CompletableFuture<@Nullable Void> gone = new CompletableFuture<>();
-    process.execute(() -> expire(session, gone));
-    return gone;
-  }
-
-  private void expire(long id, CompletableFuture<@Nullable Void> gone) {
-    Session session = state.session(id);
-    if (session == null) {
-      gone.complete(null);
-      return;
-    }
-    // If the client is heard from meanwhile, the session stays, so try again.
-    clients
-        .batches()
-        .add(
-            new Command.Expire(id, session.heard),
-            answer -> process.execute(() -> expire(id, gone)));
-    clients.batches().flush();
+    return server.expire(session);
   }
 
   /** Closes all connections. The sessions continue at other servers, or time out. */
   @Override
   public void close() {
-    sockets.close();
-    process.execute(
-        () -> {
-          tracker.end();
-          state.observe(null);
-        });
+    server.close();
   }
 }

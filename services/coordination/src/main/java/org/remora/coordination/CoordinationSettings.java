@@ -8,6 +8,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.coordination.server.ServerSettings;
+import org.remora.coordination.tree.AccessRules;
 
 /**
  * The settings of a coordination server. Immutable: each {@code with} method returns a changed
@@ -165,11 +167,6 @@ public final class CoordinationSettings {
     return with(other -> other.enforcesQuotas = enforced);
   }
 
-  /** The passwords of SASL users, by name. */
-  Map<String, String> saslUsers() {
-    return saslUsers;
-  }
-
   /**
    * These settings with users who can log in with SASL, by DIGEST-MD5. Access lists name them
    * {@code sasl:NAME}.
@@ -217,11 +214,6 @@ public final class CoordinationSettings {
     return with(other -> other.tls = clientTls);
   }
 
-  /** The client address of each server; empty if they are unknown. */
-  List<InetSocketAddress> servers() {
-    return servers;
-  }
-
   /**
    * These settings with reconfiguration: clients with superuser rights may change the group's
    * members.
@@ -251,10 +243,6 @@ public final class CoordinationSettings {
         });
   }
 
-  boolean isReconfigurable() {
-    return isReconfigurable;
-  }
-
   /**
    * These settings with the stores whose sizes the command {@code dirs} reports.
    *
@@ -269,18 +257,21 @@ public final class CoordinationSettings {
         });
   }
 
-  @Nullable Path replicaStore() {
-    return replicaStore;
-  }
-
-  @Nullable Path memoryStore() {
-    return memoryStore;
-  }
-
-  /** The time-out for a client that asks for {@code asked}: the nearest value within the bounds. */
-  int timeoutMillis(int asked) {
-    int min = sessionMillisMin > 0 ? sessionMillisMin : 2 * tickMillis;
-    int max = sessionMillisMax > 0 ? sessionMillisMax : 20 * tickMillis;
-    return Math.max(min, Math.min(asked, max));
+  ServerSettings forServer() {
+    return new ServerSettings(
+        tickMillis,
+        sessionMillisMin > 0 ? sessionMillisMin : 2 * tickMillis,
+        sessionMillisMax > 0 ? sessionMillisMax : 20 * tickMillis,
+        connectionsPerAddress,
+        superDigest,
+        sweepMillis,
+        enforcesQuotas,
+        saslUsers,
+        requiredSchemes,
+        tls == null ? null : new ServerSettings.Tls(tls.address(), tls::engine),
+        servers,
+        isReconfigurable,
+        replicaStore,
+        memoryStore);
   }
 }

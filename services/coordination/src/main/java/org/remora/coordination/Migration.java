@@ -8,6 +8,14 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
+import org.remora.coordination.migrate.DataDirectory;
+import org.remora.coordination.migrate.Replay;
+import org.remora.coordination.state.Batch;
+import org.remora.coordination.state.Command;
+import org.remora.coordination.state.Fragment;
+import org.remora.coordination.state.ReplicatedState;
+import org.remora.coordination.wire.Errors;
+import org.remora.coordination.wire.Records;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.OverloadedException;
 import org.remora.crash.log.Replica;
@@ -113,7 +121,7 @@ public final class Migration {
       Replay replay = directory.read();
       directory.notes().forEach(LOG::warn);
       String checked = checked(replay.isAsNoted());
-      CoordinationState state = replay.toState();
+      ReplicatedState state = replay.toState();
       String origin = data + ", up to transaction " + DataDirectory.hex(replay.zxid());
       while (!send(replica, settings, state, origin)) {
         LOG.info("a part of the import did not reach the replicated log; retrying the import");
@@ -188,8 +196,7 @@ public final class Migration {
   }
 
   /** Sends the state through the log. Returns false if it must be sent again. */
-  private boolean send(
-      Replica replica, LogSettings settings, CoordinationState state, String origin)
+  private boolean send(Replica replica, LogSettings settings, ReplicatedState state, String origin)
       throws RefusedException, ExecutionException, InterruptedException {
     long series = new SecureRandom().nextLong();
     int number = 0;

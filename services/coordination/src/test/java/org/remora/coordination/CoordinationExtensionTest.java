@@ -12,6 +12,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.remora.coordination.wire.WireClient;
 
 @ExtendWith(CoordinationExtension.class)
 class CoordinationExtensionTest {

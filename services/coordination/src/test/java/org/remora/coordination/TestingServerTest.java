@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Test;
+import org.remora.coordination.wire.Errors;
+import org.remora.coordination.wire.WireClient;
 
 class TestingServerTest {
   @Test

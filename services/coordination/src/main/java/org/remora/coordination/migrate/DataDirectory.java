@@ -1,0 +1,225 @@
+package org.remora.coordination.migrate;
+
+import java.io.BufferedInputStream;
+import java.io.DataInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import java.util.zip.Adler32;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+
+/**
+ * Reads the data files of a ZooKeeper server for an import: the newest intact snapshot and every
+ * transaction after it. Never changes the files.
+ */
+public final class DataDirectory {
+  /** ZooKeeper's name for the directory of this format. */
+  private static final String VERSION_2 = "version-2";
+
+  private static final String SNAPSHOT = "snapshot";
+  private static final String LOG = "log";
+  private static final int LOG_MAGIC = 0x5A4B4C47; // ZKLG
+  private static final int LOG_VERSION = 2;
+
+  /** Follows each transaction. If it is missing, the transaction was not written completely. */
+  private static final int END = 'B';
+
+  private final Path snapshots;
+  private final Path logs;
+
+  /** The last transaction whose effects the snapshot may contain. */
+  private long shown;
+
+  /** Human-readable warnings about the files. */
+  private final List<String> notes = new ArrayList<>();
+
+  /**
+   * Finds the files.
+   *
+   * @param data the directory that {@code zoo.cfg} names as {@code dataDir}
+   * @param log the directory that {@code zoo.cfg} names as {@code dataLogDir}; the same if it names
+   *     none
+   * @throws IOException if there are no such files; the message is human-readable
+   */
+  public DataDirectory(Path data, Path log) throws IOException {
+    snapshots = version2(data);
+    logs = version2(log);
+    if (files(snapshots, SNAPSHOT).isEmpty() && files(logs, LOG).isEmpty()) {
+      throw new IOException(
+          data + " has no ZooKeeper data: there is neither a snapshot.* nor a log.* file");
+    }
+  }
+
+  private static Path version2(Path directory) throws IOException {
+    if (!Files.isDirectory(directory)) {
+      throw new IOException(directory + " is not a directory");
+    }
+    Path inner = directory.resolve(VERSION_2);
+    return Files.isDirectory(inner) ? inner : directory;
+  }
+
+  /** The files of a kind, by the transaction id in their names. */
+  private static NavigableMap<Long, Path> files(Path directory, String kind) throws IOException {
+    TreeMap<Long, Path> files = new TreeMap<>();
+    try (Stream<Path> all = Files.list(directory)) {
+      for (Path file : all.toList()) {
+        String[] name = String.valueOf(file.getFileName()).split("\\.", -1);
+        if (name.length >= 2 && name[0].equals(kind) && name[1].matches("[0-9a-f]{1,16}")) {
+          files.put(Long.parseUnsignedLong(name[1], 16), file);
+        }
+      }
+    }
+    return files;
+  }
+
+  /** Whether a server has written transactions after this one. */
+  public boolean goesBeyond(long zxid) throws IOException {
+    // A log file is named after its first transaction, but may have been created and never written.
+    NavigableMap<Long, Path> files = files(logs, LOG);
+    return !files.isEmpty() && files.lastKey() > zxid && read().zxid() > zxid;
+  }
+
+  /** Warnings for the operator about incomplete or damaged files that {@link #read} has met. */
+  public List<String> notes() {
+    return notes;
+  }
+
+  /**
+   * Reads the snapshot and the log.
+   *
+   * @throws IOException if something is damaged or missing; the message is human-readable
+   */
+  public Replay read() throws IOException {
+    Replay replay = readSnapshot();
+    NavigableMap<Long, Path> files = files(logs, LOG);
+    Long first = files.floorKey(replay.zxid() + 1);
+    for (Path file : (first == null ? files : files.tailMap(first)).values()) {
+      try {
+        readLog(file, replay);
+      } catch (MalformedValueException e) {
+        throw new IOException(
+            file + " is damaged; the last readable transaction is " + hex(replay.zxid()), e);
+      }
+    }
+    if (replay.zxid() < shown) {
+      throw new IOException(
+          "log files are missing in "
+              + logs
+              + ": the log ends at transaction "
+              + hex(replay.zxid())
+              + ", but the snapshot needs the log up to transaction "
+              + hex(shown));
+    }
+    return replay;
+  }
+
+  private Replay readSnapshot() throws IOException {
+    IOException newest = null;
+    for (var entry : files(snapshots, SNAPSHOT).descendingMap().entrySet()) {
+      Replay replay = new Replay();
+      try (SnapshotReader reader = new SnapshotReader(entry.getValue())) {
+        shown = reader.readInto(replay, entry.getKey());
+        return replay;
+      } catch (IOException damaged) {
+        // A killed server leaves an incomplete snapshot. The log reaches back to an older one.
+        notes.add(String.valueOf(damaged.getMessage()));
+        newest = newest == null ? damaged : newest;
+      }
+    }
+    if (newest != null) {
+      throw newest;
+    }
+    return new Replay();
+  }
+
+  private void readLog(Path file, Replay replay) throws IOException {
+    try (DataInputStream in =
+        new DataInputStream(new BufferedInputStream(Files.newInputStream(file)))) {
+      int magic;
+      int version;
+      try {
+        magic = in.readInt();
+        version = in.readInt();
+        in.readLong(); // the database id, which is not used
+      } catch (EOFException none) {
+        return; // the server stopped right after it had created the file
+      }
+      if (magic != LOG_MAGIC || version != LOG_VERSION) {
+        throw new IOException(file + " is not a ZooKeeper log of version " + LOG_VERSION);
+      }
+      for (Value entry = next(in, file, replay); entry != null; entry = next(in, file, replay)) {
+        long zxid = Replay.zxidOf(entry);
+        if (zxid > replay.zxid()) {
+          requireNext(replay.zxid(), zxid);
+          replay.apply(entry);
+        }
+      }
+    }
+  }
+
+  /** The next transaction; null at the end of the file, or if the last one is incomplete. */
+  private @Nullable Value next(DataInputStream in, Path file, Replay replay) throws IOException {
+    try {
+      long sum = in.readLong();
+      int length = in.readInt();
+      if (length == 0) {
+        return null; // preallocated space
+      }
+      if (length < 0) {
+        throw new IOException(
+            file + " is damaged; the last readable transaction is " + hex(replay.zxid()));
+      }
+      byte[] bytes = in.readNBytes(length);
+      if (bytes.length < length || in.read() != END) {
+        notes.add(
+            file
+                + " ends in the middle of a transaction; the last complete transaction is "
+                + hex(replay.zxid()));
+        return null;
+      }
+      Adler32 checksum = new Adler32();
+      checksum.update(bytes);
+      if (checksum.getValue() != sum) {
+        throw new IOException(
+            file
+                + " is damaged: a checksum is wrong; the last readable transaction is "
+                + hex(replay.zxid()));
+      }
+      return Value.of(bytes);
+    } catch (EOFException end) {
+      return null;
+    }
+  }
+
+  /**
+   * Checks that no transaction is missing between two. The lower half of a transaction id is a
+   * counter. Each new leader increases the upper half and restarts the counter.
+   */
+  private void requireNext(long last, long next) throws IOException {
+    boolean follows = next == last + 1 || (next >>> 32 > last >>> 32 && (int) next == 1);
+    if (!follows) {
+      throw new IOException(
+          "the transactions between "
+              + hex(last)
+              + " and "
+              + hex(next)
+              + " are missing in "
+              + logs
+              + ": set --import-log to the server's dataLogDir, or import the files of another"
+              + " server");
+    }
+  }
+
+  /** A transaction id as ZooKeeper prints it, such as {@code 0x14f}. */
+  public static String hex(long zxid) {
+    return "0x" + Long.toHexString(zxid);
+  }
+}

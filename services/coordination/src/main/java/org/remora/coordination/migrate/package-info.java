@@ -1,0 +1,10 @@
+/**
+ * Reads the data files of a ZooKeeper server, for an import. Start at {@code DataDirectory}: it
+ * feeds the newest snapshot ({@code SnapshotReader}) and the transactions after it to a {@code
+ * Replay}, which builds the state. {@code TreeDigest} checks the result against ZooKeeper's own
+ * digest.
+ */
+@NullMarked
+package org.remora.coordination.migrate;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,224 @@
+package org.remora.coordination.server;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.remora.coordination.state.Answer;
+import org.remora.coordination.state.Batch;
+import org.remora.coordination.state.Command;
+import org.remora.coordination.state.Fragment;
+import org.remora.coordination.wire.Identity;
+import org.remora.crash.log.ClosedReplicaException;
+import org.remora.crash.log.OverloadedException;
+import org.remora.crash.log.Replica;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Value;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Appends the client requests of a coordination server to the replicated log in batches. The log
+ * may reorder commands that are in flight together. To keep the requests in order, only one batch
+ * is in flight at a time. Requests that arrive meanwhile go into the next one. Used on the event
+ * loop only.
+ */
+final class Batches {
+  private static final Logger LOG = LoggerFactory.getLogger(Server.LOGGER);
+
+  /** Longest wait for room at the leader before the command is submitted again. */
+  private static final long ROOM_NANOS = 1_000_000_000L;
+
+  private static final long RETRY_NANOS = 10_000_000L;
+
+  /** While at least this many bytes wait for a batch, clients' writes wait at their connections. */
+  private static final long WAITING_BYTES_MAX = 16L << 20;
+
+  /**
+   * Added to the size of each waiting command, for the memory that it occupies besides its bytes.
+   */
+  private static final int OVERHEAD_BYTES = 256;
+
+  private record Waiting(Command command, Consumer<Answer> receiver) {}
+
+  private final ProcessContext process;
+  private final Replica replica;
+  private final int commandBytes;
+
+  /** About how large a batch may be, unless a single command is larger. */
+  private final int batchBytes;
+
+  private final long run;
+  private final Deque<Waiting> waiting = new ArrayDeque<>();
+  private long waitingBytes;
+
+  /** The requests of the batch in flight, in order. */
+  private List<Waiting> sent = List.of();
+
+  private boolean underWay;
+
+  /** Whether the replica has stopped. Nothing is appended after that. */
+  private boolean ended;
+
+  private long since;
+  private long appended;
+  private @Nullable Runnable lost;
+  private @Nullable Runnable room;
+
+  Batches(ProcessContext process, Replica replica, int commandBytes, long run) {
+    this.process = process;
+    this.replica = replica;
+    this.commandBytes = commandBytes;
+    batchBytes = Math.min(commandBytes, Fragment.TOTAL_MAX / 4);
+    this.run = run;
+  }
+
+  /** Sets the listener for lost batches: it is unknown whether they took effect. */
+  void onLost(Runnable listener) {
+    lost = listener;
+  }
+
+  /** Sets the listener for the end of each batch, unless {@link #isFull}. It may add commands. */
+  void onRoom(Runnable listener) {
+    room = listener;
+  }
+
+  /** Whether so much waits that clients' further writes should not be added yet. */
+  boolean isFull() {
+    return waitingBytes >= WAITING_BYTES_MAX;
+  }
+
+  /**
+   * Adds to the next batch.
+   *
+   * @param receiver gets the answer while the batch is applied, right after this command; never
+   *     called if the batch is lost
+   */
+  void add(Command command, Consumer<Answer> receiver) {
+    waiting.add(new Waiting(command, receiver));
+    waitingBytes += OVERHEAD_BYTES + sizeOf(command);
+  }
+
+  /**
+   * Reports that clients are alive. This goes before all waiting requests: otherwise sessions could
+   * expire because the log is busy.
+   */
+  void addHeard(List<Long> sessions) {
+    Command heard = new Command.Heard(sessions);
+    waiting.addFirst(new Waiting(heard, answer -> {}));
+    waitingBytes += OVERHEAD_BYTES + sizeOf(heard);
+  }
+
+  /** The age of the batch in flight, in nanoseconds; 0 if there is none. */
+  long silentNanos() {
+    return underWay ? process.clock().now() - since : 0;
+  }
+
+  /** The number of requests that are queued or in flight. */
+  int size() {
+    return waiting.size() + sent.size();
+  }
+
+  /** How many batches were appended. */
+  long appended() {
+    return appended;
+  }
+
+  /** Appends the queued requests as one batch, unless a batch is in flight. */
+  void flush() {
+    if (underWay || ended || waiting.isEmpty()) {
+      return;
+    }
+    sent = new ArrayList<>();
+    int bytes = 0;
+    do {
+      Waiting next = waiting.remove();
+      sent.add(next);
+      bytes += sizeOf(next.command);
+      waitingBytes -= OVERHEAD_BYTES + sizeOf(next.command);
+    } while (!waiting.isEmpty() && bytes + sizeOf(waiting.element().command) < batchBytes);
+    Batch batch =
+        new Batch(run, System.currentTimeMillis(), sent.stream().map(Waiting::command).toList());
+    underWay = true;
+    since = process.clock().now();
+    Value encoded = batch.encode();
+    append(Fragment.split(replica.process(), run + appended, encoded, commandBytes).iterator());
+  }
+
+  /** The approximate size of a command in a batch. A batch larger than a log command is split. */
+  private static int sizeOf(Command command) {
+    if (command instanceof Command.Request request) {
+      int identities = 0;
+      for (Identity identity : request.identities()) {
+        identities += 16 + identity.id().length();
+      }
+      return 32 + identities + request.record().length();
+    }
+    if (command instanceof Command.Resume resume) {
+      return 64 + resume.password().length(); // as long as the client likes
+    }
+    if (command instanceof Command.Sweep sweep) {
+      return 64 + sweep.path().length();
+    }
+    if (command instanceof Command.BeginReconfig begin) {
+      return 64 + begin.record().length();
+    }
+    if (command instanceof Command.EndReconfig end) {
+      return 64 + end.data().length();
+    }
+    return command instanceof Command.Heard heard ? 8 + 8 * heard.sessions().size() : 64;
+  }
+
+  private void append(Iterator<Value> fragments) {
+    append(fragments.next(), fragments);
+  }
+
+  private void append(Value fragment, Iterator<Value> rest) {
+    var unused =
+        replica
+            .append(fragment, ROOM_NANOS)
+            .whenComplete((answer, failure) -> appended(fragment, rest, failure));
+  }
+
+  private void appended(Value fragment, Iterator<Value> rest, @Nullable Throwable failure) {
+    Throwable cause = failure instanceof CompletionException wrapped ? wrapped.getCause() : failure;
+    if (cause instanceof OverloadedException) {
+      // The command was not submitted, so it is safe to try again.
+      process.clock().after(RETRY_NANOS, () -> append(fragment, rest));
+      return;
+    }
+    if (cause instanceof ClosedReplicaException) {
+      ended = true;
+    }
+    if (cause == null && rest.hasNext()) {
+      append(rest);
+      return;
+    }
+    appended++;
+    underWay = false;
+    sent = List.of();
+    if (cause != null) {
+      LOG.warn(
+          "it is unknown whether a batch of client requests took effect: {}", cause.toString());
+      if (lost != null) {
+        lost.run();
+      }
+    }
+    flush();
+    if (room != null && !isFull()) {
+      room.run();
+      flush(); // in case the first call had nothing to append
+    }
+  }
+
+  /** Passes on the answer to an applied command, if it is from a batch of this server. */
+  void answered(long batchRun, int number, Answer answer) {
+    if (batchRun == run && number < sent.size()) {
+      sent.get(number).receiver.accept(answer);
+    }
+  }
+}

@@ -1,0 +1,258 @@
+package org.remora.coordination.server;
+
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import org.remora.coordination.state.Answer;
+import org.remora.coordination.state.ReplicatedState;
+import org.remora.coordination.state.StateObserver;
+import org.remora.coordination.tree.Change;
+import org.remora.memory.Value;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * All clients of one coordination server. Sends them the answers and watch events that result from
+ * applied log commands. Used on the event loop only.
+ */
+final class Clients implements StateObserver {
+  private static final Logger LOG = LoggerFactory.getLogger(Server.LOGGER);
+
+  /**
+   * Shortest time between two log messages with the same reason, since rejected clients keep
+   * reconnecting.
+   */
+  private static final long CLOSED_NANOS = 10_000_000_000L;
+
+  private boolean cutOff;
+  private String closedWhy = "";
+  private long closedAt;
+  private final ReplicatedState state;
+  private final Batches batches;
+  private final ServerSettings settings;
+  private final Watches watches = new Watches();
+  private final Trace trace = new Trace();
+  private final Reads reads;
+  private final Reconfiguration reconfiguration;
+  private final SecureRandom random = new SecureRandom();
+  private final Traffic traffic = new Traffic(null);
+  private final Set<Client> all = new LinkedHashSet<>();
+  private final Map<Long, Client> bySession = new HashMap<>();
+
+  /** The sessions of closed connections that were heard from since {@link #heard}. */
+  private final Set<Long> heardLast = new LinkedHashSet<>();
+
+  /** Clients whose next request must wait until there is room for it in {@link Batches}. */
+  private final Set<Client> held = new LinkedHashSet<>();
+
+  Clients(
+      ReplicatedState state,
+      Batches batches,
+      ServerSettings settings,
+      Reconfiguration reconfiguration) {
+    this.reconfiguration = reconfiguration;
+    this.state = state;
+    this.batches = batches;
+    this.settings = settings;
+    reads = new Reads(state, watches);
+  }
+
+  ReplicatedState state() {
+    return state;
+  }
+
+  Batches batches() {
+    return batches;
+  }
+
+  ServerSettings settings() {
+    return settings;
+  }
+
+  Watches watches() {
+    return watches;
+  }
+
+  Trace trace() {
+    return trace;
+  }
+
+  Reads reads() {
+    return reads;
+  }
+
+  Reconfiguration reconfiguration() {
+    return reconfiguration;
+  }
+
+  /** The traffic of all clients, including those that have disconnected. */
+  Traffic traffic() {
+    return traffic;
+  }
+
+  Collection<Client> all() {
+    return all;
+  }
+
+  Value newPassword(int length) {
+    byte[] password = new byte[length];
+    random.nextBytes(password);
+    return Value.of(password);
+  }
+
+  /**
+   * A temporary session id for a read-only client. It is negative, which the ids of this service's
+   * own sessions never are.
+   */
+  long newTemporaryId() {
+    return random.nextLong() | Long.MIN_VALUE;
+  }
+
+  /** Whether this server gets no answers from the log. */
+  boolean isCutOff() {
+    return cutOff;
+  }
+
+  /**
+   * Records whether this server is cut off from the log, and closes the connections of the other
+   * mode: normal ones when it is cut off, read-only ones when the log answers again.
+   */
+  void cutOff(boolean now) {
+    cutOff = now;
+    if (now) {
+      close(client -> !client.isReadOnly(), "this server gets no answers from the replicated log");
+    } else {
+      close(Client::isReadOnly, "the replicated log is available again, so read-only mode ends");
+    }
+  }
+
+  /** Adds a new connection. */
+  void add(Client client) {
+    all.add(client);
+  }
+
+  /** Registers a client under its session. */
+  void opened(Client client) {
+    trace.session(client.session(), "is connected from " + client.connection());
+    bySession.put(client.session(), client);
+  }
+
+  /** Calls {@link Client#proceed} once further requests may be added to the batches. */
+  void hold(Client client) {
+    held.add(client);
+  }
+
+  /** Lets held clients continue in turn, as long as there is room for their requests. */
+  void proceedWithWrites() {
+    while (!held.isEmpty() && !batches.isFull()) {
+      Client next = held.iterator().next();
+      held.remove(next);
+      next.proceed(); // may hold it again, after the others
+    }
+  }
+
+  /** Removes a client and its watches. */
+  void closed(Client client) {
+    all.remove(client);
+    held.remove(client);
+    bySession.remove(client.session(), client);
+    watches.removeAll(client);
+  }
+
+  /**
+   * Closes all connections, because this server may have missed changes or answers that clients
+   * wait for. The clients reconnect to any server and set their watches again.
+   */
+  void closeAll(String why) {
+    close(client -> true, why);
+  }
+
+  private void close(Predicate<Client> which, String why) {
+    List<Client> chosen = all.stream().filter(which).toList();
+    if (!chosen.isEmpty()) {
+      long now = System.nanoTime();
+      if (!why.equals(closedWhy) || now - closedAt > CLOSED_NANOS) {
+        LOG.warn("closing the connections of {} clients: {}", chosen.size(), why);
+        closedAt = now;
+        closedWhy = why;
+      }
+      chosen.forEach(Client::close);
+    }
+  }
+
+  /** A client has sent something since {@link #heard}, and its connection closes now. */
+  void heardLast(long session) {
+    if (state.session(session) != null) { // else there is nothing to keep alive
+      heardLast.add(session);
+    }
+  }
+
+  /** The sessions whose clients have sent something since the previous call. */
+  List<Long> heard() {
+    List<Long> heard = new ArrayList<>(heardLast);
+    heardLast.clear();
+    for (Client client : all) {
+      // Reading from a held client may have paused, so its pings may not have been read.
+      if (client.wasHeard() || held.contains(client)) {
+        heard.add(client.session());
+      }
+    }
+    return heard;
+  }
+
+  @Override
+  public void changed(Change change) {
+    guard(() -> watches.changed(change));
+  }
+
+  @Override
+  public void answered(long run, int number, Answer answer) {
+    guard(() -> batches.answered(run, number, answer));
+  }
+
+  @Override
+  public void ended(long session) {
+    trace.session(session, "has ended");
+    guard(() -> lost(session));
+  }
+
+  @Override
+  public void moved(long session) {
+    guard(() -> lost(session));
+  }
+
+  private void lost(long session) {
+    Client client = bySession.get(session);
+    if (client != null) {
+      client.lost();
+    }
+  }
+
+  @Override
+  public void restored() {
+    guard(
+        () ->
+            closeAll(
+                "this server has caught up from a snapshot and may have skipped replies and watch"
+                    + " events, so its clients must reconnect"));
+  }
+
+  /**
+   * Runs a task and catches its exceptions. A bug here must not reach the log: it would count as a
+   * failure of the command, which other replicas have applied.
+   */
+  private void guard(Runnable task) {
+    try {
+      task.run();
+    } catch (RuntimeException bug) {
+      LOG.error("closing all connections because of a bug", bug);
+      List.copyOf(all).forEach(Client::close);
+    }
+  }
+}

@@ -1,0 +1,201 @@
+package org.remora.coordination.server;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.remora.coordination.state.Command;
+import org.remora.coordination.state.ReplicatedState;
+import org.remora.coordination.state.Session;
+import org.remora.coordination.tree.Transaction;
+import org.remora.coordination.tree.Tree;
+import org.remora.crash.log.Replica;
+import org.remora.memory.ProcessContext;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the periodic tasks of a coordination server: reports which clients are alive, expires the
+ * sessions of silent ones, and deletes expired container and TTL nodes. Used on the event loop.
+ *
+ * <p>Every server reports, through the log, which clients it has heard from. Only the leader's
+ * server expires sessions. It counts a client's silence only while the log is committing commands,
+ * because otherwise the reports cannot get through, and a live client would lose its session. A new
+ * leader counts each silence from zero. The command that expires a session ({@link Command.Expire})
+ * has no effect if a server has reported that client again in the meantime.
+ */
+final class SessionTracker {
+  private static final Logger LOG = LoggerFactory.getLogger(Server.LOGGER);
+
+  /** Rounds per tick. The shortest time-out by default is 2 ticks, which is 8 rounds. */
+  static final int ROUNDS_PER_TICK = 4;
+
+  /**
+   * This server counts as cut off after one tick without an answer from the log, but never before
+   * this time: a leader change or a start may take as long.
+   */
+  private static final long SILENT_NANOS_MIN = 1_000_000_000L;
+
+  /** How many containers and TTL nodes are checked at once, since that holds up the log. */
+  private static final int SWEPT_AT_ONCE = 10_000;
+
+  /** The last sign of life of a session, and {@link #lived} when this was first observed. */
+  private record Silence(long heard, long since) {}
+
+  private final ProcessContext process;
+  private final Replica replica;
+  private final Clients clients;
+  private final long roundNanos;
+  private Map<Long, Silence> silences = new HashMap<>();
+
+  /** The time during which this server has led and the log has answered, in nanoseconds. */
+  private long lived;
+
+  private long answeredAt;
+  private long sweptAt;
+
+  /** The last path that the current sweep has checked; empty if none is in progress. */
+  private String sweptTo = "";
+
+  /** Whether deletions wait for the log. A sweep would only request them again. */
+  private boolean awaitsDeletions;
+
+  private boolean leads;
+  private boolean ended;
+
+  SessionTracker(ProcessContext process, Replica replica, Clients clients) {
+    this.process = process;
+    this.replica = replica;
+    this.clients = clients;
+    roundNanos = 1_000_000L * clients.settings().tickMillis() / ROUNDS_PER_TICK;
+  }
+
+  void start() {
+    sweptAt = process.clock().now();
+    round();
+    sweepIfDue();
+  }
+
+  void end() {
+    ended = true;
+  }
+
+  /** Whether the replica of this server leads the log. */
+  boolean leads() {
+    return leads;
+  }
+
+  /** Whether the log answers: no batch has waited for too long. */
+  boolean serves() {
+    return clients.batches().silentNanos()
+        <= Math.max(SILENT_NANOS_MIN, ROUNDS_PER_TICK * roundNanos);
+  }
+
+  /** Accepts clients again as soon as the log answers, without waiting for the next round. */
+  void batchEnded() {
+    if (clients.isCutOff() && serves()) {
+      clients.cutOff(false);
+    }
+  }
+
+  private void round() {
+    if (ended) {
+      return;
+    }
+    boolean serves = serves();
+    clients.cutOff(!serves);
+    if (serves) { // otherwise report them when the log answers again
+      awaitsDeletions = false; // their batch may be lost
+      List<Long> heard = clients.heard();
+      // An idle server of a group appends an empty report, to notice when it is cut off.
+      if (!heard.isEmpty() || (process.processes() > 1 && clients.batches().size() == 0)) {
+        clients.batches().addHeard(heard);
+      }
+      var unused = replica.members().thenAccept(now -> clients.reconfiguration().round(now, leads));
+    }
+    var unused = replica.leader().thenAccept(this::lead);
+    clients.batches().flush();
+    process.clock().after(roundNanos, this::round);
+  }
+
+  private void lead(int leader) {
+    boolean led = leads;
+    leads = leader == replica.process();
+    if (!leads) {
+      silences = new HashMap<>();
+      return;
+    }
+    if (!led) {
+      answeredAt = process.clock().now();
+    }
+    // Add a command even while a batch is in flight, but not while the log does not answer: the
+    // commands
+    // would pile up.
+    if (!clients.state().sessions().isEmpty() && clients.batches().silentNanos() < 2 * roundNanos) {
+      // This command is empty. Its answer shows that the log works.
+      clients.batches().add(new Command.Heard(List.of()), answer -> watch());
+    }
+    clients.batches().flush();
+  }
+
+  private void watch() {
+    long now = process.clock().now();
+    lived += Math.min(now - answeredAt, 2 * roundNanos);
+    answeredAt = now;
+    Map<Long, Silence> still = new HashMap<>();
+    for (Session session : clients.state().sessions()) {
+      Silence silence = silences.get(session.id);
+      if (silence == null || silence.heard != session.heard) {
+        silence = new Silence(session.heard, lived);
+      } else if (lived - silence.since > 1_000_000L * session.timeoutMillis) {
+        clients
+            .batches()
+            .add(new Command.Expire(session.id, session.heard), answer -> expired(session));
+      }
+      still.put(session.id, silence);
+    }
+    silences = still;
+  }
+
+  private void expired(Session session) {
+    if (clients.state().session(session.id) == null) {
+      LOG.info(
+          "session 0x{} has expired: its client was silent for {} ms",
+          Long.toHexString(session.id),
+          session.timeoutMillis);
+    }
+  }
+
+  /** Has its own timer, because sweeps may be more frequent than rounds. */
+  private void sweepIfDue() {
+    if (ended) {
+      return;
+    }
+    long period = 1_000_000L * clients.settings().sweepMillis();
+    long now = process.clock().now();
+    if (leads && !awaitsDeletions && (!sweptTo.isEmpty() || now - sweptAt >= period)) {
+      sweptAt = now;
+      sweep();
+      if (awaitsDeletions) {
+        clients.batches().add(new Command.Heard(List.of()), answer -> awaitsDeletions = false);
+        clients.batches().flush();
+      }
+    }
+    process.clock().after(Math.min(period, roundNanos), this::sweepIfDue);
+  }
+
+  private void sweep() {
+    ReplicatedState state = clients.state();
+    int left = SWEPT_AT_ONCE;
+    for (String path : state.expirable().tailSet(sweptTo, false)) {
+      if (left-- == 0) {
+        return;
+      }
+      sweptTo = path;
+      if (Transaction.isOver(Tree.find(state.root(), path), System.currentTimeMillis())) {
+        clients.batches().add(new Command.Sweep(path), answer -> {});
+        awaitsDeletions = true;
+      }
+    }
+    sweptTo = "";
+  }
+}

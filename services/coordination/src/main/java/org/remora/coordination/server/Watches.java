@@ -1,0 +1,192 @@
+package org.remora.coordination.server;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.remora.coordination.tree.AccessRules;
+import org.remora.coordination.tree.Change;
+import org.remora.coordination.tree.Node;
+import org.remora.coordination.tree.Tree;
+import org.remora.coordination.wire.Access;
+import org.remora.coordination.wire.Errors;
+import org.remora.coordination.wire.RecordWriter;
+import org.remora.coordination.wire.Refusal;
+
+/**
+ * The watches of all clients of this server. They are not part of the replicated state: a client
+ * that moves to another server sets them again there. Used on the event loop only.
+ */
+final class Watches {
+  private static final int EVENT_XID = -1;
+
+  /** The session state in events. */
+  private static final int CONNECTED = 3;
+
+  private static final int CREATED = 1;
+  private static final int DELETED = 2;
+  private static final int DATA_CHANGED = 3;
+  private static final int CHILDREN_CHANGED = 4;
+
+  /** The transaction id in events that replace missed ones. */
+  private static final long UNKNOWN_ZXID = -1;
+
+  /** Watches for creation, deletion and data changes of a node, and all recursive watches. */
+  final WatchTable<Client> data = new WatchTable<>();
+
+  /** Watches for changes in a node's list of children. */
+  final WatchTable<Client> children = new WatchTable<>();
+
+  void changed(Change change) {
+    if (data.paths().isEmpty() && children.paths().isEmpty()) {
+      return;
+    }
+    String path = change.path();
+    List<Access> access = change.node().access();
+    long zxid = change.zxid();
+    switch (change.type()) {
+      case DATA -> send(data.trigger(path), DATA_CHANGED, path, zxid, access);
+      case CREATED -> {
+        send(data.trigger(path), CREATED, path, zxid, access);
+        parentChanged(change);
+      }
+      case DELETED -> {
+        Set<Client> told = data.trigger(path);
+        // One event per client, even if it watches both the node and its children.
+        told.addAll(children.trigger(path));
+        send(told, DELETED, path, zxid, access);
+        parentChanged(change);
+      }
+    }
+  }
+
+  private void parentChanged(Change change) {
+    int slash = change.path().lastIndexOf('/');
+    String parent = slash == 0 ? "/" : change.path().substring(0, slash);
+    send(children.trigger(parent), CHILDREN_CHANGED, parent, change.zxid(), change.parentAccess());
+  }
+
+  private static void send(
+      Set<Client> clients, int type, String path, long zxid, List<Access> access) {
+    if (clients.isEmpty()) {
+      return;
+    }
+    ByteBuffer event = event(type, path, zxid); // the same bytes for all
+    for (Client client : clients) {
+      // A client without read permission must not learn of the change.
+      if (AccessRules.allows(access, Access.READ, client.identities())) {
+        client.event(event.duplicate());
+      }
+    }
+  }
+
+  private static ByteBuffer event(int type, String path, long zxid) {
+    return RecordWriter.reply(EVENT_XID, zxid, Errors.OK, 12 + path.length())
+        .putInt(type)
+        .putInt(CONNECTED)
+        .putText(path)
+        .toFrame();
+  }
+
+  /**
+   * Sets the watches of a client that has reconnected. If a watched event has happened meanwhile,
+   * the client gets the event now instead.
+   *
+   * @param seen the last transaction that the client knows
+   */
+  void restore(Client client, Node root, long seen, Restored paths) {
+    for (String path : paths.data) {
+      Node node = Tree.find(root, path);
+      if (node == null) {
+        makeUp(client, DELETED, path);
+      } else if (node.mzxid() > seen) {
+        makeUp(client, DATA_CHANGED, path);
+      } else {
+        data.add(client, path, WatchKind.ONCE);
+      }
+    }
+    for (String path : paths.missing) {
+      Node node = Tree.find(root, path);
+      if (node != null) {
+        makeUp(client, CREATED, path);
+      } else {
+        data.add(client, path, WatchKind.ONCE);
+      }
+    }
+    for (String path : paths.children) {
+      Node node = Tree.find(root, path);
+      if (node == null) {
+        makeUp(client, DELETED, path);
+      } else if (node.pzxid() > seen) {
+        makeUp(client, CHILDREN_CHANGED, path);
+      } else {
+        children.add(client, path, WatchKind.ONCE);
+      }
+    }
+    paths.persistent.forEach(path -> add(client, path, WatchKind.PERSISTENT));
+    paths.recursive.forEach(path -> add(client, path, WatchKind.RECURSIVE));
+  }
+
+  /**
+   * Sends an event that a client has missed. As in ZooKeeper, clients without read permission get
+   * it too.
+   */
+  private static void makeUp(Client client, int type, String path) {
+    client.event(event(type, path, UNKNOWN_ZXID));
+  }
+
+  /**
+   * The watches that a client had before.
+   *
+   * @param missing watched nodes that did not exist
+   */
+  record Restored(
+      List<String> data,
+      List<String> missing,
+      List<String> children,
+      List<String> persistent,
+      List<String> recursive) {}
+
+  /** Adds a persistent or recursive watch. */
+  void add(Client client, String path, WatchKind kind) {
+    data.add(client, path, kind);
+    if (kind == WatchKind.PERSISTENT) {
+      children.add(client, path, kind);
+    }
+  }
+
+  /**
+   * Whether a client has a watch of this type, a code of the protocol. If {@code removes}, the
+   * watch is removed.
+   */
+  boolean find(Client client, String path, int type, boolean removes) {
+    return switch (type) {
+      case 1 -> find(children, client, path, WatchKind.ONCE, removes);
+      case 2 -> find(data, client, path, WatchKind.ONCE, removes);
+      case 3 -> findBoth(client, path, null, removes);
+      case 4 -> findBoth(client, path, WatchKind.PERSISTENT, removes);
+      case 5 -> find(data, client, path, WatchKind.RECURSIVE, removes);
+      default -> throw new Refusal(Errors.MARSHALLING);
+    };
+  }
+
+  private boolean findBoth(Client client, String path, @Nullable WatchKind kind, boolean removes) {
+    boolean ofChildren = find(children, client, path, kind, removes);
+    boolean ofData = find(data, client, path, kind, removes);
+    return ofChildren || ofData;
+  }
+
+  private static boolean find(
+      WatchTable<Client> table,
+      Client client,
+      String path,
+      @Nullable WatchKind kind,
+      boolean removes) {
+    return removes ? table.remove(client, path, kind) : table.contains(client, path, kind);
+  }
+
+  void removeAll(Client client) {
+    data.removeAll(client);
+    children.removeAll(client);
+  }
+}

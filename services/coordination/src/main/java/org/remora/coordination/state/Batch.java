@@ -1,0 +1,73 @@
+package org.remora.coordination.state;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.remora.coordination.wire.RecordWriter;
+import org.remora.coordination.wire.Records;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+
+/**
+ * The requests that a coordination server appends to the replicated log together: all that have
+ * arrived since its previous batch, in order.
+ *
+ * @param run a random number that the server generates when it starts; the server recognizes its
+ *     own batches by this number
+ * @param time the server's clock, in milliseconds since 1970
+ * @param commands the requests, in the order in which they take effect
+ */
+public record Batch(long run, long time, List<Command> commands) {
+  /**
+   * The first byte of batches and snapshots, so that an unknown format is rejected instead of
+   * misread.
+   */
+  private static final int FORMAT = 1;
+
+  /** Writes the version of the encoding. */
+  static RecordWriter putFormat(RecordWriter writer) {
+    return writer.putByte(FORMAT);
+  }
+
+  /**
+   * Checks the version.
+   *
+   * @throws MalformedValueException if this release does not support it
+   */
+  static void takeFormat(ValueReader reader) {
+    int format = reader.takeByte();
+    if (format != FORMAT) {
+      throw new MalformedValueException(
+          "the coordination service's data are in format version "
+              + format
+              + ", but this release reads only version "
+              + FORMAT);
+    }
+  }
+
+  /** Encodes the batch for {@link #decode}, with the format version first. */
+  public Value encode() {
+    RecordWriter writer =
+        putFormat(new RecordWriter(1024)).putLong(run).putLong(time).putInt(commands.size());
+    commands.forEach(command -> command.encode(writer));
+    return writer.toValue();
+  }
+
+  /**
+   * Decodes a batch.
+   *
+   * @throws MalformedValueException if the bytes are not a valid batch
+   */
+  static Batch decode(Value encoded) {
+    ValueReader reader = new ValueReader(encoded);
+    takeFormat(reader);
+    long run = reader.takeLong();
+    long time = reader.takeLong();
+    List<Command> commands = new ArrayList<>();
+    for (int left = Records.takeCount(reader); left > 0; left--) {
+      commands.add(Command.decode(reader));
+    }
+    reader.end();
+    return new Batch(run, time, commands);
+  }
+}

@@ -1,0 +1,87 @@
+package org.remora.coordination.state;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import org.remora.coordination.wire.Errors;
+import org.remora.coordination.wire.RecordWriter;
+import org.remora.coordination.wire.Records;
+import org.remora.coordination.wire.Refusal;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+
+/**
+ * Collects the state that the coordination service imports from a ZooKeeper server. The state
+ * arrives in pieces, as commands of the log. Every replica collects the same pieces, and switches
+ * to the imported state when it applies the last piece.
+ */
+final class StateImport {
+  private long series;
+  private final List<Value> pieces = new ArrayList<>();
+  private String origin = "";
+  private long zxid;
+
+  /** Where the imported state came from, human-readable; empty if none was imported. */
+  String origin() {
+    return origin;
+  }
+
+  /** The last transaction of the imported state. */
+  long zxid() {
+    return zxid;
+  }
+
+  /** The pieces received so far; empty once the import is complete. */
+  List<Value> pieces() {
+    return pieces;
+  }
+
+  /** Adds a piece. Returns all pieces if this was the last one, else an empty list. */
+  List<Value> add(Command.ImportPiece next) {
+    if (next.number() == 0) {
+      pieces.clear();
+      series = next.series();
+    }
+    if (series != next.series() || pieces.size() != next.number()) {
+      // Another import has started meanwhile, or a piece is missing.
+      throw new Refusal(Errors.BAD_VERSION);
+    }
+    pieces.add(Records.copy(next.piece()));
+    return next.last() ? List.copyOf(pieces) : List.of();
+  }
+
+  /** Records that the import is complete, and frees the pieces. */
+  void end(String from, long last) {
+    origin = from;
+    zxid = last;
+    drop();
+  }
+
+  void drop() {
+    pieces.clear();
+  }
+
+  /**
+   * Writes nothing if there was never an import and nothing follows, so that earlier releases can
+   * read the snapshot.
+   */
+  void encode(RecordWriter head, boolean moreFollows) {
+    if (moreFollows || !pieces.isEmpty() || !origin.isEmpty()) {
+      head.putText(origin).putLong(zxid).putLong(series).putInt(pieces.size());
+    }
+  }
+
+  /** Reads what {@link #encode} wrote, and the pieces after it. */
+  void restore(ValueReader head, Iterator<Value> parts) {
+    origin = "";
+    pieces.clear();
+    if (!head.isAtEnd()) {
+      origin = Records.takePath(head);
+      zxid = head.takeLong();
+      series = head.takeLong();
+      for (int left = Records.takeCount(head); left > 0; left--) {
+        pieces.add(parts.next());
+      }
+    }
+  }
+}

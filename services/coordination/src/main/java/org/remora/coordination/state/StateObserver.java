@@ -1,0 +1,31 @@
+package org.remora.coordination.state;
+
+import org.remora.coordination.tree.Change;
+
+/**
+ * A listener for changes to the coordination service's replicated state. It is called on the event
+ * loop, in log order, while each command is applied. The server fires watches from this listener,
+ * so a client's watch fires before any answer can show the change to that client. Implementations
+ * must not throw.
+ */
+public interface StateObserver {
+  /** A node has changed. */
+  void changed(Change change);
+
+  /**
+   * A command took effect, or was refused.
+   *
+   * @param run {@link Batch#run} of the command's batch
+   * @param number the index of the command in the batch, from 0
+   */
+  void answered(long run, int number, Answer answer);
+
+  /** A session has ended. */
+  void ended(long session);
+
+  /** A session belongs to another connection from now on. */
+  void moved(long session);
+
+  /** The whole state was replaced. Changes and answers in between are unknown. */
+  void restored();
+}

@@ -1,0 +1,99 @@
+package org.remora.coordination.tree;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.remora.coordination.wire.Errors;
+import org.remora.coordination.wire.Ops;
+import org.remora.coordination.wire.RecordWriter;
+import org.remora.coordination.wire.Records;
+import org.remora.coordination.wire.Refusal;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.ValueReader;
+
+/**
+ * Decodes and performs ZooKeeper's {@code multi} request, which holds several operations. Either
+ * all of them succeed, or none takes effect.
+ */
+public final class Multi {
+  private Multi() {}
+
+  /** Whether a header marks the end of the operations. */
+  public static boolean isEnd(int op, boolean done) {
+    return done || op == -1;
+  }
+
+  /**
+   * Reads all operations.
+   *
+   * @throws MalformedValueException if one is not allowed in a multi
+   */
+  public static List<Write> decode(ValueReader reader) {
+    List<Write> writes = new ArrayList<>();
+    while (true) {
+      int op = reader.takeInt();
+      boolean done = Records.takeBoolean(reader);
+      reader.takeInt();
+      if (isEnd(op, done)) {
+        return writes;
+      }
+      if (op == Ops.SET_ACL || op == Ops.DELETE_CONTAINER) {
+        throw new MalformedValueException("operation " + op + " is not allowed in a multi");
+      }
+      Write write = Write.decode(op, reader);
+      if (isCreation(op) && !CreateMode.isKnown(write.number())) {
+        throw new MalformedValueException(
+            "a create operation in a multi has invalid flags: " + write.number());
+      }
+      writes.add(write);
+    }
+  }
+
+  private static boolean isCreation(int op) {
+    return op == Ops.CREATE
+        || op == Ops.CREATE_2
+        || op == Ops.CREATE_CONTAINER
+        || op == Ops.CREATE_TTL;
+  }
+
+  /**
+   * Executes all operations.
+   *
+   * @return whether all succeeded; if not, the transaction must be dropped
+   */
+  public static boolean perform(List<Write> writes, Transaction transaction, RecordWriter reply) {
+    RecordWriter results = new RecordWriter();
+    for (int i = 0; i < writes.size(); i++) {
+      Write write = writes.get(i);
+      boolean givesStat = isCreation(write.op()) && write.op() != Ops.CREATE;
+      putHeader(results, givesStat ? Ops.CREATE_2 : write.op(), false, 0);
+      try {
+        write.perform(transaction, results);
+      } catch (Refusal refusal) {
+        putFailure(reply, writes.size(), i, refusal.code());
+        return false;
+      }
+    }
+    reply.putBytes(results.toValue());
+    putHeader(reply, -1, true, -1);
+    return true;
+  }
+
+  private static void putFailure(RecordWriter reply, int writes, int failed, int code) {
+    for (int i = 0; i < writes; i++) {
+      int error = i < failed ? Errors.OK : i == failed ? code : Errors.RUNTIME_INCONSISTENCY;
+      putError(reply, error);
+    }
+    putHeader(reply, -1, true, -1);
+  }
+
+  /** Writes the header that precedes each operation or result, and that ends their list. */
+  public static void putHeader(RecordWriter reply, int op, boolean done, int error) {
+    reply.putInt(op).putBoolean(done).putInt(error);
+  }
+
+  /** Writes the result of an operation that failed or was not executed. */
+  public static void putError(RecordWriter reply, int error) {
+    putHeader(reply, -1, false, error);
+    reply.putInt(error);
+  }
+}

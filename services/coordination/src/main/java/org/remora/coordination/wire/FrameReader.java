@@ -1,0 +1,94 @@
+package org.remora.coordination.wire;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.Value;
+
+/**
+ * Splits the bytes of a connection into frames: a length of 4 bytes, and that many bytes. The
+ * buffer grows with the bytes that have arrived, not with the length that a client claims.
+ *
+ * <p>A connection may begin with one of ZooKeeper's four-letter commands, such as {@code stat}, in
+ * place of a length. The method {@link #word} then returns the command, and the connection's only
+ * frame is the command's argument. That frame has 8 bytes for {@code stmk} (set trace mask), and is
+ * empty for all other commands.
+ */
+public final class FrameReader {
+  /** The largest frame that ZooKeeper's servers and clients accept. */
+  public static final int BYTES_MAX = 0xFFFFF;
+
+  private static final int NO_LENGTH = -1;
+
+  private final ByteBuffer head = ByteBuffer.allocate(Integer.BYTES);
+  private byte[] body = {};
+  private int length = NO_LENGTH;
+  private int have;
+  private boolean isFirst = true;
+  private @Nullable String word;
+
+  /** The four-letter word with which the connection began; null if there is none. */
+  public @Nullable String word() {
+    return word;
+  }
+
+  /**
+   * Reads bytes up to the end of a frame.
+   *
+   * @return the frame; null if it is still incomplete, and then all of {@code bytes} was consumed
+   * @throws BadLengthException if it is too long
+   */
+  public @Nullable Value take(ByteBuffer bytes) throws BadLengthException {
+    if (length == NO_LENGTH) {
+      while (head.hasRemaining() && bytes.hasRemaining()) {
+        head.put(bytes.get());
+      }
+      if (head.hasRemaining()) {
+        return null;
+      }
+      int claimed = head.getInt(0);
+      if (claimed < 0 || claimed > BYTES_MAX) {
+        String letters = StandardCharsets.US_ASCII.decode(head.flip()).toString();
+        if (!isFirst || !letters.matches("[a-z]{4}")) {
+          throw new BadLengthException(claimed);
+        }
+        word = letters;
+        claimed = letters.equals("stmk") ? Long.BYTES : 0;
+      }
+      isFirst = false;
+      head.clear();
+      length = claimed;
+      have = 0;
+    }
+    int more = Math.min(length - have, bytes.remaining());
+    if (more == length) { // the frame arrived in one piece
+      Value frame = Value.copyOf(bytes, bytes.position(), length);
+      bytes.position(bytes.position() + length);
+      length = NO_LENGTH;
+      return frame;
+    }
+    if (body.length < have + more) {
+      body = Arrays.copyOf(body, Math.min(length, Math.max(have + more, 2 * body.length)));
+    }
+    bytes.get(body, have, more);
+    have += more;
+    if (have < length) {
+      return null;
+    }
+    Value frame = Value.copyOf(ByteBuffer.wrap(body), 0, length);
+    body = new byte[0];
+    length = NO_LENGTH;
+    return frame;
+  }
+
+  /** The length is too large, or the bytes are not a frame. */
+  public static final class BadLengthException extends Exception {
+    private static final long serialVersionUID = 1;
+
+    BadLengthException(int length) {
+      super(
+          "invalid frame length: " + Integer.toUnsignedLong(length) + " bytes", null, false, false);
+    }
+  }
+}

@@ -1,0 +1,107 @@
+package org.remora.coordination.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+import org.remora.coordination.tree.Tree;
+import org.remora.coordination.wire.Access;
+import org.remora.coordination.wire.Ops;
+import org.remora.coordination.wire.RecordWriter;
+import org.remora.coordination.wire.WireClient;
+import org.remora.memory.Value;
+
+/** Replicas that apply the same commands, or start from a snapshot, have exactly the same state. */
+class ReplicatedStateTest {
+  private static final int COMMAND_BYTES = 1_000;
+
+  private static final class Commands {
+    final Random random;
+    long batch;
+    long time = 1_000_000;
+    int opened;
+
+    Commands(long seed) {
+      random = new Random(seed);
+    }
+
+    private String path() {
+      String path = "/" + (char) ('a' + random.nextInt(4));
+      return random.nextBoolean() ? path : path + "/" + (char) ('a' + random.nextInt(4));
+    }
+
+    private Command command() {
+      long session = Math.max(1, opened - random.nextInt(5)); // one of the last
+      int kind = random.nextInt(20);
+      if (kind == 0 || opened == 0) {
+        opened++;
+        return new Command.Open(Value.of("secret"), 1_000, 0);
+      }
+      if (kind == 1) {
+        return new Command.Request(session, 1, List.of(), Ops.CLOSE_SESSION, Value.EMPTY, false);
+      }
+      if (kind == 2) {
+        return new Command.Sweep(path());
+      }
+      if (kind < 12) {
+        int flags = random.nextInt(5);
+        boolean container = flags == 4;
+        String data = "x".repeat(random.nextInt(3_000));
+        RecordWriter record = WireClient.creation(path(), data, flags, Access.OPEN);
+        int op = container ? Ops.CREATE_CONTAINER : Ops.CREATE_2;
+        return new Command.Request(session, 1, List.of(), op, record.toValue(), false);
+      }
+      RecordWriter record = new RecordWriter().putText(path());
+      if (kind < 16) {
+        record.putInt(-1);
+        return new Command.Request(session, 1, List.of(), Ops.DELETE, record.toValue(), false);
+      }
+      record.putValue(Value.of("new")).putInt(-1);
+      return new Command.Request(session, 1, List.of(), Ops.SET_DATA, record.toValue(), false);
+    }
+
+    /** The commands of one batch, of which the last makes it take effect. */
+    List<Value> next() {
+      List<Command> commands = new ArrayList<>();
+      for (int i = 0; i <= random.nextInt(4); i++) {
+        commands.add(command());
+      }
+      time += random.nextInt(1_000);
+      return Fragment.split(
+          1 + random.nextInt(3), batch++, new Batch(7, time, commands).encode(), COMMAND_BYTES);
+    }
+  }
+
+  @Test
+  void replicasAgreeAlsoAfterASnapshotInTheMiddleOfABatch() {
+    long seed = new Random().nextLong();
+    Commands commands = new Commands(seed);
+    ReplicatedState one = new ReplicatedState();
+    ReplicatedState other = new ReplicatedState();
+    for (int i = 0; i < 2_000; i++) {
+      for (Value command : commands.next()) {
+        assertThat(one.apply(i, command)).as("seed " + seed).isEqualTo(other.apply(i, command));
+        if (commands.random.nextInt(50) == 0) {
+          Value snapshot = one.snapshot();
+          assertThat(other.snapshot()).as("seed " + seed).isEqualTo(snapshot);
+          other = new ReplicatedState();
+          other.restore(snapshot);
+          assertThat(other.nodes()).as("seed " + seed).isEqualTo(one.nodes());
+        }
+      }
+    }
+    assertThat(one.zxid()).as("seed " + seed).isGreaterThan(500);
+    long[] sums = {0, 0};
+    Tree.walk(
+        "",
+        one.root(),
+        (path, node) -> {
+          sums[0]++;
+          sums[1] += node.data().length();
+        });
+    assertThat(one.nodes()).as("seed " + seed).isEqualTo((int) sums[0]);
+    assertThat(one.root().children().bytes()).as("seed " + seed).isEqualTo(sums[1]);
+  }
+}
