@@ -3,9 +3,11 @@ package org.remora.apps.bench;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.ToDoubleFunction;
 import org.knowm.xchart.XYChart;
 import org.knowm.xchart.XYChartBuilder;
@@ -20,6 +22,9 @@ import org.remora.bench.Run;
 final class BenchResult {
   private final List<Row> rows = new ArrayList<>();
   private final List<String> failures = new ArrayList<>();
+
+  /** The names of the contenders that {@link #failures} mentions. */
+  private final Set<String> failed = new LinkedHashSet<>();
 
   /**
    * A contender under one load.
@@ -41,16 +46,44 @@ final class BenchResult {
       List<List<Measurement>> good = new ArrayList<>();
       for (Run run : runs.get(i)) {
         run.failure()
-            .ifPresentOrElse(
-                why -> failures.add(contender.name() + ": " + why),
-                () -> good.add(run.measurements()));
+            .ifPresentOrElse(why -> fail(contender, why), () -> good.add(run.measurements()));
       }
       int loads = good.isEmpty() ? 0 : good.get(0).size();
       for (int load = 0; load < loads; load++) {
         int at = load;
-        rows.add(row(contender, good.stream().map(measured -> measured.get(at)).toList()));
+        add(contender, good.stream().map(measured -> measured.get(at)).toList());
       }
     }
+  }
+
+  /**
+   * Adds the rounds of one load. A round without a completed command is a failure: it has no
+   * latency, and its zeros would make the contender look the fastest.
+   */
+  private void add(Contender contender, List<Measurement> rounds) {
+    List<Measurement> completed = new ArrayList<>();
+    for (Measurement round : rounds) {
+      if (round.perSecond() > 0) {
+        completed.add(round);
+      } else {
+        fail(
+            contender,
+            String.format(
+                Locale.ROOT,
+                "completed no command with %d outstanding, %d bytes; %d failed",
+                round.outstanding(),
+                round.bytes(),
+                round.failed()));
+      }
+    }
+    if (!completed.isEmpty()) {
+      rows.add(row(contender, completed));
+    }
+  }
+
+  private void fail(Contender contender, String why) {
+    failed.add(contender.name());
+    failures.add(contender.name() + ": " + why);
   }
 
   private static Row row(Contender contender, List<Measurement> rounds) {
@@ -131,7 +164,7 @@ final class BenchResult {
       }
       text.append(System.lineSeparator());
     }
-    failures.forEach(failure -> text.append(failure).append(System.lineSeparator()));
+    failures.forEach(failure -> text.append("FAILED " + failure + System.lineSeparator()));
     return text.toString();
   }
 
@@ -168,13 +201,22 @@ final class BenchResult {
         });
   }
 
-  /** Median latency over throughput, a line for each contender and size, as an SVG picture. */
+  /** The {@link #chart} as an SVG picture. */
   String plot() {
+    return ChartText.svg(chart());
+  }
+
+  /**
+   * Median latency over throughput, a line for each contender and size. The title names the
+   * contenders that failed.
+   */
+  XYChart chart() {
+    String without = failed.isEmpty() ? "" : " (failed: " + String.join("; ", failed) + ")";
     XYChart chart =
         new XYChartBuilder()
             .width(1100)
             .height(700)
-            .title("Replicated log: append latency and throughput")
+            .title("Replicated log: append latency and throughput" + without)
             .xAxisTitle("commands/s")
             .yAxisTitle("median latency, µs")
             .build();
@@ -194,6 +236,6 @@ final class BenchResult {
                 line,
                 points.stream().map(row -> row.median.perSecond()).toList(),
                 points.stream().map(row -> row.median.p50()).toList()));
-    return ChartText.svg(chart);
+    return chart;
   }
 }

@@ -1,0 +1,67 @@
+package org.remora.apps.bench;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.remora.bench.Contender;
+import org.remora.bench.Measurement;
+import org.remora.bench.Run;
+
+/** A system that has completed nothing is shown as failed, and the others are still reported. */
+class BenchResultTest {
+  private static final Measurement ONE = new Measurement(1, 64, 20_000, 40, 90, 200, 900, 0);
+  private static final Measurement MANY = new Measurement(64, 64, 500_000, 120, 300, 800, 2000, 0);
+  private static final Measurement NOTHING = new Measurement(1, 64, 0, 0, 0, 0, 0, 7);
+  private static final String WHY = "peer: completed no command with 1 outstanding, 64 bytes";
+
+  private static Contender named(String name) {
+    return new Contender(name, "sockets", "Subject", List.of(), List.of(), Map.of());
+  }
+
+  private static Run round(Measurement... loads) {
+    return new Run(List.of(loads), Optional.empty());
+  }
+
+  private static BenchResult beside(Run... peer) {
+    return new BenchResult(
+        Stream.of("ours", "peer").map(BenchResultTest::named).toList(),
+        List.of(List.of(round(ONE, MANY)), List.of(peer)));
+  }
+
+  @Test
+  void aPeerThatCompletedNothingIsShownAsFailed() {
+    BenchResult result = beside(round(NOTHING, MANY));
+
+    assertThat(result.plot()).contains("<svg");
+    assertThat(result.chart().getTitle()).endsWith("(failed: peer)");
+    assertThat(result.chart().getSeriesMap()).containsKey("ours, 64 bytes");
+    assertThat(result.text()).contains("FAILED " + WHY + "; 7 failed");
+    assertThat(result.text().lines()).filteredOn(line -> line.startsWith("ours")).hasSize(2);
+    assertThat(result.text().lines()).filteredOn(line -> line.startsWith("peer")).hasSize(1);
+    assertThat(result.json()).contains(WHY).containsOnlyOnce("\"name\":\"peer\"");
+    assertThat(result.isComplete()).isFalse();
+  }
+
+  @Test
+  void aRoundThatCompletedNothingDoesNotLowerTheMedian() {
+    String text = beside(round(NOTHING, MANY), round(ONE, MANY)).text();
+
+    assertThat(text).contains(WHY).containsPattern("peer +40\\.0 +40\\.0\\.\\.40\\.0");
+  }
+
+  @Test
+  void thePlotIsDrawnWhenAllHaveFailed() {
+    Run crashed = new Run(List.of(), Optional.of("exit code 1"));
+    BenchResult result =
+        new BenchResult(
+            List.of(named("ours"), named("peer")),
+            List.of(List.of(crashed), List.of(round(NOTHING))));
+
+    assertThat(result.plot()).contains("<svg");
+    assertThat(result.chart().getTitle()).endsWith("(failed: ours; peer)");
+  }
+}
