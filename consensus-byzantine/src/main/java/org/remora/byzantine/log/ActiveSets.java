@@ -6,8 +6,8 @@ import org.remora.memory.ProcessSet;
 
 /**
  * Computes the leader and the active processes of an epoch of the Byzantine log, from the epoch's
- * number. An epoch is a period with one leader. Its active processes ("actives") are the f + 1
- * processes that sign the log, including the leader.
+ * number. Its active processes ("actives") are the f + 1 processes that sign the log, including the
+ * leader.
  *
  * <p>The sets of actives repeat in a cycle that contains every set of f + 1 processes. At least f +
  * 1 processes are correct, so each cycle has an epoch in which all actives are correct.

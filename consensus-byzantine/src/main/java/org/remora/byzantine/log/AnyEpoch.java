@@ -9,10 +9,10 @@ import org.remora.memory.Value;
 
 /**
  * Disables a memory's check of the Byzantine log's epoch number, so that tests can show that the
- * check is needed ({@link BrokenRule#READ_IN_ANY_EPOCH}, {@link BrokenRule#WRITE_IN_ANY_EPOCH}). An
- * epoch is a period with one leader. A memory normally refuses operations that are tagged with an
- * old epoch. This class tags each read and write with the memory's current epoch instead of the
- * caller's. After a refusal it fetches the current epoch again, and repeats the operation.
+ * check is needed ({@link BrokenRule#READ_IN_ANY_EPOCH}, {@link BrokenRule#WRITE_IN_ANY_EPOCH}). A
+ * memory normally refuses operations that are tagged with an old epoch. This class tags each read
+ * and write with the memory's current epoch instead of the caller's. After a refusal it fetches the
+ * current epoch again, and repeats the operation.
  */
 final class AnyEpoch extends ForwardingMemory {
   AnyEpoch(Memory memory) {

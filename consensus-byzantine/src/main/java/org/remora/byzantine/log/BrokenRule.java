@@ -13,11 +13,11 @@ public enum BrokenRule {
           return actives - 1;
         }
       }),
-  /** An epoch begins with f inputs, not f + 1. */
+  /** An epoch begins with f reports, not f + 1. */
   BEGIN_WITH_FEWER_INPUTS(
       new ByzantineLogRules() {
         @Override
-        int inputs(int faults) {
+        int reports(int faults) {
           return faults;
         }
       }),

@@ -424,7 +424,7 @@ public record ByzantineLog(
         Math.max(certificateBytes() + stableBytes(), entryBytesMax));
   }
 
-  /** Upper bound for a certificate, including the point that it proves. */
+  /** Upper bound for a certificate, including the head that it proves. */
   private int certificateBytes() {
     return 256 + (faults + 1) * (2 * Integer.BYTES + Certificate.SIGNATURE_BYTES_MAX);
   }
@@ -434,8 +434,8 @@ public record ByzantineLog(
     return 256 + processes * (2 * Integer.BYTES + Certificate.SIGNATURE_BYTES_MAX);
   }
 
-  /** Upper bound for the f + 1 inputs of an epoch. */
-  int inputsBytes() {
+  /** Upper bound for the f + 1 reports of an epoch. */
+  int reportsBytes() {
     return Integer.BYTES + (faults + 1) * (certificateBytes() + stableBytes() + 256);
   }
 

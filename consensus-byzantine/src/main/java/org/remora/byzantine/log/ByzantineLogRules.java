@@ -17,9 +17,9 @@ class ByzantineLogRules {
   }
 
   /**
-   * How many inputs an epoch begins with: f + 1. Only then is one of them from a correct process.
+   * How many reports an epoch begins with: f + 1. Only then is one of them from a correct process.
    */
-  int inputs(int faults) {
+  int reports(int faults) {
     return faults + 1;
   }
 

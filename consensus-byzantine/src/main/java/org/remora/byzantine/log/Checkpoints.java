@@ -156,7 +156,7 @@ final class Checkpoints {
         node.index % core.log.checkpointEvery() == 0
             || appliedBytes >= interval
             || node.index == index()
-            || node.index == core.state.end();
+            || node.index == core.executor.end();
     if (!isDue || core.end() != null) {
       return;
     }
@@ -168,7 +168,7 @@ final class Checkpoints {
     }
     Snapshot snapshot;
     try {
-      snapshot = Snapshot.of(node.index, node.hash, core.state.capture(), core.log.chunkBytes());
+      snapshot = Snapshot.of(node.index, node.hash, core.executor.capture(), core.log.chunkBytes());
     } catch (Throwable thrown) { // user code: without snapshots the log cannot continue
       core.stop(new IllegalStateException("the state machine failed to make a snapshot", thrown));
       return;
@@ -293,7 +293,7 @@ final class Checkpoints {
     // This also discards entries while this process is behind the checkpoint, which may last.
     forgetBefore(Math.min(core.decided.index, checkpoint.index()));
     forget();
-    core.patience.expectsDecided(checkpoint.index());
+    core.timer.expectsDecided(checkpoint.index());
     core.epoch.stable();
   }
 
@@ -360,8 +360,8 @@ final class Checkpoints {
     Snapshot snapshot = newest == null ? null : snapshots.get(newest.index());
     if (newest == null
         || snapshot == null
-        || core.state.successor() == null
-        || newest.index() < core.state.end()
+        || core.executor.successor() == null
+        || newest.index() < core.executor.end()
         || number < 0
         || number > newest.chunks()) {
       return Value.EMPTY;

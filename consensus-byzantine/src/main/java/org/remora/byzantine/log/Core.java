@@ -18,8 +18,7 @@ import org.remora.memory.Value;
  * One replica of a Byzantine log: the state that its parts share, its current epoch, and the last
  * decided entry. Up to f replicas may be Byzantine.
  *
- * <p>An epoch is a period with one leader. The leader and the other replicas decide by different
- * rules:
+ * <p>The leader and the other replicas decide by different rules:
  *
  * <ul>
  *   <li>The leader writes signed entries into its ring buffer at every memory. It decides an entry
@@ -29,15 +28,15 @@ import org.remora.memory.Value;
  *       other replicas, fixed for the epoch, sign histories, that is, prefixes of the log. Their f
  *       + 1 signatures over one history are a certificate. A replica that has a certificate,
  *       whether it signed or not, writes it into its own registers at every memory. It decides the
- *       history as soon as a majority of the memories has the certificate. See {@link Active} for
- *       the signing, and {@link OwnMark} for the writing.
+ *       history as soon as a majority of the memories has the certificate. See {@link Cosigner} for
+ *       the signing, and {@link CertificateWriter} for the writing.
  * </ul>
  *
  * <p>Replicas send their votes for the next epoch to the memories. A memory that has counted f + 1
  * votes refuses all operations of the current epoch. Once a majority of the memories does so, no
  * further write of that epoch can reach a majority. So a replica that reads a majority afterwards
- * finds everything that was decided. See {@link Wishes} for the votes, and {@link Arrival} for that
- * read.
+ * finds everything that was decided. See {@link EpochVotes} for the votes, and {@link EpochChange}
+ * for that read.
  */
 final class Core {
   static final int CHANNEL = 1;
@@ -52,18 +51,18 @@ final class Core {
   final Proofs proofs;
   final History history;
   private final Links links;
-  final State state;
-  final Requests requests;
+  final RequestExecutor executor;
+  final RequestPool requests;
   final Reads reads;
   final Clients clients;
-  final Wishes wishes;
-  final OwnMark mark;
-  final Ring ring;
-  final Fetcher fetcher;
-  final Claims claims;
+  final EpochVotes votes;
+  final CertificateWriter mark;
+  final RingWriter ring;
+  final HistoryFetcher fetcher;
+  final CommitVotes commits;
   final Checkpoints checkpoints;
   final StateTransfer transfer;
-  final Patience patience;
+  final EpochTimer timer;
   final LeaderSpeed speed;
   private final EarlyMessages early;
   private final Findings findings = new Findings();
@@ -107,24 +106,24 @@ final class Core {
             rules);
     decided = history.root();
     links = process.links(CHANNEL, Message::notation);
-    state = new State(log, rules, machine, new Results());
-    requests = new Requests(this);
+    executor = new RequestExecutor(log, rules, machine, new Results());
+    requests = new RequestPool(this);
     reads = new Reads(this);
     clients = new Clients(this);
-    wishes = new Wishes(this);
-    mark = new OwnMark(this);
-    ring = new Ring(this);
-    fetcher = new Fetcher(this);
-    claims = new Claims(this);
+    votes = new EpochVotes(this);
+    mark = new CertificateWriter(this);
+    ring = new RingWriter(this);
+    fetcher = new HistoryFetcher(this);
+    commits = new CommitVotes(this);
     checkpoints = new Checkpoints(this);
     transfer = new StateTransfer(this);
-    patience = new Patience(this);
+    timer = new EpochTimer(this);
     speed = new LeaderSpeed(this);
     early = new EarlyMessages(log);
     epoch = new Epoch(this, 0);
   }
 
-  private final class Results implements State.Listener {
+  private final class Results implements RequestExecutor.Listener {
     @Override
     public void applied(Request request, Value result, @Nullable RuntimeException thrown) {
       requests.applied(request, result, thrown);
@@ -146,15 +145,15 @@ final class Core {
     links.onReceive(this::received);
     FinalState before = beginning;
     beginning = null;
-    if (before != null && !isDone(() -> state.succeed(before))) {
+    if (before != null && !isDone(() -> executor.succeed(before))) {
       return;
     }
     requests.begin();
-    patience.entered();
-    wishes.findEpoch(
+    timer.entered();
+    votes.findEpoch(
         highest -> {
           signedBefore = highest;
-          wishes.want(Math.max(1, highest));
+          votes.want(Math.max(1, highest));
           epoch.maySign();
         });
   }
@@ -175,8 +174,8 @@ final class Core {
     epoch.leave();
     fetcher.clear();
     epoch = new Epoch(this, number);
-    wishes.entered(number);
-    patience.entered();
+    votes.entered(number);
+    timer.entered();
     requests.entered();
     speed.entered();
     epoch.begin();
@@ -208,7 +207,7 @@ final class Core {
   private int bodyBytes(Message.Kind kind) {
     return switch (kind) {
       case PROPOSE -> log.entryBytes();
-      case INPUT, START -> log.inputsBytes();
+      case INPUT, START -> log.reportsBytes();
       case SIGNED, DECIDED -> 0;
       default -> Integer.MAX_VALUE;
     };
@@ -216,8 +215,8 @@ final class Core {
 
   private void handle(int from, Message message) {
     switch (message.kind()) {
-      case WISH -> wishes.told(from, message.epoch());
-      case DECIDED -> claims.add(from, message.index(), message.hash());
+      case WISH -> votes.told(from, message.epoch());
+      case DECIDED -> commits.add(from, message.index(), message.hash());
       case REQUEST -> requests.received(from, message.body());
       case WANT -> fetcher.serve(from, message);
       case HISTORY -> fetcher.received(from, message);
@@ -254,7 +253,7 @@ final class Core {
       if (end != null) {
         return; // The state machine has failed.
       }
-      state.apply(entry.index, entry.entry);
+      executor.apply(entry.index, entry.entry);
       checkpoints.applied(entry);
     }
     checkpoints.forget();
@@ -264,12 +263,12 @@ final class Core {
 
   private void tellDecided() {
     broadcast(new Message(Kind.DECIDED, 0, decided.index, decided.hash, Value.EMPTY, Value.EMPTY));
-    patience.decided();
+    timer.decided();
   }
 
   /** Installs the snapshot of a stable checkpoint that is ahead of this process. */
   void install(Snapshot snapshot) {
-    if (!isDone(() -> state.restore(snapshot.parts()))) {
+    if (!isDone(() -> executor.restore(snapshot.parts()))) {
       return;
     }
     Checkpoint checkpoint = snapshot.checkpoint;
@@ -280,7 +279,7 @@ final class Core {
     requests.restored();
     fetcher.retry();
     epoch.proposals.retry();
-    claims.count();
+    commits.count();
     reads.decided();
     epoch.decided();
   }

@@ -5,9 +5,8 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /**
- * Buffers messages that belong to an epoch which this process has not entered yet. An epoch is a
- * period with one leader. For each sender, only the messages of its highest epoch are kept, up to a
- * limit. Further messages are dropped.
+ * Buffers messages that belong to an epoch which this process has not entered yet. For each sender,
+ * only the messages of its highest epoch are kept, up to a limit. Further messages are dropped.
  *
  * <p>Dropping messages does not stall the epoch, for the following reason. In each epoch, a fixed
  * set of f + 1 processes must sign the leader's entries. A correct leader proposes at most one ring

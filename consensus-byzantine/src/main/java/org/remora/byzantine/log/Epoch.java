@@ -4,10 +4,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessSet;
 
 /**
- * Holds one process's state for one epoch (a period with one leader). In each epoch the process has
- * one of three roles: it is the {@link Leader}, a signer of the leader's entries ({@link Active}),
- * or a passive follower. This class passes the epoch's messages to the object for that role. The
- * role ends with the epoch.
+ * Holds one process's state for one epoch. In each epoch the process has one of three roles: it is
+ * the {@link Leader}, a signer of the leader's entries ({@link Cosigner}), or a passive follower.
+ * This class passes the epoch's messages to the object for that role. The role ends with the epoch.
  */
 final class Epoch {
   private final Core core;
@@ -17,16 +16,16 @@ final class Epoch {
   final int leader;
 
   final ProcessSet actives;
-  final Shares shares;
+  final SignatureCollector signatures;
   final Proposals proposals;
-  private final Arrival arrival;
+  private final EpochChange change;
   private boolean begun;
 
   /** The index with which the epoch begins; 0 until this process has determined it. */
   private long beginning;
 
   /** Null unless this process signs as an active and does not lead. */
-  final @Nullable Active active;
+  final @Nullable Cosigner cosigner;
 
   /** Null unless this process leads. */
   final @Nullable Leader leading;
@@ -36,25 +35,25 @@ final class Epoch {
     this.number = number;
     leader = number == 0 ? 0 : core.sets.leader(number);
     actives = number == 0 ? ProcessSet.none() : core.sets.actives(number);
-    shares = new Shares(core, this);
+    signatures = new SignatureCollector(core, this);
     proposals = new Proposals(core, this);
-    arrival = new Arrival(core, this);
+    change = new EpochChange(core, this);
     leading = leader == core.self ? new Leader(core, this) : null;
-    active = leading == null && actives.contains(core.self) ? new Active(core, this) : null;
+    cosigner = leading == null && actives.contains(core.self) ? new Cosigner(core, this) : null;
   }
 
   void begin() {
-    arrival.begin();
+    change.begin();
   }
 
   void leave() {
-    arrival.cancel();
+    change.cancel();
   }
 
   /** The marks were read at a majority of memories, all of them in this epoch. */
   void arrived() {
-    if (active != null) {
-      active.arrived();
+    if (cosigner != null) {
+      cosigner.arrived();
     }
     if (leading != null) {
       leading.arrived();
@@ -63,8 +62,8 @@ final class Epoch {
 
   /** This process has found out in which epochs it may sign. */
   void maySign() {
-    if (active != null) {
-      active.beginIfReady();
+    if (cosigner != null) {
+      cosigner.beginIfReady();
     }
     if (leading != null) {
       leading.beginIfReady();
@@ -83,7 +82,7 @@ final class Epoch {
    * have ended before theirs.
    */
   long settled() {
-    Point shown = core.mark.shown();
+    LogHead shown = core.mark.shown();
     long certified = shown.epoch() == number ? shown.index() : 0;
     return Math.max(core.decided.index, Math.max(beginning, certified));
   }
@@ -99,19 +98,19 @@ final class Epoch {
 
   /** Looks for decided entries in the marks, without the leader's help. */
   void catchUp() {
-    arrival.catchUp();
+    change.catchUp();
   }
 
   void received(int from, Message message) {
     switch (message.kind()) {
       case INPUT -> {
         if (leading != null) {
-          leading.input(from, message);
+          leading.report(from, message);
         }
       }
       case START -> {
-        if (active != null && from == leader) {
-          active.start(message);
+        if (cosigner != null && from == leader) {
+          cosigner.start(message);
         }
       }
       case PROPOSE -> {
@@ -121,7 +120,7 @@ final class Epoch {
       }
       case SIGNED -> {
         if (actives.contains(from) && from != leader) {
-          shares.add(from, message.point(), message.signature());
+          signatures.add(from, message.head(), message.signature());
         }
       }
       default ->
@@ -135,8 +134,8 @@ final class Epoch {
       core.mark.write();
       leading.append();
     }
-    if (active != null) {
-      active.retry();
+    if (cosigner != null) {
+      cosigner.retry();
     }
   }
 
@@ -145,8 +144,8 @@ final class Epoch {
     if (leading != null) {
       leading.append();
     }
-    if (active != null) {
-      active.decided();
+    if (cosigner != null) {
+      cosigner.decided();
     }
   }
 }

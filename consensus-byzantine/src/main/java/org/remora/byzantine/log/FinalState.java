@@ -85,7 +85,7 @@ public final class FinalState {
     if (!snapshot.checkpoint.equals(checkpoint)) {
       return null;
     }
-    Successor successor = State.successor(snapshot.parts().next());
+    Successor successor = RequestExecutor.successor(snapshot.parts().next());
     return successor == null && rules.beginsWhereNamed()
         ? null
         : new FinalState(log, proofs.identity(), proof, List.copyOf(chunks), snapshot, successor);
@@ -117,7 +117,7 @@ public final class FinalState {
     return successor != null && successor.identity().equals(log);
   }
 
-  /** The parts of the state, as of {@link State#capture}. */
+  /** The parts of the state, as of {@link RequestExecutor#capture}. */
   Iterator<Value> state() {
     return snapshot.parts();
   }

@@ -25,7 +25,7 @@ final class Forgeries {
     Coin coin = liar.process.coin();
     long index = (1L + coin.below(12)) * liar.log.checkpointEvery();
     Value history = coin.flip() ? liar.decided.hash : Statement.digest(Value.ofWord(index));
-    List<Value> parts = List.of(liar.state.capture().next(), Value.of("forged"));
+    List<Value> parts = List.of(liar.executor.capture().next(), Value.of("forged"));
     Snapshot snapshot = Snapshot.of(index, history, parts.iterator(), liar.log.chunkBytes());
     Checkpoint forged = snapshot.checkpoint;
     liar.checkpoints.keep(snapshot);
@@ -53,7 +53,8 @@ final class Forgeries {
     int victim = 1 + liar.self % liar.log.processes();
     Value signature = liar.process.signer().sign(Value.EMPTY);
     liar.requests.order(
-        request(victim, liar.state.appliedUpTo(victim) + 1, signature), new CompletableFuture<>());
+        request(victim, liar.executor.appliedUpTo(victim) + 1, signature),
+        new CompletableFuture<>());
   }
 
   /**
@@ -64,7 +65,8 @@ final class Forgeries {
     Links links = liar.links(Core.CHANNEL, Message::notation);
     Value signature = liar.signer().sign(decided.hash());
     for (int i = 0; i < FLOOD_REQUESTS; i++) {
-      Request forged = request(liar.self(), 1 + liar.coin().below(State.AHEAD_MAX), signature);
+      Request forged =
+          request(liar.self(), 1 + liar.coin().below(RequestExecutor.AHEAD_MAX), signature);
       links.send(to, Message.of(Kind.REQUEST, 0, forged.encode()).encode());
     }
     long epoch = liar.self() + (1_000 + decided.index()) * log.processes();

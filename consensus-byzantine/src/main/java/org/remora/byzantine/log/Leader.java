@@ -12,10 +12,10 @@ import org.remora.byzantine.log.Message.Kind;
 import org.remora.memory.Value;
 
 /**
- * Runs the leader's side of the protocol for one epoch (a period with one leader). At the start of
- * the epoch, f + 1 processes report what earlier epochs have left in the memories. Each report is
- * an {@link Input}. From these reports the leader computes the prefix of the log with which the
- * epoch begins. It then appends entries, each with one write to every memory.
+ * Runs the leader's side of the protocol for one epoch. At the start of the epoch, f + 1 processes
+ * report what earlier epochs have left in the memories. Each report is an {@link EpochReport}. From
+ * these reports the leader computes the prefix of the log with which the epoch begins. It then
+ * appends entries, each with one write to every memory.
  */
 final class Leader {
   /**
@@ -27,7 +27,7 @@ final class Leader {
   private final Core core;
   private final Epoch epoch;
   private final TreeSet<Integer> heard = new TreeSet<>();
-  private final SortedMap<Integer, Input> inputs = new TreeMap<>();
+  private final SortedMap<Integer, EpochReport> reports = new TreeMap<>();
   private boolean arrived;
 
   /** Whether {@link #append} will be called in this turn. */
@@ -52,12 +52,12 @@ final class Leader {
     beginIfReady();
   }
 
-  /** A process has sent its input. */
-  void input(int from, Message message) {
+  /** A process has sent its report. */
+  void report(int from, Message message) {
     if (beginning != null || !heard.add(from)) {
       return;
     }
-    List<Input> shown = Input.decode(message.body(), core.log.processes());
+    List<EpochReport> shown = EpochReport.decode(message.body(), core.log.processes());
     if (shown == null
         || shown.size() != 1
         || shown.get(0).process() != from
@@ -65,38 +65,38 @@ final class Leader {
       core.guilty(from, Finding.Guilt.FALSE_STEP);
       return;
     }
-    Input input = shown.get(0);
-    core.checkpoints.found(input.stable());
-    Beginning.hold(
+    EpochReport report = shown.get(0);
+    core.checkpoints.found(report.stable());
+    NewEpoch.hold(
         core,
-        input,
+        report,
         () -> {
-          inputs.put(from, input);
+          reports.put(from, report);
           beginIfReady();
         });
   }
 
   void beginIfReady() {
-    int needed = core.rules.inputs(core.log.faults());
-    if (beginning != null || !arrived || inputs.size() < needed || !core.maySignIn(epoch.number)) {
+    int needed = core.rules.reports(core.log.faults());
+    if (beginning != null || !arrived || reports.size() < needed || !core.maySignIn(epoch.number)) {
       return;
     }
-    List<Input> chosen = new ArrayList<>(inputs.values()).subList(0, needed);
-    Node node = Beginning.of(core, chosen);
+    List<EpochReport> chosen = new ArrayList<>(reports.values()).subList(0, needed);
+    Node node = NewEpoch.of(core, chosen);
     if (node == null) {
       return;
     }
     beginning = node;
     epoch.beginsAt(node.index);
     core.checkpoints.showAll();
-    Point point = new Point(epoch.number, node.index, node.hash);
-    Value signature = core.proofs.sign(point);
-    Message start = Message.about(Kind.START, point, Input.encode(chosen), signature);
+    LogHead head = new LogHead(epoch.number, node.index, node.hash);
+    Value signature = core.proofs.sign(head);
+    Message start = Message.about(Kind.START, head, EpochReport.encode(chosen), signature);
     epoch.actives.stream()
         .filter(active -> active != core.self)
         .forEach(active -> core.send(active, start));
     core.ring.begin(epoch);
-    epoch.shares.add(core.self, point, signature);
+    epoch.signatures.add(core.self, head, signature);
     if (!core.rules.marksFirst()) {
       last = node;
       append();
@@ -106,7 +106,7 @@ final class Leader {
   /** Another active has signed. */
   void signed() {
     if (last == null || isHeldUp()) {
-      epoch.shares.show();
+      epoch.signatures.show();
     }
   }
 
@@ -157,14 +157,14 @@ final class Leader {
       Node node = core.history.extend(before, new Entry(core.self, requests).encode());
       last = node;
       underWay.put(node.index, node);
-      Point point = new Point(epoch.number, node.index, node.hash);
-      Value signature = core.proofs.sign(point);
+      LogHead head = new LogHead(epoch.number, node.index, node.hash);
+      Value signature = core.proofs.sign(head);
       core.broadcast(
           new Message(Kind.PROPOSE, epoch.number, node.index, before.hash, node.entry, signature));
       core.ring.write(
           node.index, new RingEntry(epoch.number, node.index, node.entry, signature).encode());
-      core.patience.expects(node.index);
-      epoch.shares.add(core.self, point, signature);
+      core.timer.expects(node.index);
+      epoch.signatures.add(core.self, head, signature);
     }
   }
 

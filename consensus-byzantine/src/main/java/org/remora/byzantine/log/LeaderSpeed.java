@@ -4,7 +4,7 @@ import java.util.Arrays;
 import org.remora.memory.Outcome;
 
 /**
- * Votes to replace a leader that stays within the timeout ({@link Patience}), but is much slower
+ * Votes to replace a leader that stays within the timeout ({@link EpochTimer}), but is much slower
  * than it could be. Safety does not depend on this class, because a vote to replace the leader is
  * always safe.
  *
@@ -32,12 +32,12 @@ import org.remora.memory.Outcome;
  *       samples have stayed far below it for a long time.
  * </ul>
  *
- * <p>The last rule needs a test for whether replacing leaders has helped. In each epoch (a period
- * with one leader), a fixed set of processes signs the log, and the leader is one of them. The
- * epochs go through these sets in a cycle ({@link ActiveSets}). In at least one epoch of each
- * cycle, all signers are correct. Suppose that a whole cycle has passed since the follower's first
- * vote with the current allowed delay, and the current leader is too slow as well. Then even a
- * correct leader with correct signers was replaced, so further votes are unlikely to help.
+ * <p>The last rule needs a test for whether replacing leaders has helped. In each epoch, a fixed
+ * set of processes signs the log, and the leader is one of them. The epochs go through these sets
+ * in a cycle ({@link ActiveSets}). In at least one epoch of each cycle, all signers are correct.
+ * Suppose that a whole cycle has passed since the follower's first vote with the current allowed
+ * delay, and the current leader is too slow as well. Then even a correct leader with correct
+ * signers was replaced, so further votes are unlikely to help.
  */
 final class LeaderSpeed {
   private static final int SAMPLES = 8;
@@ -153,7 +153,7 @@ final class LeaderSpeed {
       firstVote = core.epoch.number;
     }
     voted = true;
-    core.wishes.leave();
+    core.votes.leave();
   }
 
   private void allow(int times) {

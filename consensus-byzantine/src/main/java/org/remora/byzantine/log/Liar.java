@@ -36,7 +36,7 @@ public enum Liar {
   SKIPS_WRITES,
   /** Sends its signatures to one other process only, and writes nothing. */
   WITHHOLDS_SIGNATURES,
-  /** Never begins an epoch that it leads, and sends other leaders no input. */
+  /** Never begins an epoch that it leads, and sends other leaders no report. */
   NEVER_BEGINS,
   /** Orders no requests of other replicas or of clients. */
   CENSORS,
@@ -111,29 +111,33 @@ public enum Liar {
     int next = 1 + process.self() % log.processes();
     return switch (this) {
       case TWINS -> {
-        Twin.Head head = new Twin.Head();
-        process.execute(() -> head.becomeFaulty(process.coin(), log.patienceNanos() / 3));
-        yield List.of(new Twin(process, head), new Twin(process, head));
+        Twin.Shared shared = new Twin.Shared();
+        process.execute(() -> shared.becomeFaulty(process.coin(), log.patienceNanos() / 3));
+        yield List.of(new Twin(process, shared), new Twin(process, shared));
       }
       case EQUIVOCATES -> {
-        Twin.Head head = new Twin.Head();
+        Twin.Shared shared = new Twin.Shared();
         yield List.of(
-            Talk.only(new Twin(process, head), (to, kind) -> kind != Kind.PROPOSE || to % 2 == 0),
-            Talk.only(new Twin(process, head), (to, kind) -> kind != Kind.PROPOSE || to % 2 == 1));
+            MessageInterceptor.only(
+                new Twin(process, shared), (to, kind) -> kind != Kind.PROPOSE || to % 2 == 0),
+            MessageInterceptor.only(
+                new Twin(process, shared), (to, kind) -> kind != Kind.PROPOSE || to % 2 == 1));
       }
       case SILENT -> List.of();
       case SKIPS_WRITES ->
           List.of(new SkippedWrites(process, memory -> memory != 1 || process.coin().flip()));
       case WITHHOLDS_SIGNATURES ->
           List.of(
-              Talk.only(
+              MessageInterceptor.only(
                   new SkippedWrites(process, memory -> true),
                   (to, kind) -> (kind != Kind.SIGNED && kind != Kind.PROPOSE) || to == next));
       case NEVER_BEGINS ->
-          List.of(Talk.only(process, (to, kind) -> kind != Kind.START && kind != Kind.INPUT));
+          List.of(
+              MessageInterceptor.only(
+                  process, (to, kind) -> kind != Kind.START && kind != Kind.INPUT));
       case SLOW ->
           List.of(
-              new Talk(
+              new MessageInterceptor(
                   process,
                   (from, to, message, send) -> {
                     if (message.kind() != Kind.PROPOSE) {
@@ -144,7 +148,7 @@ public enum Liar {
                   }));
       case FLOODS ->
           List.of(
-              new Talk(
+              new MessageInterceptor(
                   process,
                   (from, to, message, send) -> {
                     if (message.kind() == Kind.DECIDED) {
@@ -162,7 +166,7 @@ public enum Liar {
     switch (this) {
       case TWINS, FORGES_CHECKPOINTS -> repeat(core, () -> Forgeries.showFalseState(core));
       case FORGES_REQUESTS -> repeat(core, () -> Forgeries.orderFalseRequest(core));
-      case WISHES_FAR -> core.wishes.want(FAR_EPOCH);
+      case WISHES_FAR -> core.votes.want(FAR_EPOCH);
       case CENSORS -> {
         for (int p = 1; p <= core.log.processes(); p++) {
           core.requests.ignore(p);

@@ -20,10 +20,10 @@ record Message(Kind kind, long epoch, long index, Value hash, Value body, Value 
   enum Kind {
     /** The sender wishes for {@code epoch}. */
     WISH(1),
-    /** To the leader: the sender's {@link Input} for {@code epoch} is in {@code body}. */
+    /** To the leader: the sender's {@link EpochReport} for {@code epoch} is in {@code body}. */
     INPUT(2),
     /**
-     * From the leader: {@code epoch} begins with this history, according to the inputs in {@code
+     * From the leader: {@code epoch} begins with this history, according to the reports in {@code
      * body}.
      */
     START(3),
@@ -85,13 +85,13 @@ record Message(Kind kind, long epoch, long index, Value hash, Value body, Value 
   }
 
   /** A message about a history. */
-  static Message about(Kind kind, Point point, Value body, Value signature) {
-    return new Message(kind, point.epoch(), point.index(), point.hash(), body, signature);
+  static Message about(Kind kind, LogHead head, Value body, Value signature) {
+    return new Message(kind, head.epoch(), head.index(), head.hash(), body, signature);
   }
 
-  /** The point in the history that the message is about. */
-  Point point() {
-    return new Point(epoch, index, hash);
+  /** The head in the history that the message is about. */
+  LogHead head() {
+    return new LogHead(epoch, index, hash);
   }
 
   Value encode() {

@@ -56,13 +56,13 @@ final class Proofs {
   /**
    * Signs the statement: in this epoch I hold this history, and I will sign only extensions of it.
    */
-  Value sign(Point point) {
-    return signatures.sign(Kind.ENTRY, 0, point.epoch(), point.encode());
+  Value sign(LogHead head) {
+    return signatures.sign(Kind.ENTRY, 0, head.epoch(), head.encode());
   }
 
   /** Whether a process signed that. */
-  boolean isSigned(int process, Point point, Value signature) {
-    return signatures.verify(process, Kind.ENTRY, 0, point.epoch(), point.encode(), signature);
+  boolean isSigned(int process, LogHead head, Value signature) {
+    return signatures.verify(process, Kind.ENTRY, 0, head.epoch(), head.encode(), signature);
   }
 
   /** Signs the statement: I have this state. */
@@ -83,59 +83,57 @@ final class Proofs {
 
   /** The certificate of the empty history. It needs no signatures. */
   Certificate none() {
-    return new Certificate(new Point(0, 0, identity).encode(), new TreeMap<>());
+    return new Certificate(new LogHead(0, 0, identity).encode(), new TreeMap<>());
   }
 
   /**
    * A certificate from the signatures of the actives, by process. All of them must have been
    * checked.
    */
-  Certificate certificate(Point point, SortedMap<Integer, Value> signatures) {
-    return new Certificate(point.encode(), signatures);
+  Certificate certificate(LogHead head, SortedMap<Integer, Value> signatures) {
+    return new Certificate(head.encode(), signatures);
   }
 
   /**
-   * The point that a certificate proves; null if it is invalid. It must have the signatures of
+   * The head that a certificate proves; null if it is invalid. It must have the signatures of
    * exactly the actives of its epoch. One of them is correct, and signs one growing history. So all
    * certificates of an epoch lie on one chain.
    */
-  @Nullable Point certified(Certificate certificate) {
-    Point point = claimed(certificate);
-    if (point == null) {
+  @Nullable LogHead certified(Certificate certificate) {
+    LogHead head = claimed(certificate);
+    if (head == null) {
       return null;
     }
-    if (point.epoch() == 0) {
-      return point.index() == 0 && point.hash().equals(identity) ? point : null;
+    if (head.epoch() == 0) {
+      return head.index() == 0 && head.hash().equals(identity) ? head : null;
     }
-    ProcessSet actives = sets.actives(point.epoch());
+    ProcessSet actives = sets.actives(head.epoch());
     int signed = 0;
     for (var each : certificate.signatures().entrySet()) {
-      if (!actives.contains(each.getKey()) || !certifies(each.getKey(), point, each.getValue())) {
+      if (!actives.contains(each.getKey()) || !certifies(each.getKey(), head, each.getValue())) {
         return null;
       }
       signed++;
     }
-    return signed >= rules.signers(actives.size()) ? point : null;
+    return signed >= rules.signers(actives.size()) ? head : null;
   }
 
-  /** Whether a signature counts in a certificate for a point. */
-  private boolean certifies(int process, Point point, Value signature) {
-    if (isSigned(process, point, signature)) {
+  /** Whether a signature counts in a certificate for a head. */
+  private boolean certifies(int process, LogHead head, Value signature) {
+    if (isSigned(process, head, signature)) {
       return true;
     }
     return !rules.certifiesExactly()
-        && history.extensions(point.hash()).stream()
-            .map(node -> new Point(point.epoch(), node.index, node.hash))
+        && history.extensions(head.hash()).stream()
+            .map(node -> new LogHead(head.epoch(), node.index, node.hash))
             .anyMatch(longer -> isSigned(process, longer, signature));
   }
 
-  /**
-   * The point that a certificate claims, without a check of its signatures; null if it has none.
-   */
-  static @Nullable Point claimed(Certificate certificate) {
+  /** The head that a certificate claims, without a check of its signatures; null if it has none. */
+  static @Nullable LogHead claimed(Certificate certificate) {
     try {
-      Point point = Point.decode(certificate.content());
-      return point.epoch() < 0 || point.index() < 0 ? null : point;
+      LogHead head = LogHead.decode(certificate.content());
+      return head.epoch() < 0 || head.index() < 0 ? null : head;
     } catch (MalformedValueException garbage) {
       return null;
     }
@@ -162,18 +160,18 @@ final class Proofs {
     return rules.checkpointSigners(log.processes() - log.faults());
   }
 
-  /** This process's input for an epoch. */
-  Input input(
-      int self, long epoch, Certificate certificate, Point last, Value proof, Value stable) {
-    Input unsigned = new Input(self, certificate, last, proof, stable, Value.EMPTY);
+  /** This process's report for an epoch. */
+  EpochReport report(
+      int self, long epoch, Certificate certificate, LogHead last, Value proof, Value stable) {
+    EpochReport unsigned = new EpochReport(self, certificate, last, proof, stable, Value.EMPTY);
     Value signature = signatures.sign(Kind.INPUT, 0, epoch, unsigned.content());
-    return new Input(self, certificate, last, proof, stable, signature);
+    return new EpochReport(self, certificate, last, proof, stable, signature);
   }
 
-  /** Whether a correct process could have sent this input for that epoch. */
-  boolean isGood(Input input, long epoch) {
-    Point certified = certified(input.certificate());
-    Point last = input.last();
+  /** Whether a correct process could have sent this report for that epoch. */
+  boolean isGood(EpochReport report, long epoch) {
+    LogHead certified = certified(report.certificate());
+    LogHead last = report.last();
     if (certified == null
         || certified.epoch() >= epoch
         || last.epoch() != certified.epoch()
@@ -181,8 +179,8 @@ final class Proofs {
         || last.index() > certified.index() + log.ring()) {
       return false;
     }
-    Checkpoint stable = stable(input.stable());
-    if (stable == null && input.stable().length() > 0) {
+    Checkpoint stable = stable(report.stable());
+    if (stable == null && report.stable().length() > 0) {
       return false;
     }
     long limit = (stable == null ? 0 : stable.index()) + log.entriesMax();
@@ -191,11 +189,11 @@ final class Proofs {
     }
     boolean proven =
         last.index() == certified.index()
-            ? last.equals(certified) && input.proof().length() == 0
-            : isSigned(sets.leader(last.epoch()), last, input.proof());
+            ? last.equals(certified) && report.proof().length() == 0
+            : isSigned(sets.leader(last.epoch()), last, report.proof());
     return proven
         && signatures.verify(
-            input.process(), Kind.INPUT, 0, epoch, input.content(), input.signature());
+            report.process(), Kind.INPUT, 0, epoch, report.content(), report.signature());
   }
 
   /** Signs a request of this process or client. */

@@ -17,7 +17,7 @@ final class Proposals {
   private final TreeMap<Long, Message> waiting = new TreeMap<>();
 
   /** The accepted proposals of undecided entries, by index, to detect contradicting ones. */
-  private final TreeMap<Long, Point> accepted = new TreeMap<>();
+  private final TreeMap<Long, LogHead> accepted = new TreeMap<>();
 
   Proposals(Core core, Epoch epoch) {
     this.core = core;
@@ -43,7 +43,7 @@ final class Proposals {
     if (index <= core.decided.index || index > settled + 3L * core.log.ring()) {
       return false; // Late, or so far ahead that catching up by the marks is faster.
     }
-    Point known = accepted.get(index);
+    LogHead known = accepted.get(index);
     if (known != null) {
       compare(known, proposal);
       return false;
@@ -65,15 +65,15 @@ final class Proposals {
   }
 
   private void accept(Node node, Message proposal) {
-    Point point = new Point(epoch.number, node.index, node.hash);
+    LogHead head = new LogHead(epoch.number, node.index, node.hash);
     accepted.headMap(core.decided.index, true).clear();
-    accepted.put(node.index, point);
-    epoch.shares.add(epoch.leader, point, proposal.signature());
-    core.patience.expects(node.index);
-    if (epoch.active != null) {
-      epoch.active.accepted(node);
+    accepted.put(node.index, head);
+    epoch.signatures.add(epoch.leader, head, proposal.signature());
+    core.timer.expects(node.index);
+    if (epoch.cosigner != null) {
+      epoch.cosigner.accepted(node);
     }
-    core.claims.count();
+    core.commits.count();
   }
 
   /** More histories are held. Accepts the proposals that were waiting for them. */
@@ -88,12 +88,12 @@ final class Proposals {
   }
 
   /** Ends the epoch if the leader has signed two different histories for one index. */
-  private void compare(Point known, Message proposal) {
-    Point other =
-        new Point(epoch.number, proposal.index(), History.hash(proposal.hash(), proposal.body()));
+  private void compare(LogHead known, Message proposal) {
+    LogHead other =
+        new LogHead(epoch.number, proposal.index(), History.hash(proposal.hash(), proposal.body()));
     if (!other.equals(known) && core.proofs.isSigned(epoch.leader, other, proposal.signature())) {
       core.guilty(epoch.leader, Finding.Guilt.EQUIVOCATION);
-      core.wishes.leave();
+      core.votes.leave();
     }
   }
 }

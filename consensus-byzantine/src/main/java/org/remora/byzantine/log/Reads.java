@@ -10,13 +10,13 @@ import org.remora.memory.Value;
 /**
  * Answers read-only queries linearizably. For each group of queries that arrive together, this
  * process finds the highest log index that may have been decided. To find that index, it uses the
- * class {@link Look}, which reads a majority of the memories. The search begins only after the
+ * class {@link ReadIndex}, which reads a majority of the memories. The search begins only after the
  * queries have arrived. The queries are answered once this process has applied all entries up to
  * that index.
  *
  * <p>A Byzantine leader can write entries that are never decided, and the queries would then wait
- * for ever. So if an answer takes too long, or a new period of leadership (an epoch) begins, the
- * queries are appended to the log like commands.
+ * for ever. So if an answer takes too long, or a new epoch begins, the queries are appended to the
+ * log like commands.
  */
 final class Reads {
   private final Core core;
@@ -33,7 +33,7 @@ final class Reads {
   /** The index that must be applied before the current round is answered. */
   private long reach;
 
-  private @Nullable Look look;
+  private @Nullable ReadIndex readIndex;
 
   /** The timer after which the current round is ordered in the log; null once it was. */
   private Clock.@Nullable Timer timer;
@@ -49,7 +49,7 @@ final class Reads {
     if (end != null) {
       answer.completeExceptionally(Core.endOf(end));
     } else if (!core.rules.looksBeforeAnswering()) {
-      core.state.query(question, answer);
+      core.executor.query(question, answer);
     } else {
       waiting.add(new Question(question, answer));
       begin();
@@ -69,12 +69,12 @@ final class Reads {
       order();
       return;
     }
-    if (look == null) {
-      look = new Look(core, core.epoch);
+    if (readIndex == null) {
+      readIndex = new ReadIndex(core, core.epoch);
     }
-    look.begin(
+    readIndex.begin(
         index -> {
-          if (index == Look.NOTHING) {
+          if (index == ReadIndex.NOTHING) {
             order();
           } else {
             reach = index;
@@ -92,9 +92,9 @@ final class Reads {
 
   /** This process has entered another epoch. The memories refuse the reads of the current look. */
   void entered() {
-    if (look != null) {
-      look.cancel();
-      look = null;
+    if (readIndex != null) {
+      readIndex.cancel();
+      readIndex = null;
     }
     if (reach == Long.MAX_VALUE) {
       order();
@@ -130,12 +130,12 @@ final class Reads {
   }
 
   private void answer() {
-    Successor successor = core.state.successor();
+    Successor successor = core.executor.successor();
     for (Question each : end()) {
       if (successor != null && core.rules.leavesReadsToTheSuccessor()) {
         each.answer.completeExceptionally(new LogEndedException(successor));
       } else {
-        core.state.query(each.question, each.answer);
+        core.executor.query(each.question, each.answer);
       }
     }
     begin();
@@ -145,8 +145,8 @@ final class Reads {
   private List<Question> end() {
     List<Question> due = List.copyOf(asked);
     asked.clear();
-    if (look != null) {
-      look.cancel();
+    if (readIndex != null) {
+      readIndex.cancel();
     }
     if (timer != null) {
       timer.cancel();
@@ -160,8 +160,8 @@ final class Reads {
    * the timer.
    */
   void fail(RuntimeException why) {
-    if (look != null) {
-      look.cancel();
+    if (readIndex != null) {
+      readIndex.cancel();
     }
     List<Question> due = new ArrayList<>(asked);
     due.addAll(waiting);

@@ -36,10 +36,10 @@ public final class ReplicatedApplication {
   private final Clock clock;
   private final Signatures signatures;
   private final Proofs proofs;
-  private final State state;
+  private final RequestExecutor executor;
 
   /** The requests that are not applied yet, in order of arrival. */
-  private final Map<Place, Waiting> waiting = new LinkedHashMap<>();
+  private final Map<RequestId, Waiting> waiting = new LinkedHashMap<>();
 
   /** By client, how many of its requests are waiting. */
   private final int[] counts;
@@ -96,12 +96,12 @@ public final class ReplicatedApplication {
             signatures,
             identity,
             ByzantineLogRules.KEPT);
-    state = new State(log, ByzantineLogRules.KEPT, machine, new Results(failed));
+    executor = new RequestExecutor(log, ByzantineLogRules.KEPT, machine, new Results(failed));
     counts = new int[log.clients() + 1];
     history = identity;
   }
 
-  private final class Results implements State.Listener {
+  private final class Results implements RequestExecutor.Listener {
     private final Consumer<Throwable> failed;
 
     Results(Consumer<Throwable> failed) {
@@ -110,7 +110,7 @@ public final class ReplicatedApplication {
 
     @Override
     public void applied(Request request, Value result, @Nullable RuntimeException thrown) {
-      answer(place(request));
+      answer(id(request));
     }
 
     @Override
@@ -129,8 +129,8 @@ public final class ReplicatedApplication {
     return signatures;
   }
 
-  private Place place(Request request) {
-    return Place.of(request, log);
+  private RequestId id(Request request) {
+    return RequestId.of(request, log);
   }
 
   /**
@@ -152,21 +152,21 @@ public final class ReplicatedApplication {
       reply.complete(Reply.refused(refusal).encode());
       return false;
     }
-    Place place = place(request);
+    RequestId id = id(request);
     if (request.number() == 0) {
       reply.complete(Reply.LATER.encode()); // The client will order its question.
       return false;
     }
-    if (state.isApplied(place)) {
-      reply.complete(Reply.of(state.answer(place)).encode());
+    if (executor.isApplied(id)) {
+      reply.complete(Reply.of(executor.answer(id)).encode());
       return false;
     }
-    if (state.hasEnded(place)) {
+    if (executor.hasEnded(id)) {
       reply.complete(Reply.ENDED.encode());
       return false;
     }
     boolean isNew = add(request);
-    Waiting known = waiting.get(place);
+    Waiting known = waiting.get(id);
     if (known == null) {
       reply.complete(Reply.LATER.encode());
       return false;
@@ -188,7 +188,7 @@ public final class ReplicatedApplication {
     try {
       Request request = Request.decode(bytes);
       return request.number() > 0
-          && !waiting.containsKey(place(request))
+          && !waiting.containsKey(id(request))
           && Clients.refusal(log, proofs, request) == null
           && add(request);
     } catch (MalformedValueException garbage) {
@@ -198,11 +198,13 @@ public final class ReplicatedApplication {
 
   private boolean add(Request request) {
     int client = request.client() - log.processes();
-    Place place = place(request);
-    if (waiting.containsKey(place) || !state.isOpen(place) || counts[client] >= State.AHEAD_MAX) {
+    RequestId id = id(request);
+    if (waiting.containsKey(id)
+        || !executor.isOpen(id)
+        || counts[client] >= RequestExecutor.AHEAD_MAX) {
       return false;
     }
-    waiting.put(place, new Waiting(request, clock.now()));
+    waiting.put(id, new Waiting(request, clock.now()));
     counts[client]++;
     return true;
   }
@@ -264,29 +266,29 @@ public final class ReplicatedApplication {
   public void apply(Value batch) {
     applied++;
     history = History.hash(history, batch);
-    state.apply(applied, batch);
+    executor.apply(applied, batch);
   }
 
-  private void answer(Place place) {
-    boolean isOldest = !waiting.isEmpty() && waiting.keySet().iterator().next().equals(place);
-    Waiting each = waiting.remove(place);
+  private void answer(RequestId id) {
+    boolean isOldest = !waiting.isEmpty() && waiting.keySet().iterator().next().equals(id);
+    Waiting each = waiting.remove(id);
     if (isOldest && !waiting.isEmpty()) {
       waiting.values().iterator().next().since = clock.now();
     }
     if (each != null) {
-      counts[place.sender() - log.processes()]--;
+      counts[id.sender() - log.processes()]--;
       CompletableFuture<Value> reply = each.reply;
       if (reply != null) {
-        reply.complete(Reply.of(state.answer(place)).encode());
+        reply.complete(Reply.of(executor.answer(id)).encode());
       }
     }
   }
 
   /** Answers the requests that were applied, or can no longer be. */
   private void answerSettled() {
-    for (Place place : List.copyOf(waiting.keySet())) {
-      if (state.isApplied(place) || state.hasEnded(place)) {
-        answer(place);
+    for (RequestId id : List.copyOf(waiting.keySet())) {
+      if (executor.isApplied(id) || executor.hasEnded(id)) {
+        answer(id);
       }
     }
   }
@@ -308,7 +310,7 @@ public final class ReplicatedApplication {
    * @throws RuntimeException that of the state machine
    */
   public Value checkpoint() {
-    Snapshot snapshot = Snapshot.of(applied, history, state.capture(), log.chunkBytes());
+    Snapshot snapshot = Snapshot.of(applied, history, executor.capture(), log.chunkBytes());
     snapshots.put(applied, snapshot);
     return snapshot.checkpoint.encode();
   }
@@ -379,7 +381,7 @@ public final class ReplicatedApplication {
       throw new IllegalArgumentException("the checkpoint to install is malformed");
     }
     Snapshot snapshot = Snapshot.of(decoded, chunks);
-    state.restore(snapshot.parts());
+    executor.restore(snapshot.parts());
     applied = decoded.index();
     history = decoded.history();
     snapshots.put(applied, snapshot);

@@ -48,7 +48,7 @@ record Reply(Kind kind, Value content) {
   }
 
   /** The reply for the result of an applied request; null if that result is no longer kept. */
-  static Reply of(State.@Nullable Answer answer) {
+  static Reply of(RequestExecutor.@Nullable Answer answer) {
     if (answer == null) {
       return ENDED;
     }

@@ -25,7 +25,7 @@ import org.remora.memory.Value;
  */
 final class Twin extends ForwardingProcess {
   /** The state that the twins of a process share. */
-  static final class Head {
+  static final class Shared {
     /** The receivers of all twins, by channel. */
     final Map<Integer, List<Links.Receiver>> ears = new HashMap<>();
 
@@ -52,7 +52,7 @@ final class Twin extends ForwardingProcess {
     long lateNanosMax;
 
     /** Chooses the rates of faults at random. Before this call, nothing is altered. */
-    Head becomeFaulty(Coin coin, long delayNanosMax) {
+    Shared becomeFaulty(Coin coin, long delayNanosMax) {
       lateNanosMax = Math.max(1, delayNanosMax);
       blind = coin.flip() ? 0 : coin.below(16);
       lost = coin.below(8);
@@ -64,12 +64,12 @@ final class Twin extends ForwardingProcess {
 
   private static final int REMEMBERED_MAX = 64;
 
-  private final Head head;
+  private final Shared shared;
   private final Map<Integer, Links> channels = new HashMap<>();
 
-  Twin(ProcessContext process, Head head) {
+  Twin(ProcessContext process, Shared shared) {
     super(process);
-    this.head = head;
+    this.shared = shared;
   }
 
   private Value maybeOld(List<Value> before, Value value) {
@@ -79,7 +79,7 @@ final class Twin extends ForwardingProcess {
     } else {
       before.set((int) coin.below(REMEMBERED_MAX), value);
     }
-    if (coin.below(16) >= head.replaced) {
+    if (coin.below(16) >= shared.replaced) {
       return value;
     }
     return coin.flip() ? before.get((int) coin.below(before.size())) : changed(value);
@@ -100,10 +100,10 @@ final class Twin extends ForwardingProcess {
   private void sometimes(Runnable action, Runnable otherwise) {
     Coin coin = process.coin();
     long chance = coin.below(16);
-    if (chance < head.lost) {
+    if (chance < shared.lost) {
       otherwise.run();
-    } else if (chance < head.lost + head.late) {
-      process.clock().after(1 + coin.below(head.lateNanosMax), action);
+    } else if (chance < shared.lost + shared.late) {
+      process.clock().after(1 + coin.below(shared.lateNanosMax), action);
     } else {
       action.run();
     }
@@ -111,7 +111,7 @@ final class Twin extends ForwardingProcess {
 
   private long chosen(long epoch) {
     Coin coin = process.coin();
-    return coin.below(16) < head.blind ? coin.below(epoch + 1) : epoch;
+    return coin.below(16) < shared.blind ? coin.below(epoch + 1) : epoch;
   }
 
   @Override
@@ -151,19 +151,20 @@ final class Twin extends ForwardingProcess {
 
     /** What is there, or was there in an earlier epoch. */
     private List<Value> shown(int first, List<Value> values) {
-      Map<Integer, List<Value>> now = head.read.computeIfAbsent(epoch, e -> new HashMap<>());
+      Map<Integer, List<Value>> now = shared.read.computeIfAbsent(epoch, e -> new HashMap<>());
       now.merge(first, values, (one, other) -> other);
-      long shown = head.shows.computeIfAbsent(epoch, Twin.this::chosen);
+      long shown = shared.shows.computeIfAbsent(epoch, Twin.this::chosen);
       return shown == epoch
           ? values
-          : head.read
+          : shared
+              .read
               .getOrDefault(shown, Collections.emptyMap())
               .getOrDefault(first, Collections.nCopies(values.size(), Value.BOTTOM));
     }
 
     @Override
     public void write(Region region, int register, Value value, Completion completion) {
-      Value written = maybeOld(head.written, value);
+      Value written = maybeOld(shared.written, value);
       sometimes(
           () -> super.write(region, register, written, completion),
           () -> process.execute(() -> completion.completed(Outcome.ACK)));
@@ -177,8 +178,8 @@ final class Twin extends ForwardingProcess {
 
     LyingLinks(int channel, Links links) {
       this.links = links;
-      ears = head.ears.computeIfAbsent(channel, c -> new ArrayList<>());
-      earlier = head.sent.computeIfAbsent(channel, c -> new ArrayList<>());
+      ears = shared.ears.computeIfAbsent(channel, c -> new ArrayList<>());
+      earlier = shared.sent.computeIfAbsent(channel, c -> new ArrayList<>());
     }
 
     @Override

@@ -38,7 +38,7 @@ class BadInputsTest {
     }
     ValueWriter body = new ValueWriter(fields.stream().mapToInt(ValueWriter::sizeOf).sum());
     fields.forEach(body::putValue);
-    return Message.about(Kind.HISTORY, message.point(), body.toValue(), Value.EMPTY);
+    return Message.about(Kind.HISTORY, message.head(), body.toValue(), Value.EMPTY);
   }
 
   /**
@@ -62,21 +62,21 @@ class BadInputsTest {
     }
     Core liar = scene.replica(1).core;
     Core leader = scene.replica(2).core;
-    Point certified = new Point(1, liar.decided.index, liar.decided.hash);
+    LogHead certified = new LogHead(1, liar.decided.index, liar.decided.hash);
     assertThat(certified.index()).isEqualTo(last.index - 1);
     var signatures = new TreeMap<Integer, Value>();
     signatures.put(1, liar.proofs.sign(certified));
     signatures.put(2, leader.proofs.sign(certified)); // As it did in epoch 1.
-    Point end = new Point(1, last.index, last.hash);
-    Input input =
-        liar.proofs.input(
+    LogHead end = new LogHead(1, last.index, last.hash);
+    EpochReport report =
+        liar.proofs.report(
             1,
             2,
             liar.proofs.certificate(certified, signatures),
             end,
             liar.proofs.sign(end),
             Value.EMPTY);
-    liar.send(2, Message.of(Kind.INPUT, 2, Input.encode(List.of(input))));
+    liar.send(2, Message.of(Kind.INPUT, 2, EpochReport.encode(List.of(report))));
     scene.pass(2);
     scene.endEpoch();
     scene.pass(20);
@@ -114,12 +114,13 @@ class BadInputsTest {
     Scene scene = new Scene(Scene.LOG, (from, to, message, send) -> message);
     scene.pass(20);
     Core liar = scene.replica(1).core;
-    Point start = new Point(0, 0, liar.history.identity());
-    Input input = liar.proofs.input(1, 2, liar.proofs.none(), start, Value.EMPTY, Value.EMPTY);
-    int room = Scene.LOG.inputsBytes() - Input.encode(List.of(input)).length();
-    input =
-        liar.proofs.input(1, 2, liar.proofs.none(), start, Value.of(new byte[room]), Value.EMPTY);
-    liar.send(2, Message.of(Kind.INPUT, 2, Input.encode(List.of(input))));
+    LogHead start = new LogHead(0, 0, liar.history.identity());
+    EpochReport report =
+        liar.proofs.report(1, 2, liar.proofs.none(), start, Value.EMPTY, Value.EMPTY);
+    int room = Scene.LOG.reportsBytes() - EpochReport.encode(List.of(report)).length();
+    report =
+        liar.proofs.report(1, 2, liar.proofs.none(), start, Value.of(new byte[room]), Value.EMPTY);
+    liar.send(2, Message.of(Kind.INPUT, 2, EpochReport.encode(List.of(report))));
     scene.pass(2);
     scene.endEpoch();
     var decided = scene.append(3, "decided");

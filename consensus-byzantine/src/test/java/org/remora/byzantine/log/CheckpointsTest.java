@@ -32,18 +32,23 @@ class CheckpointsTest {
 
   /** All processes speak as the script says. */
   private SimWorld world(
-      ByzantineLog log, ByzantineLogRules rules, Talk.Script script, Fault... faults) {
+      ByzantineLog log,
+      ByzantineLogRules rules,
+      MessageInterceptor.Script script,
+      Fault... faults) {
     SimWorld world = SimWorld.of(log.processes(), 3).faults(List.of(faults)).build();
     world.defineEverywhere(log.region());
     for (int p = 1; p <= log.processes(); p++) {
       journals.add(new Journal());
-      replicas.add(log.join(new Talk(world.process(p), script), journals.get(p - 1), rules));
+      replicas.add(
+          log.join(new MessageInterceptor(world.process(p), script), journals.get(p - 1), rules));
     }
     world.onRestart(
         again -> {
           int place = again.self() - 1;
           journals.set(place, new Journal());
-          replicas.set(place, log.join(new Talk(again, script), journals.get(place), rules));
+          replicas.set(
+              place, log.join(new MessageInterceptor(again, script), journals.get(place), rules));
         });
     return world;
   }

@@ -72,7 +72,7 @@ abstract class ClientsProgram extends ServiceProgram {
   private ByzantineReplica join(ProcessContext member, Journal journal) {
     ByzantineReplica replica = log.join(member, journal, rules, beginning);
     replicas.put(member.self(), replica);
-    timeOutAtRandom(member, 300_000, () -> replica.core.wishes.leave());
+    timeOutAtRandom(member, 300_000, () -> replica.core.votes.leave());
     return replica;
   }
 

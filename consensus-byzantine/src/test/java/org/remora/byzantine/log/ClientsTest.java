@@ -56,7 +56,7 @@ class ClientsTest {
       sendAsReplica(scene, client, Message.of(Message.Kind.WISH, 9, Value.EMPTY));
     }
     assertThat(scene.await(scene.client(1, 1).append(Value.of("a"))).word()).isOne();
-    assertThat(scene.replicas.get(0).core.wishes.own()).isOne();
+    assertThat(scene.replicas.get(0).core.votes.own()).isOne();
   }
 
   @Test
@@ -343,7 +343,8 @@ class ClientsTest {
       }
     }
     scene.pass(10);
-    assertThat(answers.stream().filter(answer -> !answer.isDone())).hasSize(State.AHEAD_MAX);
+    assertThat(answers.stream().filter(answer -> !answer.isDone()))
+        .hasSize(RequestExecutor.AHEAD_MAX);
     CompletableFuture<Value> other = scene.ask(2, scene.signed(2, 1, 1, "c"));
     scene.pass(10);
     assertThat(other).isNotDone();

@@ -112,10 +112,10 @@ class CommonCaseTest {
       int first, int last, int delays) {
     append(1, "first");
     settle(1);
-    replicas.get(first - 1).core.wishes.leave();
+    replicas.get(first - 1).core.votes.leave();
     settle(1);
     double wished = world.delays();
-    replicas.get(last - 1).core.wishes.leave();
+    replicas.get(last - 1).core.votes.leave();
     world.run(() -> replicas.get(1).core.epoch.number == 2, 100_000);
     append(2, "second");
     world.run(() -> journals.get(1).applied.size() == 2, 100_000);
@@ -129,7 +129,7 @@ class CommonCaseTest {
     settle(1);
     world.crashProcess(1);
     append(2, "second");
-    world.run(() -> replicas.get(2).core.wishes.own() == 2, 100_000);
+    world.run(() -> replicas.get(2).core.votes.own() == 2, 100_000);
     double wished = world.delays();
     world.run(() -> replicas.get(1).core.epoch.number == 2, 100_000);
     assertThat(world.delays() - wished).isEqualTo(3, offset(0.01));

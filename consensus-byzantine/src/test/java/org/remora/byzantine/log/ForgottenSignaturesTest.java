@@ -78,8 +78,8 @@ class ForgottenSignaturesTest {
     Value before = liar.history.root().hash;
     Value entry =
         new Entry(1, List.of(new Request(1, 1, 1, 0, Value.of("other"), Value.EMPTY))).encode();
-    Point point = new Point(1, 1, History.hash(before, entry));
-    liar.send(2, new Message(Kind.PROPOSE, 1, 1, before, entry, liar.proofs.sign(point)));
+    LogHead head = new LogHead(1, 1, History.hash(before, entry));
+    liar.send(2, new Message(Kind.PROPOSE, 1, 1, before, entry, liar.proofs.sign(head)));
   }
 
   /** Remembers how the epoch began. */

@@ -23,7 +23,7 @@ class LargeCommandsTest {
           .withCheckpointBytes(INTERVAL)
           .withPatienceNanos(2_000 * Clock.DELAY_NANOS);
   private static final String COMMAND = "x" + " ".repeat(LOG.commandBytes() - 1);
-  private static final Talk.Script HONEST = (from, to, message, send) -> message;
+  private static final MessageInterceptor.Script HONEST = (from, to, message, send) -> message;
 
   private static List<CompletableFuture<Value>> append(Scene scene, int replica, int count) {
     List<CompletableFuture<Value>> answers = new ArrayList<>();
@@ -98,7 +98,7 @@ class LargeCommandsTest {
     for (int number = 1; number <= 100; number++) {
       Request request = new Request(1, 0, number, 0, Value.of(COMMAND), Value.EMPTY);
       History.Node next = liar.history.extend(last, new Entry(1, List.of(request)).encode());
-      Value signature = liar.proofs.sign(new Point(1, next.index, next.hash));
+      Value signature = liar.proofs.sign(new LogHead(1, next.index, next.hash));
       liar.broadcast(new Message(Kind.PROPOSE, 1, next.index, last.hash, next.entry, signature));
       scene.pass(4);
       last = next;

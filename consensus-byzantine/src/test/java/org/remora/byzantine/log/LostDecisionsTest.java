@@ -34,7 +34,7 @@ class LostDecisionsTest {
   }
 
   /** Delays the chosen messages of process 1 beyond the end of the test. */
-  private static Talk.Script late(Kind... kinds) {
+  private static MessageInterceptor.Script late(Kind... kinds) {
     return (from, to, message, send) ->
         from == 1 && List.of(kinds).contains(message.kind()) ? null : message;
   }
@@ -58,13 +58,13 @@ class LostDecisionsTest {
             return slow[0] && epoch == 2 && memory != 1;
           }
         };
-    Talk.Script talk =
+    MessageInterceptor.Script talk =
         (from, to, message, send) ->
             to == 1 && message.kind() == Kind.WISH && message.epoch() == 2 ? null : message;
     Scene scene = new Scene(Scene.LOG, delays, talk, rules);
     scene.pass(20);
-    scene.replica(2).core.wishes.leave();
-    scene.replica(3).core.wishes.leave();
+    scene.replica(2).core.votes.leave();
+    scene.replica(3).core.votes.leave();
     scene.pass(20);
     await(scene, 1, "first");
     slow[0] = false;
@@ -89,7 +89,7 @@ class LostDecisionsTest {
   private static Applied lateWrite(ByzantineLogRules rules) {
     boolean[] cut = {false};
     List<Runnable> messages = new ArrayList<>();
-    Talk.Script talk =
+    MessageInterceptor.Script talk =
         (from, to, message, send) -> {
           if (cut[0] && (from == 1) != (to == 1)) {
             messages.add(send);
@@ -109,14 +109,16 @@ class LostDecisionsTest {
         new Scene(
             Scene.LOG,
             world,
-            process -> new Delays(new Talk(process, talk), process.self() == 1 ? slow : NO_DELAYS),
+            process ->
+                new Delays(
+                    new MessageInterceptor(process, talk), process.self() == 1 ? slow : NO_DELAYS),
             process -> rules);
     scene.pass(30);
     cut[0] = true;
     scene.append(1, "first");
     scene.pass(5);
-    scene.replica(2).core.wishes.leave();
-    scene.replica(3).core.wishes.leave();
+    scene.replica(2).core.votes.leave();
+    scene.replica(3).core.votes.leave();
     scene.pass(5);
     await(scene, 2, "second");
     cut[0] = false;
@@ -188,7 +190,7 @@ class LostDecisionsTest {
             world,
             process ->
                 new Delays(
-                    new Talk(
+                    new MessageInterceptor(
                         oneRing ? new OneRing(process, world.process(1)) : process,
                         late(Kind.PROPOSE)),
                     NO_DELAYS),
@@ -227,7 +229,7 @@ class LostDecisionsTest {
           }
         };
     List<Message> signed = new ArrayList<>();
-    Talk.Script talk =
+    MessageInterceptor.Script talk =
         (from, to, message, send) -> {
           if (from == 3 && to == 2 && message.kind() == Kind.SIGNED) {
             signed.add(message);
@@ -242,11 +244,13 @@ class LostDecisionsTest {
     assertThat(signed).extracting(Message::index).containsExactly(1L);
 
     Core liar = scene.replica(2).core;
-    Point empty = new Point(2, 0, liar.history.identity());
+    LogHead empty = new LogHead(2, 0, liar.history.identity());
     var signatures = new TreeMap<Integer, Value>();
     signatures.put(2, liar.proofs.sign(empty));
     signatures.put(3, signed.get(0).signature());
-    Value mark = new Mark(liar.proofs.certificate(empty, signatures), empty, Value.EMPTY).encode();
+    Value mark =
+        new CertificateRecord(liar.proofs.certificate(empty, signatures), empty, Value.EMPTY)
+            .encode();
     for (int memory = 1; memory <= 3; memory++) {
       Memory liars = scene.world.process(2).memory(memory).at(2);
       liars.write(Scene.LOG.region(), Scene.LOG.firstRegister(2), mark, outcome -> {});
@@ -284,7 +288,7 @@ class LostDecisionsTest {
       }
       return from
           <= (Scene.isMark(register)
-              ? Mark.decode(value, 3).point().index()
+              ? CertificateRecord.decode(value, 3).head().index()
               : RingEntry.decode(value).index());
     }
   }
@@ -307,7 +311,7 @@ class LostDecisionsTest {
           }
         };
     List<Runnable> slow = new ArrayList<>();
-    Talk.Script talk =
+    MessageInterceptor.Script talk =
         (from, to, message, send) -> {
           boolean ofEntry = message.kind() == Kind.PROPOSE || message.kind() == Kind.SIGNED;
           if (to == 3 && ofEntry && message.epoch() == 1 && message.index() < 3) {
@@ -331,13 +335,13 @@ class LostDecisionsTest {
     }
     scene.append(1, "third");
     scene.pass(5);
-    before.epoch.shares.show();
+    before.epoch.signatures.show();
     scene.passUntil(59);
     restarted[0] = true;
     scene.passUntil(70);
     slow.forEach(Runnable::run);
     scene.passUntil(72);
-    scene.replica(3).core.epoch.shares.show();
+    scene.replica(3).core.epoch.signatures.show();
     assertThat(scene.replica(3).core.mark.shown().index()).isEqualTo(1);
     scene.passUntil(80);
     scene.endEpoch();
@@ -366,7 +370,7 @@ class LostDecisionsTest {
         new Scene(
             Scene.LOG,
             SimWorld.of(3, 3).tearing(SimWorld.Tearing.FRAMED).build(),
-            process -> new Delays(new Talk(process, late(Kind.REQUEST)), delays),
+            process -> new Delays(new MessageInterceptor(process, late(Kind.REQUEST)), delays),
             process -> rules);
     scene.pass(20);
     scene.append(1, "first");

@@ -31,7 +31,7 @@ class MajoritiesTest {
         return memory != 1;
       }
       boolean leaders = register < Scene.LOG.share();
-      return Mark.decode(value, 3).point().index() > 0 && !(leaders && memory == 2);
+      return CertificateRecord.decode(value, 3).head().index() > 0 && !(leaders && memory == 2);
     }
 
     @Override

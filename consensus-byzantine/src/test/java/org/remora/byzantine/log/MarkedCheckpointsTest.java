@@ -30,7 +30,7 @@ class MarkedCheckpointsTest {
               public boolean delaysWrite(int memory, long epoch, int register, Value value) {
                 return epoch == 1
                     && Scene.isMark(register)
-                    && Mark.decode(value, 3).stable().length() > 0;
+                    && CertificateRecord.decode(value, 3).stable().length() > 0;
               }
             },
             (from, to, message, send) -> {

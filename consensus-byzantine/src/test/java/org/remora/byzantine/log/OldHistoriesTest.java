@@ -30,7 +30,7 @@ class OldHistoriesTest {
   }
 
   private static void showOldHistory(Core liar, Core other) {
-    Point begun = new Point(1, 0, liar.history.root().hash);
+    LogHead begun = new LogHead(1, 0, liar.history.root().hash);
     var signatures = new TreeMap<Integer, Value>();
     signatures.put(1, liar.proofs.sign(begun));
     signatures.put(2, other.proofs.sign(begun)); // As it did when the epoch began.
@@ -39,16 +39,16 @@ class OldHistoriesTest {
       Request request = new Request(1, 1, i, 0, Value.of("old" + i), Value.EMPTY);
       node = liar.history.extend(node, new Entry(1, List.of(request)).encode());
     }
-    Point last = new Point(1, node.index, node.hash);
-    Input input =
-        liar.proofs.input(
+    LogHead last = new LogHead(1, node.index, node.hash);
+    EpochReport report =
+        liar.proofs.report(
             1,
             3,
             liar.proofs.certificate(begun, signatures),
             last,
             liar.proofs.sign(last),
             Value.EMPTY);
-    liar.send(3, Message.of(Kind.INPUT, 3, Input.encode(List.of(input))));
+    liar.send(3, Message.of(Kind.INPUT, 3, EpochReport.encode(List.of(report))));
   }
 
   @Test

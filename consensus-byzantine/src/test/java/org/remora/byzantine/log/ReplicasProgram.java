@@ -169,7 +169,7 @@ final class ReplicasProgram implements Program {
     Journal journal = new Journal();
     Clock clock = process.clock();
     Coin coin = process.coin();
-    Talk.Script script =
+    MessageInterceptor.Script script =
         (from, to, message, send) -> {
           boolean late =
               slowCheckpoints > 0
@@ -179,7 +179,7 @@ final class ReplicasProgram implements Program {
           }
           return late ? null : message;
         };
-    ByzantineReplica replica = log.join(new Talk(process, script), journal, rules);
+    ByzantineReplica replica = log.join(new MessageInterceptor(process, script), journal, rules);
     journals.add(journal);
     correct.add(replica);
     seen.add(new Seen(replica.core));
@@ -227,7 +227,7 @@ final class ReplicasProgram implements Program {
           @Override
           public void run() {
             if (!calm) {
-              replica.core.wishes.leave();
+              replica.core.votes.leave();
               clock.after(coin.below(patience), this);
             }
           }
@@ -401,7 +401,7 @@ final class ReplicasProgram implements Program {
     }
     for (int memory = 1; memory <= world.memories(); memory++) {
       long epoch = world.epoch(memory, log.region());
-      if (correct.stream().noneMatch(r -> r.core.wishes.own() >= epoch)) {
+      if (correct.stream().noneMatch(r -> r.core.votes.own() >= epoch)) {
         return Optional.of("no correct process wished for epoch " + epoch);
       }
     }

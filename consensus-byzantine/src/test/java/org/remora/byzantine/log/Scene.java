@@ -30,30 +30,30 @@ final class Scene {
   }
 
   /** A scene whose processes keep the rules, and whose messages follow a script. */
-  Scene(ByzantineLog log, Talk.Script talk, Fault... faults) {
-    this(log, new Delays.Script() {}, talk, ByzantineLogRules.KEPT, faults);
+  Scene(ByzantineLog log, MessageInterceptor.Script messages, Fault... faults) {
+    this(log, new Delays.Script() {}, messages, ByzantineLogRules.KEPT, faults);
   }
 
   Scene(
       ByzantineLog log,
       Delays.Script script,
-      Talk.Script talk,
+      MessageInterceptor.Script messages,
       ByzantineLogRules rules,
       Fault... faults) {
-    this(log, script, talk, process -> rules, faults);
+    this(log, script, messages, process -> rules, faults);
   }
 
   /** A scene whose processes may follow different rules. */
   Scene(
       ByzantineLog log,
       Delays.Script script,
-      Talk.Script talk,
+      MessageInterceptor.Script messages,
       IntFunction<ByzantineLogRules> rules,
       Fault... faults) {
     this(
         log,
         SimWorld.of(log.processes(), 3).faults(List.of(faults)).build(),
-        process -> new Delays(new Talk(process, talk), script),
+        process -> new Delays(new MessageInterceptor(process, messages), script),
         rules);
   }
 
@@ -114,8 +114,8 @@ final class Scene {
   /** Replicas 2 and 3 end the epoch; then what was under way reaches the memories, too late. */
   void endEpoch() {
     long next = replica(2).core.epoch.number + 1;
-    replica(2).core.wishes.leave();
-    replica(3).core.wishes.leave();
+    replica(2).core.votes.leave();
+    replica(3).core.votes.leave();
     world.run(
         () -> IntStream.rangeClosed(1, 3).allMatch(m -> world.epoch(m, log.region()) == next),
         10_000);

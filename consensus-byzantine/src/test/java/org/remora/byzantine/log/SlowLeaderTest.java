@@ -46,7 +46,7 @@ class SlowLeaderTest {
   }
 
   private static ProcessContext late(ProcessContext process, IntBinaryOperator delays) {
-    return new Talk(
+    return new MessageInterceptor(
         process,
         (from, to, message, send) -> {
           int late =
@@ -176,7 +176,7 @@ class SlowLeaderTest {
   }
 
   private void assertNoVote() {
-    assertThat(scene.replicas).allMatch(replica -> replica.core.wishes.own() == 1);
+    assertThat(scene.replicas).allMatch(replica -> replica.core.votes.own() == 1);
   }
 
   /** Replica 1 also votes against every leader, so one vote of a correct replica ends an epoch. */
@@ -184,7 +184,7 @@ class SlowLeaderTest {
   void changesEndIfAllLeadersAreSlow() {
     start(LOG, (from, index) -> TIMEOUT / 4);
     load(scene.client(1, 1));
-    every(TIMEOUT / 4, () -> replica(1).wishes.leave());
+    every(TIMEOUT / 4, () -> replica(1).votes.leave());
     pass(120);
     long settled = epoch();
     assertThat(settled).isBetween(2L, 1 + 2 * 3L * LeaderSpeed.DOUBLINGS_MAX);

@@ -20,7 +20,7 @@ import org.remora.sim.Fault;
 class SlowSourcesTest {
   private static final int RESTART = 5_000;
 
-  private static final class Slow implements Talk.Script {
+  private static final class Slow implements MessageInterceptor.Script {
     private @Nullable Scene scene;
     private boolean due;
 

@@ -450,7 +450,7 @@ final class SmallWorld {
     }
     Set<Integer> found = new TreeSet<>();
     for (Report one : reports) {
-      if (rules.inputs(1) == 1) {
+      if (rules.reports(1) == 1) {
         found.add(beginning(one, one));
       }
       for (Report other : reports) {

@@ -22,7 +22,7 @@ class StragglersTest {
         return false;
       }
       if (Scene.isMark(register)) {
-        return Mark.decode(value, 3).point().index() >= 5;
+        return CertificateRecord.decode(value, 3).head().index() >= 5;
       }
       long index = RingEntry.decode(value).index();
       return (index == 1 && memory == 1) || (index == 5 && memory == 3);

@@ -230,7 +230,7 @@ class SuccessionTest {
     scene.replicas.get(0).core.requests.received(1, request);
     scene.pass(50);
     assertThat(scene.replicas.get(1).core.decided.index).isEqualTo(1);
-    return scene.replicas.get(1).core.state.successor() != null;
+    return scene.replicas.get(1).core.executor.successor() != null;
   }
 
   @Test
@@ -281,7 +281,7 @@ class SuccessionTest {
 
   /** A state that names the right successor, with the signature of one replica. */
   private static List<Value> forged(Core core) {
-    Value table = core.state.capture().next();
+    Value table = core.executor.capture().next();
     Value successor = new Successor(NEXT.identity(Value.EMPTY), Value.EMPTY).encode();
     Value named =
         new ValueWriter(ValueWriter.sizeOf(successor) + table.length() - Integer.BYTES)
@@ -315,7 +315,7 @@ class SuccessionTest {
   @Test
   void aReplicaThatHasMissedTheEndCatchesUp() {
     boolean[] hides = {false};
-    Talk.Script script =
+    MessageInterceptor.Script script =
         (from, to, message, send) -> {
           boolean hidden = from == 1 && to == 3;
           boolean signs = message.kind() == Message.Kind.CHECKPOINT && (from == 1 || to == 1);
@@ -327,7 +327,7 @@ class SuccessionTest {
             SimWorld.of(5, 3),
             ByzantineLogRules.KEPT,
             ClientScene.HONEST,
-            process -> new Talk(process, script),
+            process -> new MessageInterceptor(process, script),
             null);
     scene.pass(500);
     hides[0] = true;

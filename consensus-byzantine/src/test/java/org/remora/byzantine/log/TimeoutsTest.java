@@ -41,8 +41,8 @@ class TimeoutsTest {
     scene.passUntil(CRASH);
     assertThat(scene.replica(3).core.epoch.number).isEqualTo(EPOCH - 1);
     scene.world.crashProcess(1);
-    scene.replica(2).core.wishes.leave();
-    scene.replica(3).core.wishes.leave();
+    scene.replica(2).core.votes.leave();
+    scene.replica(3).core.votes.leave();
     scene.passUntil(restart + 1_000);
     assertThat(scene.replica(3).core.epoch.number).isGreaterThan(EPOCH);
   }

@@ -11,7 +11,7 @@ public final class Twins {
 
   /** Returns {@code count} faulty twins of a process. */
   public static List<ProcessContext> of(ProcessContext process, int count) {
-    Twin.Head head = new Twin.Head().becomeFaulty(process.coin(), 40 * Clock.DELAY_NANOS);
-    return Stream.<ProcessContext>generate(() -> new Twin(process, head)).limit(count).toList();
+    Twin.Shared shared = new Twin.Shared().becomeFaulty(process.coin(), 40 * Clock.DELAY_NANOS);
+    return Stream.<ProcessContext>generate(() -> new Twin(process, shared)).limit(count).toList();
   }
 }

@@ -50,19 +50,19 @@ class WrongIndexTest {
   }
 
   private static void showWrongIndex(Core liar, Core other, Node node) {
-    Point begun = new Point(1, 0, liar.history.identity());
+    LogHead begun = new LogHead(1, 0, liar.history.identity());
     var signatures = new TreeMap<Integer, Value>();
     signatures.put(1, liar.proofs.sign(begun));
     signatures.put(2, other.proofs.sign(begun)); // As it did when the epoch began.
-    Point last = new Point(1, node.index - 1, node.hash);
-    Input input =
-        liar.proofs.input(
+    LogHead last = new LogHead(1, node.index - 1, node.hash);
+    EpochReport report =
+        liar.proofs.report(
             1,
             2,
             liar.proofs.certificate(begun, signatures),
             last,
             liar.proofs.sign(last),
             Value.EMPTY);
-    liar.send(2, Message.of(Kind.INPUT, 2, Input.encode(List.of(input))));
+    liar.send(2, Message.of(Kind.INPUT, 2, EpochReport.encode(List.of(report))));
   }
 }

@@ -13,7 +13,7 @@ import org.remora.memory.Value;
  * Wraps a process, so that its outgoing messages can be changed, delayed or dropped. Tests and the
  * simulated Byzantine replicas ({@link Liar}) use it.
  */
-final class Talk extends ForwardingProcess {
+final class MessageInterceptor extends ForwardingProcess {
   /** Decides what happens to each message. */
   interface Script {
     /**
@@ -27,14 +27,14 @@ final class Talk extends ForwardingProcess {
 
   private final Script script;
 
-  Talk(ProcessContext process, Script script) {
+  MessageInterceptor(ProcessContext process, Script script) {
     super(process);
     this.script = script;
   }
 
   /** A process that sends only the messages that {@code sends} accepts by receiver and kind. */
-  static Talk only(ProcessContext process, BiPredicate<Integer, Message.Kind> sends) {
-    return new Talk(
+  static MessageInterceptor only(ProcessContext process, BiPredicate<Integer, Message.Kind> sends) {
+    return new MessageInterceptor(
         process, (from, to, message, send) -> sends.test(to, message.kind()) ? message : null);
   }
 

@@ -8,18 +8,18 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The record in which a process publishes how much of the log is certified. A certificate consists
- * of the signatures of f + 1 processes over a prefix of the log, all from one epoch (a period with
- * one leader). Certificates are ordered by epoch, then by the length of the prefix. A process puts
- * its highest certificate into this record, and writes the record to a register at every memory.
- * {@link OwnMark} writes these registers, and {@link Marks} reads them.
+ * A mark: the record in which a process publishes how much of the log is certified. A certificate
+ * consists of the signatures of f + 1 processes over a prefix of the log, all from one epoch.
+ * Certificates are ordered by epoch, then by the length of the prefix. A process puts its highest
+ * certificate into this record, and writes the record to a register at every memory. {@link
+ * CertificateWriter} writes these registers, and {@link CertificateReader} reads them.
  *
  * @param certificate the process's highest certificate
- * @param point the prefix of the log that the certificate is for
+ * @param head the prefix of the log that the certificate is for
  * @param stable the proof of the process's newest stable checkpoint at the time of the write, as
  *     returned by {@link Checkpoints#proof}
  */
-record Mark(Certificate certificate, Point point, Value stable) {
+record CertificateRecord(Certificate certificate, LogHead head, Value stable) {
   Value encode() {
     Value shown = certificate.encode();
     return new ValueWriter(ValueWriter.sizeOf(shown) + ValueWriter.sizeOf(stable))
@@ -32,16 +32,16 @@ record Mark(Certificate certificate, Point point, Value stable) {
    * Decodes the content of a register; null if it holds no mark. Any input is safe. The signatures
    * are not checked.
    */
-  static @Nullable Mark decode(Value register, int processes) {
+  static @Nullable CertificateRecord decode(Value register, int processes) {
     try {
       ValueReader reader = new ValueReader(register);
-      Certificate certificate = Certificate.decode(reader.takeValue(), Point.BYTES, processes);
+      Certificate certificate = Certificate.decode(reader.takeValue(), LogHead.BYTES, processes);
       Value stable = reader.takeValue();
       reader.end();
-      Point point = certificate == null ? null : Proofs.claimed(certificate);
-      return certificate == null || point == null || stable.isBottom()
+      LogHead head = certificate == null ? null : Proofs.claimed(certificate);
+      return certificate == null || head == null || stable.isBottom()
           ? null
-          : new Mark(certificate, point, stable);
+          : new CertificateRecord(certificate, head, stable);
     } catch (MalformedValueException garbage) {
       return null;
     }

@@ -12,12 +12,11 @@ import org.remora.memory.OwnSlot;
 import org.remora.memory.Value;
 
 /**
- * Writes this process's {@link Mark}, a small record at every memory. The mark holds the process's
- * highest certificate, and the proof of its newest stable checkpoint.
+ * Writes this process's mark ({@link CertificateRecord}), a small record at every memory. The mark
+ * holds the process's highest certificate, and the proof of its newest stable checkpoint.
  *
- * <p>A certificate has f + 1 signatures over a prefix of the log, all from one epoch (a period with
- * one leader). A certificate from a later epoch is higher. Within an epoch, the one for the longer
- * prefix is higher.
+ * <p>A certificate has f + 1 signatures over a prefix of the log, all from one epoch. A certificate
+ * from a later epoch is higher. Within an epoch, the one for the longer prefix is higher.
  *
  * <p>There are two ways to decide. Any process decides a prefix once a majority of the memories
  * hold certificates, all from the same epoch, for this prefix or a longer one. The leader also
@@ -41,21 +40,21 @@ import org.remora.memory.Value;
  * which are written in turn: if a write leaves one register partly written, the other register
  * still holds the certificate of the last acknowledged write.
  */
-final class OwnMark {
+final class CertificateWriter {
   private final Core core;
-  private final Tagged tagged;
+  private final FencedWriter writer;
   private final int first;
 
   /** The newest certificate. */
   private @Nullable Certificate newest;
 
-  /** The point that it proves. */
-  private Point shown;
+  /** The head that it proves. */
+  private LogHead shown;
 
   /**
-   * By memory, the last point that is known to be in the mark there; null until the mark was read.
+   * By memory, the last head that is known to be in the mark there; null until the mark was read.
    */
-  private final @Nullable Point[] held;
+  private final @Nullable LogHead[] held;
 
   /** By memory, the index of the stable checkpoint that the mark there proves. */
   private final long[] proven;
@@ -63,13 +62,13 @@ final class OwnMark {
   private final int[] next;
   private final boolean[] busy;
 
-  OwnMark(Core core) {
+  CertificateWriter(Core core) {
     this.core = core;
-    tagged = new Tagged(core);
+    writer = new FencedWriter(core);
     first = core.log.firstRegister(core.self);
-    shown = new Point(0, 0, core.history.identity());
+    shown = new LogHead(0, 0, core.history.identity());
     int memories = core.process.memories();
-    held = new Point[memories + 1];
+    held = new LogHead[memories + 1];
     proven = new long[memories + 1];
     next = new int[memories + 1];
     busy = new boolean[memories + 1];
@@ -78,8 +77,8 @@ final class OwnMark {
     }
   }
 
-  /** The highest point that this process has written to its marks, or is about to write. */
-  Point shown() {
+  /** The highest head that this process has written to its marks, or is about to write. */
+  LogHead shown() {
     return shown;
   }
 
@@ -87,15 +86,15 @@ final class OwnMark {
    * Writes a certificate of the current epoch to the mark at every memory, if it is higher than the
    * last one.
    */
-  void show(Certificate certificate, Point point) {
-    if (!point.isAbove(shown)) {
+  void show(Certificate certificate, LogHead head) {
+    if (!head.isAbove(shown)) {
       return;
     }
     newest = certificate;
-    shown = point;
+    shown = head;
     core.epoch.begun();
     if (!core.rules.awaitsMarks()) {
-      decide(point);
+      decide(head);
     }
     write();
   }
@@ -109,7 +108,7 @@ final class OwnMark {
 
   /** Whether a memory has a mark of this process of the current epoch. */
   boolean isAt(int memory) {
-    Point there = held[memory];
+    LogHead there = held[memory];
     return there != null && there.epoch() == core.epoch.number;
   }
 
@@ -127,7 +126,7 @@ final class OwnMark {
   }
 
   long coveredAt(int memory) {
-    Point there = held[memory];
+    LogHead there = held[memory];
     return there == null ? -1 : there.index();
   }
 
@@ -146,19 +145,19 @@ final class OwnMark {
         || (busy[memory] && core.rules.writesOneByOne())) {
       return;
     }
-    Point known = held[memory];
+    LogHead known = held[memory];
     if (known == null) {
       recall(memory);
     } else if (shown.isAbove(known)
         || (core.epoch.leading != null && core.checkpoints.index() > proven[memory])) {
-      Point writing = shown;
+      LogHead writing = shown;
       long stable = core.checkpoints.index();
       busy[memory] = true;
-      tagged.write(
+      writer.write(
           memory,
           writing.epoch(),
           first + (core.rules.alternatesRegisters() ? next[memory] : 0),
-          new Mark(certificate, writing, core.checkpoints.proof()).encode(),
+          new CertificateRecord(certificate, writing, core.checkpoints.proof()).encode(),
           done -> {
             busy[memory] = false;
             if (done) {
@@ -196,26 +195,27 @@ final class OwnMark {
                 marked(memory);
                 write(memory);
               } else {
-                tagged.later(memory, () -> write(memory));
+                writer.later(memory, () -> write(memory));
               }
             });
   }
 
   private void recalled(int memory, List<Value> registers) {
-    Point highest = new Point(0, 0, core.history.identity());
+    LogHead highest = new LogHead(0, 0, core.history.identity());
     long newest = 0;
     List<Value> proofs = new ArrayList<>();
     for (int register = 0; register < OwnSlot.REGISTERS; register++) {
-      Mark there = Mark.decode(registers.get(register), core.log.processes());
+      CertificateRecord there =
+          CertificateRecord.decode(registers.get(register), core.log.processes());
       if (there == null) {
         continue;
       }
       proofs.add(there.stable());
       Checkpoint stable = core.proofs.stable(there.stable());
       long index = stable == null ? 0 : stable.index();
-      boolean newer = there.point().equals(highest) && index > newest;
-      if (newer || there.point().isAbove(highest)) {
-        highest = there.point();
+      boolean newer = there.head().equals(highest) && index > newest;
+      if (newer || there.head().isAbove(highest)) {
+        highest = there.head();
         newest = index;
         next[memory] = 1 - register;
       }
@@ -226,13 +226,13 @@ final class OwnMark {
   }
 
   private void marked(int memory) {
-    Point written = held[memory];
+    LogHead written = held[memory];
     if (written == null || written.epoch() != core.epoch.number) {
       return;
     }
     long covered = covered();
     if (covered >= 0) {
-      for (Point there : held) {
+      for (LogHead there : held) {
         if (there != null && there.epoch() == written.epoch() && there.index() == covered) {
           decide(there);
           break;
@@ -244,8 +244,8 @@ final class OwnMark {
     }
   }
 
-  private void decide(Point point) {
-    Node node = core.history.find(point.hash());
+  private void decide(LogHead head) {
+    Node node = core.history.find(head.hash());
     if (node != null) {
       core.decide(node);
     }

@@ -19,7 +19,7 @@ import org.remora.memory.ValueWriter;
  * may order a request twice, and a client may sign two commands under one request number. In both
  * cases only the first request in the log counts.
  */
-final class State {
+final class RequestExecutor {
   /**
    * The most by which a request's number may exceed the number up to which all requests of its
    * client were applied.
@@ -63,7 +63,8 @@ final class State {
     void failed(Error thrown);
   }
 
-  State(ByzantineLog log, ByzantineLogRules rules, StateMachine machine, Listener listener) {
+  RequestExecutor(
+      ByzantineLog log, ByzantineLogRules rules, StateMachine machine, Listener listener) {
     this.log = log;
     this.rules = rules;
     this.machine = machine;
@@ -191,7 +192,7 @@ final class State {
    * anew: each replica knows which of its own have taken effect.
    */
   void succeed(FinalState from) {
-    State old = new State(from.log(), rules, machine, listener);
+    RequestExecutor old = new RequestExecutor(from.log(), rules, machine, listener);
     old.restore(from.state());
     before = old.before + old.end;
     if (rules.keepsSessions()) {
@@ -215,16 +216,16 @@ final class State {
     return sender <= log.processes() ? AHEAD_MAX : AHEAD_MAX / ByzantineClient.SESSIONS_MAX;
   }
 
-  private @Nullable Applied applied(Place place) {
-    return bySender.get(place.sender()).get(place.session());
+  private @Nullable Applied applied(RequestId id) {
+    return bySender.get(id.sender()).get(id.session());
   }
 
   /**
    * The result of a request; null if it was not applied, or if its client has confirmed the answer.
    */
-  @Nullable Answer answer(Place place) {
-    Applied applied = applied(place);
-    return applied == null ? null : applied.answers.get(place.number());
+  @Nullable Answer answer(RequestId id) {
+    Applied applied = applied(id);
+    return applied == null ? null : applied.answers.get(id.number());
   }
 
   /** The number up to which all requests of a replica were applied. */
@@ -232,32 +233,32 @@ final class State {
     return Objects.requireNonNull(bySender.get(replica).get(0L)).all;
   }
 
-  boolean isApplied(Place place) {
-    Applied applied = applied(place);
-    return applied != null && applied.contains(place.number());
+  boolean isApplied(RequestId id) {
+    Applied applied = applied(id);
+    return applied != null && applied.contains(id.number());
   }
 
   /** Whether the session of a request has ended, so that the request can no longer take effect. */
-  boolean hasEnded(Place place) {
-    TreeMap<Long, Applied> sessions = bySender.get(place.sender());
+  boolean hasEnded(RequestId id) {
+    TreeMap<Long, Applied> sessions = bySender.get(id.sender());
     return rules.endsSessionsForGood()
         && sessions.size() >= ByzantineClient.SESSIONS_MAX
-        && place.session() < sessions.firstKey();
+        && id.session() < sessions.firstKey();
   }
 
   /** Whether a request would take effect if it were applied next. */
-  boolean isOpen(Place place) {
+  boolean isOpen(RequestId id) {
     if ((successor != null && rules.endsForGood())
-        || place.sender() < 1
-        || place.sender() >= bySender.size()
-        || place.number() < 1
-        || hasEnded(place)) {
+        || id.sender() < 1
+        || id.sender() >= bySender.size()
+        || id.number() < 1
+        || hasEnded(id)) {
       return false;
     }
-    Applied applied = applied(place);
+    Applied applied = applied(id);
     return applied == null
-        ? place.number() <= aheadMax(place.sender())
-        : !applied.contains(place.number()) && place.number() <= applied.all + applied.aheadMax;
+        ? id.number() <= aheadMax(id.sender())
+        : !applied.contains(id.number()) && id.number() <= applied.all + applied.aheadMax;
   }
 
   void apply(long index, Value encoded) {
@@ -267,7 +268,7 @@ final class State {
       return;
     }
     for (Request request : entry.requests()) {
-      if (isOpen(Place.of(request, log))) {
+      if (isOpen(RequestId.of(request, log))) {
         apply(index, request);
       }
     }
@@ -286,11 +287,11 @@ final class State {
     }
     // Only the class: the message of an exception may differ between replicas.
     String failure = thrown == null ? "" : thrown.getClass().getName();
-    Place place = Place.of(request, log);
-    TreeMap<Long, Applied> sessions = bySender.get(place.sender());
-    boolean opens = !sessions.containsKey(place.session());
+    RequestId id = RequestId.of(request, log);
+    TreeMap<Long, Applied> sessions = bySender.get(id.sender());
+    boolean opens = !sessions.containsKey(id.session());
     sessions
-        .computeIfAbsent(place.session(), session -> new Applied(aheadMax(place.sender())))
+        .computeIfAbsent(id.session(), session -> new Applied(aheadMax(id.sender())))
         .add(request, new Answer(request.run(), result, failure));
     if (sessions.size() > ByzantineClient.SESSIONS_MAX) {
       sessions.pollFirstEntry();

@@ -15,7 +15,7 @@ import org.remora.memory.Value;
  * epoch e or a later one. At most f processes are Byzantine, so they cannot raise the number on
  * their own. This process stays in its current epoch until it sees a higher number at some memory.
  */
-final class Wishes {
+final class EpochVotes {
   private final Core core;
 
   /** By process, the highest epoch that it has wished for. */
@@ -32,7 +32,7 @@ final class Wishes {
 
   private final long pauseNanos;
 
-  Wishes(Core core) {
+  EpochVotes(Core core) {
     this.core = core;
     told = new long[core.log.processes() + 1];
     asked = new int[core.process.memories() + 1];

@@ -15,11 +15,11 @@ import org.remora.memory.Value;
  *
  * <p>A queued write is dropped once f + 1 processes have signed a prefix of the log that includes
  * its entry, and this process has stored their signatures at a majority of the memories ({@link
- * OwnMark}). The entry is then decided without that write.
+ * CertificateWriter}). The entry is then decided without that write.
  */
-final class Ring {
+final class RingWriter {
   private final Core core;
-  private final Tagged tagged;
+  private final FencedWriter writer;
 
   /** By memory and position, whether a write is in flight. */
   private final boolean[][] busy;
@@ -32,9 +32,9 @@ final class Ring {
 
   private long epoch;
 
-  Ring(Core core) {
+  RingWriter(Core core) {
     this.core = core;
-    tagged = new Tagged(core);
+    writer = new FencedWriter(core);
     busy = new boolean[core.process.memories() + 1][core.log.ring()];
     for (int memory = 0; memory < busy.length; memory++) {
       waiting.add(new TreeMap<>());
@@ -85,7 +85,7 @@ final class Ring {
   private void write(int memory, int position, long index, Value entry) {
     long written = epoch;
     busy[memory][position] = true;
-    tagged.write(
+    writer.write(
         memory,
         written,
         core.log.ringRegister(core.self, index),

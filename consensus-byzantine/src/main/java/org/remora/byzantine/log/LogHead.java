@@ -6,17 +6,17 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The value that processes sign to vouch for a prefix of the log. A point consists of the prefix's
- * last index, the prefix's hash, and the epoch of signing. An epoch is a period with one leader.
- * The signatures of f + 1 processes over a point form a certificate. Points are ordered by epoch,
- * then by index. A process takes the highest point for which it has a certificate, and publishes
- * that certificate in a register at every memory ({@link Mark}).
+ * The value that processes sign to vouch for a prefix of the log. A head consists of the prefix's
+ * last index, the prefix's hash, and the epoch of signing. The signatures of f + 1 processes over a
+ * head form a certificate. Heads are ordered by epoch, then by index. A process takes the highest
+ * head for which it has a certificate, and publishes that certificate in a register at every memory
+ * ({@link CertificateRecord}).
  */
-record Point(long epoch, long index, Value hash) {
+record LogHead(long epoch, long index, Value hash) {
   static final int BYTES = 2 * Long.BYTES + History.HASH_BYTES;
 
-  /** Whether this point is of a higher epoch, or of the same epoch with a higher index. */
-  boolean isAbove(Point other) {
+  /** Whether this head is of a higher epoch, or of the same epoch with a higher index. */
+  boolean isAbove(LogHead other) {
     return epoch > other.epoch || (epoch == other.epoch && index > other.index);
   }
 
@@ -25,16 +25,16 @@ record Point(long epoch, long index, Value hash) {
   }
 
   /**
-   * Decodes a point.
+   * Decodes a head.
    *
    * @throws MalformedValueException if the bytes encode none
    */
-  static Point decode(Value bytes) {
+  static LogHead decode(Value bytes) {
     if (bytes.length() != BYTES) {
       throw new MalformedValueException("an encoded point must have " + BYTES + " bytes");
     }
     ValueReader reader = new ValueReader(bytes);
-    return new Point(
+    return new LogHead(
         reader.takeLong(),
         reader.takeLong(),
         bytes.slice(BYTES - History.HASH_BYTES, History.HASH_BYTES));

@@ -22,7 +22,7 @@ import org.remora.memory.ValueWriter;
  * preceding history, so each entry can be checked on arrival. One process is asked at a time. After
  * a timeout or a wrong answer, the next process is asked for the remaining entries.
  */
-final class Fetcher {
+final class HistoryFetcher {
   /** The most bytes of entries in an answer. A single entry may be larger. */
   private static final int ANSWER_BYTES = 64 * 1024;
 
@@ -31,7 +31,7 @@ final class Fetcher {
   private final Core core;
   private final List<Want> wants = new ArrayList<>();
 
-  Fetcher(Core core) {
+  HistoryFetcher(Core core) {
     this.core = core;
   }
 
@@ -50,8 +50,8 @@ final class Fetcher {
    *     matter, and {@code held} gets the shortest one that is held. It gets null if the history
    *     contradicts the decided one
    */
-  void hold(Point point, ProcessSet holders, Consumer<@Nullable Node> held) {
-    hold(point, 0, holders, held);
+  void hold(LogHead head, ProcessSet holders, Consumer<@Nullable Node> held) {
+    hold(head, 0, holders, held);
   }
 
   /**
@@ -59,35 +59,34 @@ final class Fetcher {
    * held and ends at index {@code after}. Fetches no entries before that index. {@code held} gets
    * null if they are missing: then the history continues another one.
    */
-  void hold(Point point, long after, ProcessSet holders, Consumer<@Nullable Node> held) {
-    Node known = find(point);
+  void hold(LogHead head, long after, ProcessSet holders, Consumer<@Nullable Node> held) {
+    Node known = find(head);
     if (known != null) {
       held.accept(known);
       return;
     }
     for (Want want : wants) {
       // A Byzantine process may name a wrong index, for which nobody can find the history.
-      if (want.point.hash().equals(point.hash())
-          && want.point.index() == point.index()
+      if (want.head.hash().equals(head.hash())
+          && want.head.index() == head.index()
           && want.after == after) {
         want.add(holders, held);
         return;
       }
     }
-    Want want = new Want(point, after);
+    Want want = new Want(head, after);
     wants.add(want);
     want.add(holders, held);
     want.ask();
   }
 
   /**
-   * The history at a point; the shortest one that is held if the point is older than that; else
-   * null.
+   * The history at a head; the shortest one that is held if the head is older than that; else null.
    */
-  @Nullable Node find(Point point) {
-    Node known = core.history.find(point.hash());
+  @Nullable Node find(LogHead head) {
+    Node known = core.history.find(head.hash());
     Node root = core.history.root();
-    return known == null && point.index() < root.index ? root : known;
+    return known == null && head.index() < root.index ? root : known;
   }
 
   /** A snapshot was installed, which may include the missing entries. */
@@ -140,7 +139,7 @@ final class Fetcher {
 
   /** A request for a history that is not held. */
   private final class Want {
-    final Point point;
+    final LogHead head;
 
     /** The index before which no entries are fetched. */
     final long after;
@@ -161,10 +160,10 @@ final class Fetcher {
 
     private Clock.@Nullable Timer timer;
 
-    Want(Point point, long after) {
-      this.point = point;
+    Want(LogHead head, long after) {
+      this.head = head;
       this.after = after;
-      missing = point.hash();
+      missing = head.hash();
     }
 
     void add(ProcessSet more, Consumer<@Nullable Node> held) {
@@ -183,7 +182,7 @@ final class Fetcher {
       // Each request causes a long answer. On overloaded links, requests at a fixed rate would pile
       // up answers until none arrives in time.
       int doublings = Math.min(DOUBLINGS_MAX, silentTurns / holders.size());
-      long turn = Math.max(1, core.patience.nanos() / 8) << doublings;
+      long turn = Math.max(1, core.timer.nanos() / 8) << doublings;
       int before = entries.size();
       timer =
           core.process
@@ -208,7 +207,7 @@ final class Fetcher {
 
     /** The index of the last entry that is missing. */
     private long left() {
-      return point.index() - entries.size();
+      return head.index() - entries.size();
     }
 
     /** Whether the entries that have arrived reach back as far as they may. */
@@ -270,7 +269,7 @@ final class Fetcher {
         node = node == null ? core.history.find(reached) : core.history.extend(node, entry);
       }
       if (node == null) {
-        node = find(point);
+        node = find(head);
       }
       end();
       wants.remove(this);

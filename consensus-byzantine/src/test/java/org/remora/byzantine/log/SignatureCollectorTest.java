@@ -7,12 +7,12 @@ import org.remora.byzantine.log.Message.Kind;
 import org.remora.memory.Value;
 
 /** The signatures that a process keeps do not grow with the log. */
-class SharesTest {
+class SignatureCollectorTest {
   private static final int ENTRIES = 100;
   private static final int INDEXES_MAX = 4 * Scene.LOG.ring() + 1;
 
   /** Appends entries in epoch 1. Process 3 is passive there. */
-  private static Scene run(Talk.Script script) {
+  private static Scene run(MessageInterceptor.Script script) {
     Scene scene = new Scene(Scene.LOG, script);
     for (int i = 1; i <= ENTRIES; i++) {
       var answer = scene.append(1, "command" + i);
@@ -27,7 +27,7 @@ class SharesTest {
   void aPassiveProcessForgetsThoseOfOldEntries() {
     Scene scene = run((from, to, message, send) -> message);
     assertThat(scene.replica(3).core.epoch.number).isEqualTo(1);
-    assertThat(scene.replica(3).core.epoch.shares.size()).isBetween(1, INDEXES_MAX);
+    assertThat(scene.replica(3).core.epoch.signatures.size()).isBetween(1, INDEXES_MAX);
   }
 
   /** Process 3 is an active of epoch 2, and lies: it signs all indexes but not the beginning. */
@@ -43,10 +43,10 @@ class SharesTest {
     assertThat(leader.epoch.number).isEqualTo(2);
     assertThat(leader.epoch.hasBegun()).isFalse();
     for (int i = 0; i <= 2 * ENTRIES; i++) {
-      Point point = new Point(2, i, leader.history.identity());
-      scene.replica(3).core.send(2, Message.about(Kind.SIGNED, point, Value.EMPTY, Value.EMPTY));
+      LogHead head = new LogHead(2, i, leader.history.identity());
+      scene.replica(3).core.send(2, Message.about(Kind.SIGNED, head, Value.EMPTY, Value.EMPTY));
     }
     scene.pass(2);
-    assertThat(leader.epoch.shares.size()).isBetween(1, INDEXES_MAX);
+    assertThat(leader.epoch.signatures.size()).isBetween(1, INDEXES_MAX);
   }
 }

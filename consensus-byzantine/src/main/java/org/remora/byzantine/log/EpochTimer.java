@@ -5,15 +5,14 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 
 /**
- * The timeout after which this process votes to leave an epoch (a period with one leader). In each
- * epoch, a fixed set of f + 1 processes must sign the leader's entries. The timer runs while one of
- * these conditions holds:
+ * The timeout after which this process votes to leave an epoch. In each epoch, a fixed set of f + 1
+ * processes must sign the leader's entries. The timer runs while one of these conditions holds:
  *
  * <ul>
  *   <li>this process knows of a request or a proposal that is still undecided, or it lags behind
  *       the decisions of other processes;
- *   <li>this process leads, and the other signers of the epoch ({@link Active}) have not signed its
- *       entries;
+ *   <li>this process leads, and the other signers of the epoch ({@link Cosigner}) have not signed
+ *       its entries;
  *   <li>this process has entered the epoch, but the leader has not started it yet. Leaving such an
  *       epoch may require the votes of all correct processes, so even an idle process must vote.
  * </ul>
@@ -27,7 +26,7 @@ import org.remora.memory.Clock;
  * <p>The set of signers changes from epoch to epoch, and rotates through all possible sets ({@link
  * ActiveSets}). The timeout doubles after each full rotation without a decision.
  */
-final class Patience {
+final class EpochTimer {
   private static final int DOUBLINGS_MAX = 10;
 
   private final Core core;
@@ -48,7 +47,7 @@ final class Patience {
 
   private Clock.@Nullable Timer timer;
 
-  Patience(Core core) {
+  EpochTimer(Core core) {
     this.core = core;
     decided = new Goal(() -> core.decided.index);
     covered = new Goal(core.mark::covered);
@@ -169,10 +168,10 @@ final class Patience {
     }
     long waited = core.process.clock().now() - since;
     if (waited >= nanos()) {
-      core.wishes.leave();
+      core.votes.leave();
     }
     if (waited >= nanos() / 2) {
-      core.epoch.shares.show();
+      core.epoch.signatures.show();
       core.requests.spread();
       if (missing() < Long.MAX_VALUE || !core.epoch.hasBegun()) {
         core.epoch.catchUp();

@@ -10,7 +10,7 @@ import org.remora.memory.Value;
  * processes report the same prefix, at least one of them is correct. This process then decides that
  * prefix too.
  */
-final class Claims {
+final class CommitVotes {
   private final Core core;
 
   /** The highest index that each process has reported, and the history up to there. */
@@ -18,7 +18,7 @@ final class Claims {
 
   private final Value[] histories;
 
-  Claims(Core core) {
+  CommitVotes(Core core) {
     this.core = core;
     indexes = new long[core.log.processes() + 1];
     histories = new Value[indexes.length];
@@ -34,7 +34,7 @@ final class Claims {
       Arrays.sort(ascending);
       // One of the f + 1 processes that report this index is correct, so there is an entry to
       // decide.
-      core.patience.expectsDecided(ascending[ascending.length - 1 - core.log.faults()]);
+      core.timer.expectsDecided(ascending[ascending.length - 1 - core.log.faults()]);
     }
   }
 

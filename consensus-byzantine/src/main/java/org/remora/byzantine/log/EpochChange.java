@@ -10,37 +10,36 @@ import org.remora.byzantine.log.Message.Kind;
 import org.remora.memory.Value;
 
 /**
- * The first steps of a process in a new epoch of the Byzantine log. An epoch is a period with one
- * leader. The process reads what earlier epochs left in the memories, and reports it to the new
- * leader.
+ * The first steps of a process in a new epoch of the Byzantine log. The process reads what earlier
+ * epochs left in the memories, and reports it to the new leader.
  *
  * <p>It first reads certificates. A certificate is a set of signatures over a prefix of the log,
- * all from one epoch. Each process publishes its latest certificate in its {@link Mark}, a small
- * record at every memory. The process picks the highest certificate, comparing first by epoch and
- * then by the length of the prefix. It then reads the entries after that prefix from the ring
- * buffer of the leader of that certificate's epoch.
+ * all from one epoch. Each process publishes its latest certificate in its mark ({@link
+ * CertificateRecord}), a small record at every memory. The process picks the highest certificate,
+ * comparing first by epoch and then by the length of the prefix. It then reads the entries after
+ * that prefix from the ring buffer of the leader of that certificate's epoch.
  *
  * <p>The process reads a majority of the memories. A memory answers these reads only after it has
  * begun to refuse all operations of earlier epochs. Every earlier decision was written to a
  * majority too. Any two majorities share a memory, so the process misses no decision.
  */
-final class Arrival {
+final class EpochChange {
   private final Core core;
   private final Epoch epoch;
 
-  private final Marks marks;
+  private final CertificateReader marks;
   private final MajorityReader ring;
   private boolean reading;
 
-  Arrival(Core core, Epoch epoch) {
+  EpochChange(Core core, Epoch epoch) {
     this.core = core;
     this.epoch = epoch;
-    marks = new Marks(core, epoch.number);
-    ring = Marks.reader(core, epoch.number);
+    marks = new CertificateReader(core, epoch.number);
+    ring = CertificateReader.reader(core, epoch.number);
   }
 
   void begin() {
-    readMarks(marks -> found(marks.certificate(), marks.point()));
+    readMarks(marks -> found(marks.certificate(), marks.head()));
   }
 
   /** Cancels all reads. */
@@ -56,72 +55,71 @@ final class Arrival {
     if (!reading && epoch.number > 0) {
       readMarks(
           marks -> {
-            if (marks.point().epoch() == epoch.number
-                && marks.point().index() > core.decided.index) {
-              follow(marks.certificate(), marks.point());
+            if (marks.head().epoch() == epoch.number && marks.head().index() > core.decided.index) {
+              follow(marks.certificate(), marks.head());
             }
           });
     }
   }
 
-  private void readMarks(Consumer<Marks.Found> completion) {
+  private void readMarks(Consumer<CertificateReader.Found> completion) {
     reading = true;
     marks.read(
         found -> {
           reading = false;
           found.marks().forEach(mark -> core.checkpoints.found(mark.stable()));
-          if (found.point().epoch() == epoch.number) {
+          if (found.head().epoch() == epoch.number) {
             epoch.begun();
           }
           completion.accept(found);
         });
   }
 
-  private void found(Certificate certificate, Point point) {
-    if (point.epoch() > epoch.number) {
+  private void found(Certificate certificate, LogHead head) {
+    if (head.epoch() > epoch.number) {
       // That epoch has begun, so a majority of the memories has reached it.
-      core.wishes.want(point.epoch());
+      core.votes.want(head.epoch());
       return;
     }
     epoch.arrived();
-    if (point.epoch() == epoch.number) {
-      follow(certificate, point);
+    if (head.epoch() == epoch.number) {
+      follow(certificate, head);
       return;
     }
-    if (point.epoch() == 0) {
-      tell(certificate, point, Value.EMPTY);
+    if (head.epoch() == 0) {
+      tell(certificate, head, Value.EMPTY);
       return;
     }
     core.fetcher.hold(
-        point,
-        core.sets.actives(point.epoch()),
+        head,
+        core.sets.actives(head.epoch()),
         node -> {
           if (node != null) {
-            readRing(certificate, point, node);
+            readRing(certificate, head, node);
           }
         });
   }
 
-  private void follow(Certificate certificate, Point point) {
+  private void follow(Certificate certificate, LogHead head) {
     core.fetcher.hold(
-        point,
+        head,
         epoch.actives,
         node -> {
           if (node != null) {
-            core.mark.show(certificate, point);
+            core.mark.show(certificate, head);
             epoch.proposals.retry();
           }
         });
   }
 
-  private void readRing(Certificate certificate, Point certified, Node node) {
+  private void readRing(Certificate certificate, LogHead certified, Node node) {
     int leader = core.sets.leader(certified.epoch());
     ring.read(
         core.log.ringRegister(leader, 0),
         core.log.ring(),
         positions -> {
           Node longest = node;
-          Point last = certified;
+          LogHead last = certified;
           Value proof = Value.EMPTY;
           // The leader has decided nothing alone beyond this limit, because its marks prove the
           // checkpoint that allowed its entries, and the marks were read before. Without the limit,
@@ -142,7 +140,8 @@ final class Arrival {
               longest = core.history.extend(longest, next.entry());
             }
             last =
-                new Point(last.epoch(), last.index() + 1, History.hash(last.hash(), next.entry()));
+                new LogHead(
+                    last.epoch(), last.index() + 1, History.hash(last.hash(), next.entry()));
             proof = next.signature();
           }
           tell(certificate, last, proof);
@@ -153,7 +152,7 @@ final class Arrival {
    * The next entry after a history, if the leader signed it in the same epoch and every request in
    * it is proven; else null.
    */
-  private @Nullable RingEntry next(List<Value> position, Point last, int leader) {
+  private @Nullable RingEntry next(List<Value> position, LogHead last, int leader) {
     for (Value register : position) {
       RingEntry entry = RingEntry.decode(register);
       if (entry != null
@@ -161,7 +160,7 @@ final class Arrival {
           && entry.index() == last.index() + 1
           && core.proofs.isSigned(
               leader,
-              new Point(last.epoch(), entry.index(), History.hash(last.hash(), entry.entry())),
+              new LogHead(last.epoch(), entry.index(), History.hash(last.hash(), entry.entry())),
               entry.signature())
           && core.proofs.isProven(entry.entry(), leader)) {
         return entry;
@@ -170,15 +169,15 @@ final class Arrival {
     return null;
   }
 
-  private void tell(Certificate certificate, Point last, Value proof) {
-    Input input =
-        core.proofs.input(
+  private void tell(Certificate certificate, LogHead last, Value proof) {
+    EpochReport report =
+        core.proofs.report(
             core.self, epoch.number, certificate, last, proof, core.checkpoints.proof());
-    Message message = Message.of(Kind.INPUT, epoch.number, Input.encode(List.of(input)));
+    Message message = Message.of(Kind.INPUT, epoch.number, EpochReport.encode(List.of(report)));
     if (epoch.leading == null) {
       core.send(epoch.leader, message);
     } else if (core.end() == null) {
-      epoch.leading.input(core.self, message); // A message to itself would take a delay.
+      epoch.leading.report(core.self, message); // A message to itself would take a delay.
     }
   }
 }

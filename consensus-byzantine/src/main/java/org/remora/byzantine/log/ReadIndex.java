@@ -9,8 +9,8 @@ import org.remora.memory.Value;
  * Finds the highest log index that may have been decided so far, by reading a majority of the
  * memories. Linearizable reads need this index. One such search is called a look.
  *
- * <p>A look runs in one epoch (a period with one leader), but it misses no earlier decision,
- * whichever epoch made it. There are three cases:
+ * <p>A look runs in one epoch, but it misses no earlier decision, whichever epoch made it. There
+ * are three cases:
  *
  * <ul>
  *   <li>If the look succeeds, there is no decision of a later epoch to find. Each memory stores its
@@ -19,24 +19,24 @@ import org.remora.memory.Value;
  *       majority answers the look, no later epoch had decided before the look began.
  *   <li>A decision of this epoch is stored at a majority of the memories, in one of two forms. It
  *       is either an entry in the leader's ring buffer, or a certificate: f + 1 signatures over a
- *       prefix of the log. Each process stores its latest certificate in a record called its {@link
- *       Mark}. A look reads both the ring buffer and the marks at a majority.
+ *       prefix of the log. Each process stores its latest certificate in its mark ({@link
+ *       CertificateRecord}). A look reads both the ring buffer and the marks at a majority.
  *   <li>Decisions of earlier epochs are in the prefix of the log with which this epoch began. The
  *       epoch's first certificate proves that prefix. Without a certificate of this epoch the
  *       length of that prefix is unknown, so the look ends without a result.
  * </ul>
  *
- * <p>Successive looks reuse one {@code Look} object and its two readers: one for the marks and one
- * for the ring buffer. A reader sends no new read to a memory until that memory has answered the
- * previous read. So reads do not pile up at a memory that does not answer.
+ * <p>Successive looks reuse one {@code ReadIndex} object and its two readers: one for the marks and
+ * one for the ring buffer. A reader sends no new read to a memory until that memory has answered
+ * the previous read. So reads do not pile up at a memory that does not answer.
  */
-final class Look {
+final class ReadIndex {
   /** The result if no certificate of the epoch was found. */
   static final long NOTHING = -1;
 
   private final Core core;
   private final Epoch epoch;
-  private final Marks marks;
+  private final CertificateReader marks;
   private final MajorityReader ring;
 
   /** The number of the two reads that are still in flight. */
@@ -48,11 +48,11 @@ final class Look {
   /** The highest index in the part of the ring that was read. */
   private long written;
 
-  Look(Core core, Epoch epoch) {
+  ReadIndex(Core core, Epoch epoch) {
     this.core = core;
     this.epoch = epoch;
-    marks = new Marks(core, epoch.number);
-    ring = Marks.reader(core, epoch.number);
+    marks = new CertificateReader(core, epoch.number);
+    ring = CertificateReader.reader(core, epoch.number);
   }
 
   /** Starts a new look; {@code found} gets the index, or {@link #NOTHING}. */
@@ -61,8 +61,8 @@ final class Look {
     left = 2;
     marks.read(
         marks -> {
-          Point point = marks.point();
-          marked = point.epoch() == epoch.number ? point.index() : NOTHING;
+          LogHead head = marks.head();
+          marked = head.epoch() == epoch.number ? head.index() : NOTHING;
           looked(decided, found);
         });
     // The leader decides in order. If the next entry was not decided, none after it was.

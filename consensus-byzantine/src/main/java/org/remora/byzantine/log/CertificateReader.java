@@ -12,15 +12,15 @@ import org.remora.memory.Value;
 
 /**
  * Finds the highest valid certificate that any process has published in the memories. A certificate
- * consists of f + 1 signatures over a prefix of the log, all from one epoch (a period with one
- * leader). Certificates are ordered by epoch, then by the length of the prefix. Each process
- * publishes its highest one in a record called its {@link Mark}. A process reads the marks to learn
- * how far the log may have been decided.
+ * consists of f + 1 signatures over a prefix of the log, all from one epoch. Certificates are
+ * ordered by epoch, then by the length of the prefix. Each process publishes its highest one in its
+ * mark ({@link CertificateRecord}). A process reads the marks to learn how far the log may have
+ * been decided.
  *
  * <p>An object of this class reads in one given epoch, and needs answers from a majority of the
  * memories. A memory that is in another epoch refuses the read, and is asked again later.
  */
-final class Marks {
+final class CertificateReader {
   private final Core core;
 
   /** One reader for each process's mark. */
@@ -29,7 +29,7 @@ final class Marks {
   /** The last certificate that was found. Its signatures need not be checked again. */
   private @Nullable Certificate valid;
 
-  Marks(Core core, long epoch) {
+  CertificateReader(Core core, long epoch) {
     this.core = core;
     for (int p = 1; p <= core.log.processes(); p++) {
       readers.add(reader(core, epoch));
@@ -63,10 +63,10 @@ final class Marks {
    * The result of a read.
    *
    * @param certificate the highest valid certificate
-   * @param point the point that it proves
+   * @param head the head that it proves
    * @param marks all marks, unchecked
    */
-  record Found(Certificate certificate, Point point, List<Mark> marks) {}
+  record Found(Certificate certificate, LogHead head, List<CertificateRecord> marks) {}
 
   /** Starts a new read. */
   void read(Consumer<Found> completion) {
@@ -87,25 +87,25 @@ final class Marks {
     }
   }
 
-  /** Skips certificates whose signatures do not prove their point. */
+  /** Skips certificates whose signatures do not prove their head. */
   private Found highest(List<Value> registers) {
-    List<Mark> marks = new ArrayList<>();
+    List<CertificateRecord> marks = new ArrayList<>();
     for (Value register : registers) {
-      Mark mark = Mark.decode(register, core.log.processes());
+      CertificateRecord mark = CertificateRecord.decode(register, core.log.processes());
       if (mark != null) {
         marks.add(mark);
       }
     }
     marks.sort(
         (one, other) ->
-            one.point().isAbove(other.point()) ? -1 : other.point().isAbove(one.point()) ? 1 : 0);
-    for (Mark mark : marks) {
+            one.head().isAbove(other.head()) ? -1 : other.head().isAbove(one.head()) ? 1 : 0);
+    for (CertificateRecord mark : marks) {
       Certificate certificate = mark.certificate();
       if (certificate.equals(valid) || core.proofs.certified(certificate) != null) {
         valid = certificate;
-        return new Found(certificate, mark.point(), marks);
+        return new Found(certificate, mark.head(), marks);
       }
     }
-    return new Found(core.proofs.none(), new Point(0, 0, core.history.identity()), marks);
+    return new Found(core.proofs.none(), new LogHead(0, 0, core.history.identity()), marks);
   }
 }

@@ -18,10 +18,10 @@ import org.remora.memory.Value;
 
 /**
  * The pending requests at this process: its own, those of other replicas, and those of clients.
- * Each sender may have at most {@link State#AHEAD_MAX} pending requests. This process sends its own
- * requests to the leader. If such a request is not decided in time, this process sends it to all
- * processes. If another sender's request is not decided in time, this process forwards it to the
- * leader.
+ * Each sender may have at most {@link RequestExecutor#AHEAD_MAX} pending requests. This process
+ * sends its own requests to the leader. If such a request is not decided in time, this process
+ * sends it to all processes. If another sender's request is not decided in time, this process
+ * forwards it to the leader.
  *
  * <p>Each other process and each client has a quota of {@link ByzantineLog#waitingBytes} bytes for
  * the pending requests that arrive from it. Once the quota is full, further requests from that
@@ -34,13 +34,13 @@ import org.remora.memory.Value;
  * would forward that request, and the leader would refuse it. The follower would then wait in vain
  * and suspect the leader.
  */
-final class Requests {
+final class RequestPool {
   private static final int SPREADS_APART_MAX = 16;
 
   private final Core core;
 
   /** In order of arrival. */
-  private final Map<Place, Waiting> known = new LinkedHashMap<>();
+  private final Map<RequestId, Waiting> known = new LinkedHashMap<>();
 
   /** A random number that distinguishes the requests of this run from those of earlier runs. */
   private long run;
@@ -72,7 +72,7 @@ final class Requests {
   /** The processes whose messages with requests are dropped unread. */
   private final BitSet ignored = new BitSet();
 
-  Requests(Core core) {
+  RequestPool(Core core) {
     this.core = core;
     counts = new int[core.log.processes() + core.log.clients() + 1];
     held = new long[counts.length];
@@ -124,20 +124,20 @@ final class Requests {
       answer.completeExceptionally(Core.endOf(end));
       return;
     }
-    Successor successor = core.state.successor();
+    Successor successor = core.executor.successor();
     if (successor != null) {
       answer.completeExceptionally(new LogEndedException(successor));
       return;
     }
-    long number = Math.max(last, core.state.appliedUpTo(core.self)) + 1;
-    while (isUsed(new Place(core.self, 0, number))) {
+    long number = Math.max(last, core.executor.appliedUpTo(core.self)) + 1;
+    while (isUsed(new RequestId(core.self, 0, number))) {
       number++; // used by an earlier run
     }
-    if (!core.state.isOpen(new Place(core.self, 0, number))) {
+    if (!core.executor.isOpen(new RequestId(core.self, 0, number))) {
       answer.completeExceptionally(
           new IllegalStateException(
               "command rejected: this replica has reached its limit of "
-                  + State.AHEAD_MAX
+                  + RequestExecutor.AHEAD_MAX
                   + " unanswered commands"));
       return;
     }
@@ -147,17 +147,17 @@ final class Requests {
     add(new Request(core.self, run, number, answered, command, Value.EMPTY), core.self, answer);
   }
 
-  private boolean isUsed(Place place) {
-    return core.state.isApplied(place) || known.containsKey(place);
+  private boolean isUsed(RequestId id) {
+    return core.executor.isApplied(id) || known.containsKey(id);
   }
 
-  private Place place(Request request) {
-    return Place.of(request, core.log);
+  private RequestId id(Request request) {
+    return RequestId.of(request, core.log);
   }
 
   private Waiting add(Request request, int source, @Nullable CompletableFuture<Value> answer) {
     Waiting waiting = new Waiting(request, source, answer, core.process.clock().now());
-    known.put(place(request), waiting);
+    known.put(id(request), waiting);
     counts[request.client()]++;
     held[source] += waiting.bytes;
     waiting.spreads = core.speed.spreads(answer != null) ? 1 : 0;
@@ -167,15 +167,15 @@ final class Requests {
       unsent.add(waiting);
       send();
     }
-    core.patience.watch();
+    core.timer.watch();
     core.speed.watch();
     return waiting;
   }
 
-  private @Nullable Waiting remove(Place place) {
-    Waiting waiting = known.remove(place);
+  private @Nullable Waiting remove(RequestId id) {
+    Waiting waiting = known.remove(id);
     if (waiting != null) {
-      counts[place.sender()]--;
+      counts[id.sender()]--;
       held[waiting.source] -= waiting.bytes;
       if (waiting.sent) {
         sentBytes -= waiting.bytes;
@@ -205,9 +205,9 @@ final class Requests {
     boolean own = request.client() == core.self && request.run() == run;
     if (!own
         && request.command().length() <= core.log.commandBytes()
-        && core.state.isOpen(place(request))
+        && core.executor.isOpen(id(request))
         && hasRoom(request.client(), from)
-        && !known.containsKey(place(request))) {
+        && !known.containsKey(id(request))) {
       if (core.proofs.isProven(request)) {
         add(request, from, null);
       } else {
@@ -220,7 +220,7 @@ final class Requests {
   }
 
   private boolean hasRoom(int sender, int source) {
-    return counts[sender] < State.AHEAD_MAX && held[source] < core.log.waitingBytes();
+    return counts[sender] < RequestExecutor.AHEAD_MAX && held[source] < core.log.waitingBytes();
   }
 
   /** The bytes of all known requests. */
@@ -240,20 +240,20 @@ final class Requests {
    *     earlier future gets {@link Reply#LATER}, so that at most one future waits for each request
    */
   void order(Request request, CompletableFuture<Value> reply) {
-    Place place = place(request);
-    Reply settled = settled(place);
+    RequestId id = id(request);
+    Reply settled = settled(id);
     if (settled != null) {
       reply.complete(settled.encode());
       return;
     }
-    Waiting waiting = known.get(place);
+    Waiting waiting = known.get(id);
     if (waiting == null) {
-      if (!core.state.isOpen(place) || !hasRoom(place.sender(), place.sender())) {
+      if (!core.executor.isOpen(id) || !hasRoom(id.sender(), id.sender())) {
         // This replica may be behind the others, which have answered the client's last requests.
         reply.complete(Reply.LATER.encode());
         return;
       }
-      waiting = add(request, place.sender(), null);
+      waiting = add(request, id.sender(), null);
     }
     CompletableFuture<Value> before = waiting.reply;
     waiting.reply = reply;
@@ -263,14 +263,14 @@ final class Requests {
   }
 
   /** The reply to a request that was applied, or never will be; null if it still may be. */
-  private @Nullable Reply settled(Place place) {
-    if (core.state.isApplied(place)) {
-      return Reply.of(core.state.answer(place));
+  private @Nullable Reply settled(RequestId id) {
+    if (core.executor.isApplied(id)) {
+      return Reply.of(core.executor.answer(id));
     }
-    if (core.state.hasEnded(place)) {
+    if (core.executor.hasEnded(id)) {
       return Reply.ENDED;
     }
-    Successor successor = core.state.successor();
+    Successor successor = core.executor.successor();
     return successor == null ? null : new Reply(Reply.Kind.SUCCEEDED, successor.encode());
   }
 
@@ -279,7 +279,7 @@ final class Requests {
     List<Request> taken = new ArrayList<>();
     int bytes = Entry.HEADER_BYTES;
     for (Waiting waiting : known.values()) {
-      if (!waiting.appended && core.state.isOpen(place(waiting.request))) {
+      if (!waiting.appended && core.executor.isOpen(id(waiting.request))) {
         bytes += waiting.request.bytes();
         if (bytes > core.log.entryBytes()) {
           break;
@@ -366,7 +366,7 @@ final class Requests {
 
   /** A request was applied. */
   void applied(Request request, Value result, @Nullable RuntimeException thrown) {
-    Waiting waiting = remove(place(request));
+    Waiting waiting = remove(id(request));
     if (waiting == null) {
       return;
     }
@@ -388,7 +388,7 @@ final class Requests {
   private void reply(Waiting waiting) {
     CompletableFuture<Value> reply = waiting.reply;
     if (reply != null) {
-      Reply settled = settled(place(waiting.request));
+      Reply settled = settled(id(waiting.request));
       reply.complete((settled == null ? Reply.ENDED : settled).encode());
     }
   }
@@ -398,17 +398,17 @@ final class Requests {
    * this process would otherwise wait for them, and leave epoch after epoch.
    */
   void dropClosed() {
-    Successor successor = core.state.successor();
-    for (Place place : List.copyOf(known.keySet())) {
-      if (successor == null && !core.state.hasEnded(place)) {
+    Successor successor = core.executor.successor();
+    for (RequestId id : List.copyOf(known.keySet())) {
+      if (successor == null && !core.executor.hasEnded(id)) {
         continue;
       }
-      Waiting waiting = remove(place);
+      Waiting waiting = remove(id);
       if (waiting == null) {
         continue;
       }
       if (successor != null && waiting.answer != null) {
-        own.remove(place.number());
+        own.remove(id.number());
         waiting.answer.completeExceptionally(new LogEndedException(successor));
       } else {
         reply(waiting);
@@ -418,8 +418,8 @@ final class Requests {
 
   /** A snapshot of other replicas was installed, in which more requests are applied. */
   void restored() {
-    for (Place place : List.copyOf(known.keySet())) {
-      Waiting waiting = core.state.isApplied(place) ? remove(place) : null;
+    for (RequestId id : List.copyOf(known.keySet())) {
+      Waiting waiting = core.executor.isApplied(id) ? remove(id) : null;
       if (waiting == null) {
         continue;
       }
@@ -428,8 +428,8 @@ final class Requests {
         reply(waiting);
         continue;
       }
-      own.remove(place.number());
-      State.Answer found = core.state.answer(place);
+      own.remove(id.number());
+      RequestExecutor.Answer found = core.executor.answer(id);
       if (found == null || found.run() != run) {
         append(waiting.request.command(), answer); // An earlier run has used the number.
       } else if (found.failure().isEmpty()) {

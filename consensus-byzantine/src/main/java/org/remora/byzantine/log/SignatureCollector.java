@@ -8,10 +8,10 @@ import org.remora.byzantine.Finding;
 import org.remora.memory.Value;
 
 /**
- * Collects signatures over a prefix of the log until they form a certificate. In each epoch (a
- * period with one leader), a fixed set of f + 1 processes signs, and a certificate needs all of
- * them. The signatures are verified only when the certificate is made. For each log index, only the
- * first signature from each process counts.
+ * Collects signatures over a prefix of the log until they form a certificate. In each epoch, a
+ * fixed set of f + 1 processes signs, and a certificate needs all of them. The signatures are
+ * verified only when the certificate is made. For each log index, only the first signature from
+ * each process counts.
  *
  * <p>The leader writes log entries to a ring buffer of R entries in the memories. It may decide an
  * entry before the entry has a certificate, but it may overwrite the entry only once a certificate
@@ -26,33 +26,33 @@ import org.remora.memory.Value;
  * arrive only if this process lags far behind, or if their sender is Byzantine. A process that lags
  * so far catches up faster by reading certificates from the memories.
  */
-final class Shares {
+final class SignatureCollector {
   private final Core core;
   private final Epoch epoch;
 
   /** By index and process. */
   private final TreeMap<Long, SortedMap<Integer, Share>> byIndex = new TreeMap<>();
 
-  Shares(Core core, Epoch epoch) {
+  SignatureCollector(Core core, Epoch epoch) {
     this.core = core;
     this.epoch = epoch;
   }
 
   private record Share(Value hash, Value signature) {}
 
-  void add(int process, Point point, Value signature) {
+  void add(int process, LogHead head, Value signature) {
     // A correct leader is at most one ring ahead of the other actives' signatures. So no active
     // needs older ones.
     long settled = epoch.settled();
     long oldest = settled - core.log.ring();
     byIndex.headMap(oldest, false).clear();
-    if (point.isAbove(core.mark.shown())
-        && point.index() >= oldest
-        && point.index() <= settled + 3L * core.log.ring()) {
+    if (head.isAbove(core.mark.shown())
+        && head.index() >= oldest
+        && head.index() <= settled + 3L * core.log.ring()) {
       byIndex
-          .computeIfAbsent(point.index(), i -> new TreeMap<>())
-          .putIfAbsent(process, new Share(point.hash(), signature));
-      if (epoch.active != null) {
+          .computeIfAbsent(head.index(), i -> new TreeMap<>())
+          .putIfAbsent(process, new Share(head.hash(), signature));
+      if (epoch.cosigner != null) {
         show();
       } else if (epoch.leading != null) {
         epoch.leading.signed();
@@ -65,11 +65,11 @@ final class Shares {
     return byIndex.size();
   }
 
-  /** The signature of a process over a point, unchecked; null if it has not arrived. */
-  @Nullable Value signature(int process, Point point) {
-    SortedMap<Integer, Share> shares = byIndex.get(point.index());
+  /** The signature of a process over a head, unchecked; null if it has not arrived. */
+  @Nullable Value signature(int process, LogHead head) {
+    SortedMap<Integer, Share> shares = byIndex.get(head.index());
     Share share = shares == null ? null : shares.get(process);
-    return share != null && share.hash.equals(point.hash()) ? share.signature : null;
+    return share != null && share.hash.equals(head.hash()) ? share.signature : null;
   }
 
   /**
@@ -83,17 +83,17 @@ final class Shares {
       Share leaders = shares.get(epoch.leader);
       if (leaders != null
           && core.history.find(leaders.hash) != null
-          && show(new Point(epoch.number, index, leaders.hash), shares)) {
+          && show(new LogHead(epoch.number, index, leaders.hash), shares)) {
         byIndex.headMap(index, true).clear();
         return;
       }
     }
   }
 
-  private boolean show(Point point, SortedMap<Integer, Share> shares) {
+  private boolean show(LogHead head, SortedMap<Integer, Share> shares) {
     SortedMap<Integer, Value> signatures = new TreeMap<>();
     for (Map.Entry<Integer, Share> each : shares.entrySet()) {
-      if (each.getValue().hash.equals(point.hash())) {
+      if (each.getValue().hash.equals(head.hash())) {
         signatures.put(each.getKey(), each.getValue().signature);
       }
     }
@@ -101,13 +101,13 @@ final class Shares {
       return false;
     }
     for (Map.Entry<Integer, Value> each : signatures.entrySet()) {
-      if (!core.proofs.isSigned(each.getKey(), point, each.getValue())) {
+      if (!core.proofs.isSigned(each.getKey(), head, each.getValue())) {
         core.guilty(each.getKey(), Finding.Guilt.FALSE_STEP);
         shares.remove(each.getKey());
         return false;
       }
     }
-    core.mark.show(core.proofs.certificate(point, signatures), point);
+    core.mark.show(core.proofs.certificate(head, signatures), head);
     return true;
   }
 }

@@ -11,9 +11,9 @@ package org.remora.byzantine.log;
  *     under another number
  * @param number the request's number in that session, from 1
  */
-record Place(int sender, long session, long number) {
-  static Place of(Request request, ByzantineLog log) {
+record RequestId(int sender, long session, long number) {
+  static RequestId of(Request request, ByzantineLog log) {
     long session = request.client() > log.processes() ? request.run() : 0;
-    return new Place(request.client(), session, request.number());
+    return new RequestId(request.client(), session, request.number());
   }
 }

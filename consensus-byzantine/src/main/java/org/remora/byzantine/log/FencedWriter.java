@@ -5,15 +5,15 @@ import org.remora.memory.Memory;
 import org.remora.memory.Value;
 
 /**
- * Sends memory writes that are tagged with the number of an epoch (a period with one leader). Each
- * memory stores its current epoch number, and refuses a write whose tag differs from that number.
- * This class retries each write until it succeeds or this process leaves the epoch.
+ * Sends memory writes that are tagged with the number of an epoch. Each memory stores its current
+ * epoch number, and refuses a write whose tag differs from that number. This class retries each
+ * write until it succeeds or this process leaves the epoch.
  */
-final class Tagged {
+final class FencedWriter {
   private final Core core;
   private final long pauseNanos;
 
-  Tagged(Core core) {
+  FencedWriter(Core core) {
     this.core = core;
     pauseNanos = Math.max(1, core.log.patienceNanos() / 32);
   }
@@ -29,8 +29,8 @@ final class Tagged {
       return;
     }
     Memory untagged = core.process.memory(memory);
-    Memory way = core.rules.fencesWrites() ? untagged.at(epoch) : new AnyEpoch(untagged);
-    way.write(
+    Memory tagged = core.rules.fencesWrites() ? untagged.at(epoch) : new AnyEpoch(untagged);
+    tagged.write(
         core.region,
         register,
         value,
@@ -47,7 +47,7 @@ final class Tagged {
 
   /** Asks a memory that has refused an operation for its epoch, and runs the task after a pause. */
   void later(int memory, Runnable task) {
-    core.wishes.ask(memory);
+    core.votes.ask(memory);
     core.process.clock().after(pauseNanos, task);
   }
 }

@@ -10,10 +10,9 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The report that a process sends to the leader when it enters an epoch (a period with one leader).
- * It tells the new leader how far the log got in earlier epochs. To build the report, the process
- * reads the memories. Each memory answers only after it has begun to refuse all operations of
- * earlier epochs.
+ * The report that a process sends to the leader when it enters an epoch. It tells the new leader
+ * how far the log got in earlier epochs. To build the report, the process reads the memories. Each
+ * memory answers only after it has begun to refuse all operations of earlier epochs.
  *
  * <p>The report divides the log into a certified prefix and a tail. The prefix runs from the first
  * entry of the log up to some index. It is certified if f + 1 processes have signed it in the same
@@ -37,53 +36,58 @@ import org.remora.memory.ValueWriter;
  * @param signature the process's signature over {@code certificate}, {@code last}, {@code stable}
  *     and the epoch
  */
-record Input(
-    int process, Certificate certificate, Point last, Value proof, Value stable, Value signature) {
+record EpochReport(
+    int process,
+    Certificate certificate,
+    LogHead last,
+    Value proof,
+    Value stable,
+    Value signature) {
   /** The content that the process signs. */
   Value content() {
     Value shown = certificate.encode();
-    return new ValueWriter(ValueWriter.sizeOf(shown) + Point.BYTES + ValueWriter.sizeOf(stable))
+    return new ValueWriter(ValueWriter.sizeOf(shown) + LogHead.BYTES + ValueWriter.sizeOf(stable))
         .putValue(shown)
         .putBytes(last.encode())
         .putValue(stable)
         .toValue();
   }
 
-  /** Encodes several inputs, as the message that starts an epoch contains them. */
-  static Value encode(List<Input> inputs) {
+  /** Encodes several reports, as the message that starts an epoch contains them. */
+  static Value encode(List<EpochReport> reports) {
     int bytes = Integer.BYTES;
-    for (Input input : inputs) {
+    for (EpochReport report : reports) {
       bytes +=
           Integer.BYTES
-              + ValueWriter.sizeOf(input.certificate.encode())
-              + ValueWriter.sizeOf(input.last.encode())
-              + ValueWriter.sizeOf(input.proof)
-              + ValueWriter.sizeOf(input.stable)
-              + ValueWriter.sizeOf(input.signature);
+              + ValueWriter.sizeOf(report.certificate.encode())
+              + ValueWriter.sizeOf(report.last.encode())
+              + ValueWriter.sizeOf(report.proof)
+              + ValueWriter.sizeOf(report.stable)
+              + ValueWriter.sizeOf(report.signature);
     }
-    ValueWriter writer = new ValueWriter(bytes).putInt(inputs.size());
-    for (Input input : inputs) {
+    ValueWriter writer = new ValueWriter(bytes).putInt(reports.size());
+    for (EpochReport report : reports) {
       writer
-          .putInt(input.process)
-          .putValue(input.certificate.encode())
-          .putValue(input.last.encode())
-          .putValue(input.proof)
-          .putValue(input.stable)
-          .putValue(input.signature);
+          .putInt(report.process)
+          .putValue(report.certificate.encode())
+          .putValue(report.last.encode())
+          .putValue(report.proof)
+          .putValue(report.stable)
+          .putValue(report.signature);
     }
     return writer.toValue();
   }
 
-  /** Decodes inputs, each of another process; null if the bytes encode none. */
-  static @Nullable List<Input> decode(Value bytes, int processes) {
+  /** Decodes reports, each of another process; null if the bytes encode none. */
+  static @Nullable List<EpochReport> decode(Value bytes, int processes) {
     try {
       ValueReader reader = new ValueReader(bytes);
-      List<Input> inputs = new ArrayList<>();
+      List<EpochReport> reports = new ArrayList<>();
       int before = 0;
       for (int left = reader.takeInt(); left > 0; left--) {
         int process = reader.takeInt();
-        Certificate certificate = Certificate.decode(reader.takeValue(), Point.BYTES, processes);
-        Point last = Point.decode(reader.takeValue());
+        Certificate certificate = Certificate.decode(reader.takeValue(), LogHead.BYTES, processes);
+        LogHead last = LogHead.decode(reader.takeValue());
         Value proof = reader.takeValue();
         Value stable = reader.takeValue();
         Value signature = reader.takeValue();
@@ -91,11 +95,11 @@ record Input(
         if (process <= before || process > processes || certificate == null || stable.isBottom()) {
           return null;
         }
-        inputs.add(new Input(process, certificate, last, proof, stable, signature));
+        reports.add(new EpochReport(process, certificate, last, proof, stable, signature));
         before = process;
       }
       reader.end();
-      return inputs;
+      return reports;
     } catch (MalformedValueException garbage) {
       return null;
     }

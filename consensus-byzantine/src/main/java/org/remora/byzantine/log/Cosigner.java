@@ -8,15 +8,15 @@ import org.remora.byzantine.log.Message.Kind;
 import org.remora.memory.Value;
 
 /**
- * The work of a process that is active in an epoch but is not its leader. An epoch is a period with
- * one leader. Its active processes are the f + 1 processes that sign histories (prefixes of the
- * log). Their f + 1 signatures over one history form a certificate.
+ * The work of a process that is active in an epoch but is not its leader. The active processes are
+ * the f + 1 processes that sign histories (prefixes of the log). Their f + 1 signatures over one
+ * history form a certificate.
  *
  * <p>An active process first signs the history with which the epoch begins. After that it signs
  * only extensions of the history that it signed last. So if at least one active process is correct,
  * the certified histories of the epoch never conflict: of any two, one is a prefix of the other.
  */
-final class Active {
+final class Cosigner {
   private final Core core;
   private final Epoch epoch;
   private @Nullable Message start;
@@ -35,7 +35,7 @@ final class Active {
   /** Whether it is unsigned because the entries since the stable checkpoint are too large. */
   private boolean full;
 
-  Active(Core core, Epoch epoch) {
+  Cosigner(Core core, Epoch epoch) {
     this.core = core;
     this.epoch = epoch;
   }
@@ -60,31 +60,31 @@ final class Active {
       return;
     }
     checking = true;
-    List<Input> inputs = Input.decode(proposed.body(), core.log.processes());
-    if (inputs == null
-        || inputs.size() != core.rules.inputs(core.log.faults())
-        || !inputs.stream().allMatch(input -> core.proofs.isGood(input, epoch.number))) {
+    List<EpochReport> reports = EpochReport.decode(proposed.body(), core.log.processes());
+    if (reports == null
+        || reports.size() != core.rules.reports(core.log.faults())
+        || !reports.stream().allMatch(report -> core.proofs.isGood(report, epoch.number))) {
       core.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
       return;
     }
-    inputs.forEach(input -> core.checkpoints.found(input.stable()));
-    Beginning.hold(core, inputs, epoch.leader, () -> begin(proposed, inputs));
+    reports.forEach(report -> core.checkpoints.found(report.stable()));
+    NewEpoch.hold(core, reports, epoch.leader, () -> begin(proposed, reports));
   }
 
-  private void begin(Message proposed, List<Input> inputs) {
-    Point point = proposed.point();
-    Node beginning = Beginning.of(core, inputs);
+  private void begin(Message proposed, List<EpochReport> reports) {
+    LogHead head = proposed.head();
+    Node beginning = NewEpoch.of(core, reports);
     if (beginning == null) {
-      return; // The inputs are older than the decided history: the epoch is over, or soon will be.
+      return; // The reports are older than the decided history: the epoch is over, or soon will be.
     }
-    if (!beginning.hash.equals(point.hash())
-        || beginning.index != point.index()
-        || !core.proofs.isSigned(epoch.leader, point, proposed.signature())) {
+    if (!beginning.hash.equals(head.hash())
+        || beginning.index != head.index()
+        || !core.proofs.isSigned(epoch.leader, head, proposed.signature())) {
       core.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
       return;
     }
     epoch.beginsAt(beginning.index);
-    epoch.shares.add(epoch.leader, point, proposed.signature());
+    epoch.signatures.add(epoch.leader, head, proposed.signature());
     sign(beginning);
     epoch.proposals.retry();
     retry();
@@ -146,14 +146,14 @@ final class Active {
     // With more than two actives every index is signed, because a certificate needs signatures for
     // the same index.
     for (Node each : core.log.faults() == 1 ? List.of(node) : nodes) {
-      Point point = new Point(epoch.number, each.index, each.hash);
-      Value proposed = epoch.shares.signature(epoch.leader, point);
+      LogHead head = new LogHead(epoch.number, each.index, each.hash);
+      Value proposed = epoch.signatures.signature(epoch.leader, head);
       if (proposed == null) {
         // No proof of a lie: a later proposal may have overtaken this one, if its entry was held
         // from an earlier epoch. The signature over the later history covers it.
         continue;
       }
-      if (!core.proofs.isSigned(epoch.leader, point, proposed)) {
+      if (!core.proofs.isSigned(epoch.leader, head, proposed)) {
         core.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
         return;
       }
@@ -163,9 +163,9 @@ final class Active {
 
   private void sign(Node node) {
     signed = node;
-    Point point = new Point(epoch.number, node.index, node.hash);
-    Value signature = core.proofs.sign(point);
-    core.broadcast(Message.about(Kind.SIGNED, point, Value.EMPTY, signature));
-    epoch.shares.add(core.self, point, signature);
+    LogHead head = new LogHead(epoch.number, node.index, node.hash);
+    Value signature = core.proofs.sign(head);
+    core.broadcast(Message.about(Kind.SIGNED, head, Value.EMPTY, signature));
+    epoch.signatures.add(core.self, head, signature);
   }
 }

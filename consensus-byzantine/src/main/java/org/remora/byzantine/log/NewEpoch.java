@@ -10,8 +10,7 @@ import org.remora.byzantine.log.History.Node;
 import org.remora.memory.ProcessSet;
 
 /**
- * Computes the prefix of the log that a new leader must start from. The leader's period in office
- * is called an epoch.
+ * Computes the prefix of the log with which a new epoch must begin.
  *
  * <p>That prefix must include every entry that was decided in earlier epochs. In each epoch, a
  * fixed set of f + 1 processes signs the log: the leader and f others. Their signatures over one
@@ -19,9 +18,9 @@ import org.remora.memory.ProcessSet;
  * decided log can go on beyond the last certificate, with entries that only the leader has signed.
  * These entries are the <em>tail</em>.
  *
- * <p>When a process enters the new epoch, it sends the new leader a report ({@link Input}). The
- * report holds the highest certificate that the process has found, and says where the tail after it
- * ends. Certificates are ranked by epoch, then by the length of the prefix.
+ * <p>When a process enters the new epoch, it sends the new leader a report ({@link EpochReport}).
+ * The report holds the highest certificate that the process has found, and says where the tail
+ * after it ends. Certificates are ranked by epoch, then by the length of the prefix.
  *
  * <p>The new leader takes f + 1 reports and fetches the entries from their senders. It picks the
  * highest certificate in the reports. It extends that certificate's prefix by the longest reported
@@ -29,21 +28,21 @@ import org.remora.memory.ProcessSet;
  * signers of the new epoch. They repeat the computation to check it: the same reports always give
  * the same prefix.
  */
-final class Beginning {
-  private Beginning() {}
+final class NewEpoch {
+  private NewEpoch() {}
 
   /**
-   * For the leader: fetches the histories that an input names, from the process that sent it. The
-   * input must be {@linkplain Proofs#isGood good}.
+   * For the leader: fetches the histories that a report names, from the process that sent it. The
+   * report must be {@linkplain Proofs#isGood good}.
    *
    * @param held runs once the histories are held, if the last one continues the certified one and
-   *     every request in it is proven. Otherwise the leader must not use the input, because the
+   *     every request in it is proven. Otherwise the leader must not use the report, because the
    *     actives could not check it
    */
-  static void hold(Core core, Input input, Runnable held) {
-    Point certified = certified(input);
-    Point last = input.last();
-    ProcessSet holders = ProcessSet.of(input.process());
+  static void hold(Core core, EpochReport report, Runnable held) {
+    LogHead certified = certified(report);
+    LogHead last = report.last();
+    ProcessSet holders = ProcessSet.of(report.process());
     core.fetcher.hold(
         certified,
         holders,
@@ -60,7 +59,7 @@ final class Beginning {
                   return;
                 }
                 if (to.hash.equals(last.hash()) && to.index != last.index()) {
-                  core.guilty(input.process(), Finding.Guilt.FALSE_STEP);
+                  core.guilty(report.process(), Finding.Guilt.FALSE_STEP);
                 } else if (to.continues(from) && isProven(core, from, to, last)) {
                   held.run();
                 }
@@ -73,16 +72,16 @@ final class Beginning {
    * are the one of the highest certificate, and the longer ones of the same epoch. A correct leader
    * holds them. It may have discarded the others.
    *
-   * @param inputs the leader's inputs, all of them {@linkplain Proofs#isGood good}
+   * @param reports the leader's reports, all of them {@linkplain Proofs#isGood good}
    * @param held runs once {@link #of} can be called: each of those histories is held with every
    *     request proven, or does not continue the certified one
    */
-  static void hold(Core core, List<Input> inputs, int leader, Runnable held) {
-    Point highest = highest(core, inputs);
+  static void hold(Core core, List<EpochReport> reports, int leader, Runnable held) {
+    LogHead highest = highest(core, reports);
     ProcessSet holders = ProcessSet.of(leader);
-    Set<Point> missing = new LinkedHashSet<>();
-    for (Input input : inputs) {
-      Point last = input.last();
+    Set<LogHead> missing = new LinkedHashSet<>();
+    for (EpochReport report : reports) {
+      LogHead last = report.last();
       if (last.epoch() == highest.epoch() && last.index() > highest.index()) {
         missing.add(last);
       }
@@ -97,7 +96,7 @@ final class Beginning {
           if (missing.isEmpty()) {
             held.run();
           }
-          for (Point last : List.copyOf(missing)) {
+          for (LogHead last : List.copyOf(missing)) {
             core.fetcher.hold(
                 last,
                 from.index,
@@ -115,20 +114,20 @@ final class Beginning {
   }
 
   /** Whether the leader that signed a history could add all its entries after {@code from}. */
-  private static boolean isProven(Core core, Node from, Node to, Point last) {
+  private static boolean isProven(Core core, Node from, Node to, LogHead last) {
     int leader = core.sets.leader(last.epoch());
     return to.since(from).stream().allMatch(node -> core.proofs.isProven(node.entry, leader));
   }
 
-  private static Point certified(Input input) {
-    return Objects.requireNonNull(Proofs.claimed(input.certificate()));
+  private static LogHead certified(EpochReport report) {
+    return Objects.requireNonNull(Proofs.claimed(report.certificate()));
   }
 
-  /** The point of the highest certificate. */
-  private static Point highest(Core core, List<Input> inputs) {
-    Point highest = new Point(0, 0, core.history.identity());
-    for (Input input : inputs) {
-      Point certified = certified(input);
+  /** The head of the highest certificate. */
+  private static LogHead highest(Core core, List<EpochReport> reports) {
+    LogHead highest = new LogHead(0, 0, core.history.identity());
+    for (EpochReport report : reports) {
+      LogHead certified = certified(report);
       if (certified.isAbove(highest)) {
         highest = certified;
       }
@@ -141,24 +140,24 @@ final class Beginning {
    * entries that the certificate's leader signed after it in the same epoch. The leader may have
    * decided those entries alone.
    *
-   * @param inputs f + 1 inputs whose histories were all held. If one of them is missing by now, it
-   *     contradicts entries that were decided meanwhile
-   * @return null if the inputs are older than the decided history
+   * @param reports f + 1 reports whose histories were all held. If one of them is missing by now,
+   *     it contradicts entries that were decided meanwhile
+   * @return null if the reports are older than the decided history
    */
-  static @Nullable Node of(Core core, List<Input> inputs) {
-    Point highest = highest(core, inputs);
+  static @Nullable Node of(Core core, List<EpochReport> reports) {
+    LogHead highest = highest(core, reports);
     Node certified = core.fetcher.find(highest);
     if (certified == null) {
       return null;
     }
     // If the certificate's own entries were discarded here, then they and more entries were
-    // decided. In that case one of the inputs also contains those later entries.
+    // decided. In that case one of the reports also contains those later entries.
     Node longest = certified.index > highest.index() ? null : certified;
-    for (Input input : inputs) {
-      Node last = core.history.find(input.last().hash());
+    for (EpochReport report : reports) {
+      Node last = core.history.find(report.last().hash());
       // A Byzantine leader can sign a history with a wrong index. Processes that do not hold it yet
       // cannot fetch it, so those that hold it must ignore it, too.
-      if (last == null || last.index != input.last().index()) {
+      if (last == null || last.index != report.last().index()) {
         continue;
       }
       // Entries signed in a lower epoch were abandoned, or are part of the history with which the
@@ -166,7 +165,7 @@ final class Beginning {
       boolean counts =
           !core.rules.prefersHigherEpochs()
               || (core.rules.adoptsTheTail()
-                  && input.last().epoch() == highest.epoch()
+                  && report.last().epoch() == highest.epoch()
                   && last.continues(certified));
       if (counts && (longest == null || last.index > longest.index)) {
         longest = last;
