@@ -303,7 +303,7 @@ class ArchitectureTest {
   void thePartsOfTheLogKnowTheirReplicaOnlyByInterfaces() {
     noClasses()
         .that()
-        .haveNameNotMatching(".*[.](LogCore|Replica|ReplicatedLog|Rehearsal)([$].*)?")
+        .haveNameNotMatching(".*[.](LogCore|Replica|ReplicatedLog|WarmUp)([$].*)?")
         .should()
         .dependOnClassesThat()
         .haveSimpleName("LogCore")

@@ -238,7 +238,7 @@ final class Appends {
   // ---- Sending.
 
   private void push(LocalSession session, LocalSession.Pending pending) {
-    Term current = core.term();
+    LeaderTerm current = core.term();
     if (current == null) {
       forward(List.of(session.command(pending)));
     } else if (current.isLeading() && pending.queuedIn != current.proposal) {
@@ -250,7 +250,7 @@ final class Appends {
   }
 
   private void pushOpening(LocalSession session) {
-    Term current = core.term();
+    LeaderTerm current = core.term();
     Command command = new Command(Command.Kind.OPEN, session.openedAs, 0, 0, Value.EMPTY);
     if (current == null) {
       forward(List.of(command));

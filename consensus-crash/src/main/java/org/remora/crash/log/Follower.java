@@ -14,7 +14,7 @@ import org.remora.memory.Value;
  *
  * <p>Reading one memory is enough. Leaders report up to which index the log is decided. The
  * follower accepts an entry if such a report covers its index, and the entry's proposal number is
- * at least that of the reporting leader. The class {@link Claims} has the proof.
+ * at least that of the reporting leader. The class {@link CommitTracker} has the proof.
  *
  * <p>A memory stores entries in a ring buffer. If a later entry has overwritten the entry that this
  * replica needs next, the replica has fallen behind. It then fetches the missing entries from
@@ -60,7 +60,7 @@ final class Follower {
 
   private final Owner core;
   private final Memories memories;
-  private final Claims claims;
+  private final CommitTracker commits;
   private final LogSettings.Timing timing;
   private int home;
   private final long[] askedAt;
@@ -79,10 +79,10 @@ final class Follower {
   private long stalledSince = -1;
   private Clock.@Nullable Timer timer;
 
-  Follower(Owner core, Memories memories, Claims claims) {
+  Follower(Owner core, Memories memories, CommitTracker commits) {
     this.core = core;
     this.memories = memories;
-    this.claims = claims;
+    this.commits = commits;
     timing = core.settings().timing();
     int known = core.process().memories();
     askedAt = new long[known + 1];
@@ -132,7 +132,7 @@ final class Follower {
 
   private void read() {
     long now = core.process().clock().now();
-    if (claims.highest() <= core.decided()) {
+    if (commits.highest() <= core.decided()) {
       stalledSince = -1;
     } else if (stalledSince < 0) {
       stalledSince = now;
@@ -155,7 +155,7 @@ final class Follower {
     Layout layout = core.layout();
     int entries = layout.inARow(first, count);
     memories
-        .way(memory)
+        .connection(memory)
         .readRangeFrom(
             first, // an entry begins with its index; the earlier ones are learned already
             layout.region,
@@ -205,7 +205,7 @@ final class Follower {
   private void readClaim(int memory, long index, long further) {
     ask(memory);
     memories
-        .way(memory)
+        .connection(memory)
         .readRangeFrom(
             core.decided() + 1,
             core.layout().region,
@@ -214,14 +214,14 @@ final class Follower {
             (outcome, registers) -> {
               asked[memory] = false;
               if (outcome == Outcome.ACK && core.follows() && core.knows(memory, registers)) {
-                long before = claims.highest();
+                long before = commits.highest();
                 for (Value register : registers) {
                   Entry entry = Entry.decode(register);
                   if (entry != null) {
                     core.claimed(entry.proposal(), entry.decidedUpTo());
                   }
                 }
-                if (claims.highest() > before) {
+                if (commits.highest() > before) {
                   read();
                 } else if (index < further) {
                   readClaim(memory, further, further);
@@ -324,7 +324,7 @@ final class Follower {
       there += newest != null && there == i ? 1 : 0;
       // Entries that were learned in between, from a message, are skipped.
       if (newest != null && index == core.decided() + 1) {
-        if (claims.decides(index, newest.proposal())) {
+        if (commits.decides(index, newest.proposal())) {
           core.decide(index, newest.batch());
         } else {
           core.found(newest.batch());

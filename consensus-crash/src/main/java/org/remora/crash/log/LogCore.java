@@ -24,8 +24,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Implements one replica of the log, and runs on the event loop of its process. It holds the state
  * learned so far, and dispatches messages. While the replica leads, it also holds the current
- * {@link Term}. The helper classes {@link Appends} and {@link Reads} hold the pending requests.
- * Helper classes see this class only through small interfaces ({@link LogContext}).
+ * {@link LeaderTerm}. The helper classes {@link Appends} and {@link Reads} hold the pending
+ * requests. Helper classes see this class only through small interfaces ({@link LogContext}).
  *
  * <p>New decisions come from one source at a time. While this replica leads, they come from its own
  * term. Otherwise its {@link Follower} object reads them from a memory, or another replica sends
@@ -34,19 +34,19 @@ import org.slf4j.LoggerFactory;
 final class LogCore
     implements Admission.Owner,
         Appends.Owner,
-        Failures.Owner,
+        DivergenceDetector.Owner,
         Follower.Owner,
-        Founding.Owner,
+        QuorumLossRecovery.Owner,
         Reads.Owner,
-        Reports.Owner,
+        FollowerProgress.Owner,
         Resizing.Owner,
         StateKeeper.Owner,
-        Stream.Owner,
-        Survey.Owner,
-        Term.Owner,
+        MemoryReplicator.Owner,
+        StatusProbe.Owner,
+        LeaderTerm.Owner,
         Transfer.Owner,
         TransferSource.Owner,
-        Watch.Owner {
+        QuorumMonitor.Owner {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
   /** The shortest time between two reports of refused commands. */
@@ -58,25 +58,25 @@ final class LogCore
   private final ProcessContext process;
   private final LogRules rules;
   final Resizing resizing;
-  private final Claims claims;
-  private final Tail tail;
+  private final CommitTracker commits;
+  private final EntryCache cache;
   final Appends appends;
   final Reads reads;
-  private final Reports reports;
+  private final FollowerProgress progress;
   private final Memories memories;
   private final StateKeeper keeper;
-  final Founding founding;
-  final Survey survey;
+  final QuorumLossRecovery recovery;
+  final StatusProbe statusProbe;
   final LossSurvey lossSurvey;
   private final Omega omega;
   private final UserMachine machine;
-  private final Failures failures;
+  private final DivergenceDetector failures;
   private final ReplicaListener listener;
   private final Links links;
   private final Follower follower;
   private final Transfer transfer;
   private final TransferSource source;
-  private final Watch watch;
+  private final QuorumMonitor monitor;
 
   /** Written on the event loop only; read by every thread that checks a command. */
   private volatile LogSettings settings;
@@ -97,7 +97,7 @@ final class LogCore
   /** The highest proposal number seen anywhere, or used. */
   private long highestSeen;
 
-  private @Nullable Term term;
+  private @Nullable LeaderTerm term;
   private Clock.@Nullable Timer pause;
   private long attempts;
 
@@ -152,26 +152,26 @@ final class LogCore
     this.listener = BothListeners.guarding(listener, rules);
     this.rules = rules;
     layout = new Layout(settings, process.processes());
-    claims = new Claims(rules);
-    tail = new Tail(settings);
+    commits = new CommitTracker(rules);
+    cache = new EntryCache(settings);
     sessions = new Sessions(settings);
     appends = new Appends(this);
-    failures = new Failures(this);
+    failures = new DivergenceDetector(this);
     reads = new Reads(this, this.machine);
-    reports = new Reports(this);
+    progress = new FollowerProgress(this);
     memories = new Memories(this);
     resizing = new Resizing(this, memories, appends, layout);
     keeper = new StateKeeper(this, archive);
-    founding = new Founding(this, memories, appends);
-    survey = new Survey(this, memories);
-    lossSurvey = new LossSurvey(this, memories, founding);
-    follower = new Follower(this, memories, claims);
-    transfer = new Transfer(this, claims);
-    source = new TransferSource(this, tail);
-    watch = new Watch(this, memories);
+    recovery = new QuorumLossRecovery(this, memories, appends);
+    statusProbe = new StatusProbe(this, memories);
+    lossSurvey = new LossSurvey(this, memories, recovery);
+    follower = new Follower(this, memories, commits);
+    transfer = new Transfer(this, commits);
+    source = new TransferSource(this, cache);
+    monitor = new QuorumMonitor(this, memories);
     resendNanos = settings.timing().resendNanos();
     links = process.links(settings.id(), message -> LogMessage.decode(message).toString());
-    reports.judge();
+    progress.judge();
   }
 
   /** Starts this replica; on the event loop. */
@@ -190,7 +190,7 @@ final class LogCore
     omega.onChange(this::leaderNamed);
     follower.start();
     stand();
-    founding.begin(keeper.isWhole());
+    recovery.begin(keeper.isWhole());
     advance();
   }
 
@@ -247,7 +247,7 @@ final class LogCore
   @Override
   public void continueChanges() {
     resizing.look();
-    founding.look();
+    recovery.look();
   }
 
   @Override
@@ -272,22 +272,22 @@ final class LogCore
 
   @Override
   public void sessionOpened() {
-    founding.sessionOpened();
+    recovery.sessionOpened();
   }
 
   @Override
   public boolean holdsFollower() {
-    return founding.holdsFollower();
+    return recovery.holdsFollower();
   }
 
   @Override
   public boolean mayBegin() {
-    return founding.mayBegin();
+    return recovery.mayBegin();
   }
 
   @Override
   public boolean mayFound(long proposal) {
-    return founding.mayFound(proposal);
+    return recovery.mayFound(proposal);
   }
 
   @Override
@@ -349,11 +349,11 @@ final class LogCore
 
   @Override
   public void claimed(long proposal, long upTo) {
-    reports.claimed(Proposals.owner(proposal, layout.processes), upTo);
+    progress.claimed(Proposals.owner(proposal, layout.processes), upTo);
     if (upTo > decided) {
       // A term's number must be higher than that of every decision that its leader knows of.
       seen(proposal);
-      claims.add(proposal, upTo);
+      commits.add(proposal, upTo);
     }
   }
 
@@ -373,9 +373,9 @@ final class LogCore
     }
     decided = index;
     invited = false;
-    tail.add(batch);
+    cache.add(batch);
     follower.progressed();
-    claims.learned(index);
+    commits.learned(index);
     if (batch.length() > 0) {
       List<Command> commands = known != null ? known : commandsOf(index, batch);
       for (int i = 0; i < commands.size() && !closed; i++) {
@@ -392,7 +392,7 @@ final class LogCore
     keeper.decided(index, batch);
     reads.answer();
     appends.admitLater();
-    reports.applied(index);
+    progress.applied(index);
   }
 
   /** The commands of a batch; stops this replica if this release cannot read them. */
@@ -409,7 +409,7 @@ final class LogCore
   private void apply(long index, int place, Command command) {
     if (command.kind() == Command.Kind.OPEN) {
       appends.opened(sessions.open(command.session(), appends::ended));
-      Term current = term;
+      LeaderTerm current = term;
       if (current != null) {
         current.opened(command.session());
       }
@@ -530,7 +530,7 @@ final class LogCore
     if (changes) {
       configuration = next;
       membersChanged();
-      reports.judge();
+      progress.judge();
       stand();
       // Ω may have named this process before it was a member, and does not repeat that.
       process.execute(this::advance);
@@ -557,7 +557,7 @@ final class LogCore
       return;
     }
     memories.look();
-    founding.membersChanged();
+    recovery.membersChanged();
     if (term == null) {
       follower.start();
     }
@@ -586,7 +586,7 @@ final class LogCore
   @Override
   public void abandonTerm() {
     follower.stop();
-    Term current = term;
+    LeaderTerm current = term;
     if (current != null) {
       current.end();
       termEnded(current, true);
@@ -660,7 +660,7 @@ final class LogCore
     listener.restored(index);
     reads.answer();
     appends.admitLater();
-    reports.tell();
+    progress.tell();
     return true;
   }
 
@@ -692,10 +692,10 @@ final class LogCore
     }
     invited = false;
     failures.restored(index, decoded.failures());
-    tail.restart(index + 1);
-    claims.learned(index);
+    cache.restart(index + 1);
+    commits.learned(index);
     follower.progressed();
-    reports.judge();
+    progress.judge();
     membersChanged();
   }
 
@@ -704,7 +704,7 @@ final class LogCore
   @Override
   public void advance() {
     boolean mine = !closed && omega.leader() == process.self() && mayLead();
-    Term current = term;
+    LeaderTerm current = term;
     if (!mine) {
       if (current != null) {
         current.end();
@@ -712,13 +712,13 @@ final class LogCore
       } else {
         pushAll();
       }
-    } else if (current == null && pause == null && !transfer.isActive() && !founding.isWaiting()) {
+    } else if (current == null && pause == null && !transfer.isActive() && !recovery.isWaiting()) {
       follower.stop();
       highestSeen = Proposals.after(highestSeen, process.self(), layout.processes);
       attempts++;
-      Term next = new Term(this, memories, reports, tail, highestSeen);
+      LeaderTerm next = new LeaderTerm(this, memories, progress, cache, highestSeen);
       term = next;
-      watch.begin();
+      monitor.begin();
       next.begin();
     }
   }
@@ -731,7 +731,7 @@ final class LogCore
   @Override
   public void stand() {
     stands = true;
-    omega.standBack(transfer.isActive() || watch.isCutOff() || keeper.isStuck() || !mayLead());
+    omega.standBack(transfer.isActive() || monitor.isCutOff() || keeper.isStuck() || !mayLead());
     stands = false;
   }
 
@@ -748,7 +748,7 @@ final class LogCore
   }
 
   @Override
-  public @Nullable Term term() {
+  public @Nullable LeaderTerm term() {
     return term;
   }
 
@@ -763,16 +763,16 @@ final class LogCore
   }
 
   @Override
-  public void leads(Term current) {
+  public void leads(LeaderTerm current) {
     attempts = 0;
     heard(process.self(), current.proposal);
-    reports.judge();
+    progress.judge();
     current.notice(true);
     pushAll();
   }
 
   @Override
-  public void termEnded(Term ended, boolean rival) {
+  public void termEnded(LeaderTerm ended, boolean rival) {
     if (term != ended) {
       return;
     }
@@ -909,7 +909,7 @@ final class LogCore
     } else if (message instanceof LogMessage.Fetch fetch) {
       source.received(from, fetch);
     } else if (message instanceof LogMessage.Entries entries) {
-      if (!survey.received(from, entries)) {
+      if (!statusProbe.received(from, entries)) {
         transfer.received(from, entries);
       }
     } else if (message instanceof LogMessage.Chunk chunk) {
@@ -925,10 +925,10 @@ final class LogCore
     } else if (message instanceof LogMessage.Refused refused) {
       transfer.received(from, refused);
     } else if (message instanceof LogMessage.Gather gather) {
-      founding.received(from, gather);
+      recovery.received(from, gather);
     } else if (message instanceof LogMessage.Gathered answer) {
       if (!lossSurvey.received(from, answer)) {
-        founding.received(from, answer);
+        recovery.received(from, answer);
       }
     }
   }
@@ -938,7 +938,7 @@ final class LogCore
       return;
     }
     claimed(notice.proposal(), notice.decided());
-    Term current = term;
+    LeaderTerm current = term;
     if (current != null && notice.proposal() > current.proposal) {
       // A leader that has nothing to write would never get a nak.
       seen(notice.proposal());
@@ -951,20 +951,20 @@ final class LogCore
     if (follows() && notice.wantsReport() && notice.decided() > decided) {
       // These entries were decided before that leader's term, so its claims do not cover them.
       transfer.begin(from);
-    } else if (term == null && claims.highest() > decided) {
+    } else if (term == null && commits.highest() > decided) {
       follower.hurry();
     }
   }
 
   private void received(int from, LogMessage.Report report) {
-    reports.received(from, report);
+    progress.received(from, report);
     if (term != null) {
       term.fill();
     }
   }
 
   private void received(int from, LogMessage.Forward forward) {
-    Term current = term;
+    LeaderTerm current = term;
     if (current == null || !current.isLeading()) {
       return;
     }
@@ -1051,7 +1051,7 @@ final class LogCore
     }
     closed = true;
     ended = why;
-    Term current = term;
+    LeaderTerm current = term;
     if (current != null) {
       current.end();
       term = null;
@@ -1068,7 +1068,7 @@ final class LogCore
     appends.fail(closedException());
     reads.fail(closedException());
     resizing.fail(closedException());
-    survey.end();
+    statusProbe.end();
     lossSurvey.fail(closedException());
     closing.forEach(each -> each.complete(null));
   }
@@ -1097,7 +1097,7 @@ final class LogCore
 
   private void drain(long until, CompletableFuture<@Nullable Void> done) {
     boolean waits = appends.isWaiting() || appends.isWaitingForRoom() || reads.isWaiting();
-    Term current = term;
+    LeaderTerm current = term;
     if (current != null && current.isLeading()) {
       waits |= current.queued() > 0 || current.next() - 1 > decided;
     }
@@ -1119,9 +1119,9 @@ final class LogCore
   }
 
   @Override
-  public ReplicaStatus status(@Nullable Survey asked) {
-    Survey answered = asked != null && asked.isLeading() ? asked : null;
-    Term current = term;
+  public ReplicaStatus status(@Nullable StatusProbe asked) {
+    StatusProbe answered = asked != null && asked.isLeading() ? asked : null;
+    LeaderTerm current = term;
     List<Long> acknowledged = new ArrayList<>();
     for (int m = 1; m <= process.memories(); m++) {
       boolean silent = answered != null && !answered.answers(m);
@@ -1130,7 +1130,7 @@ final class LogCore
     List<Long> applied = new ArrayList<>();
     for (int p = 1; p <= process.processes(); p++) {
       long said = answered == null ? -1 : answered.applied(p);
-      applied.add(p == process.self() ? decided : said >= 0 ? said : reports.of(p));
+      applied.add(p == process.self() ? decided : said >= 0 ? said : progress.of(p));
     }
     ProcessSet awaited = admission == null ? ProcessSet.none() : admission.awaited();
     return new ReplicaStatus(
@@ -1139,10 +1139,10 @@ final class LogCore
         leader,
         leaderProposal,
         decided,
-        Math.max(decided, claims.highest()),
+        Math.max(decided, commits.highest()),
         transfer.isActive(),
-        watch.isCutOff() || memories.isMajorityLost() || !awaited.isEmpty(),
-        awaited.isEmpty() ? watch.silent() : awaited.stream().boxed().toList(),
+        monitor.isCutOff() || memories.isMajorityLost() || !awaited.isEmpty(),
+        awaited.isEmpty() ? monitor.silent() : awaited.stream().boxed().toList(),
         sessions.size(),
         configuration,
         applied,

@@ -8,9 +8,9 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The messages between replicas. Some of them report that entries are decided ({@link Claims}).
- * These reports must be true for the log to be safe. Safety depends on nothing else in the
- * messages.
+ * The messages between replicas. Some of them report that entries are decided ({@link
+ * CommitTracker}). These reports must be true for the log to be safe. Safety depends on nothing
+ * else in the messages.
  */
 sealed interface LogMessage {
   /**
@@ -68,9 +68,9 @@ sealed interface LogMessage {
       implements LogMessage {}
 
   /**
-   * Some bytes of a snapshot that {@link Outgoing} sends and {@link Incoming} receives. The bytes
-   * of all chunks together are the log's own state and then the parts of the state machine's, each
-   * after its length.
+   * Some bytes of a snapshot that {@link SnapshotSender} sends and {@link SnapshotReceiver}
+   * receives. The bytes of all chunks together are the log's own state and then the parts of the
+   * state machine's, each after its length.
    *
    * @param proposal as in {@link Entries}
    * @param snapshot the index of the last entry in it
@@ -94,15 +94,15 @@ sealed interface LogMessage {
    */
   record ReadFrom(long id, long index) implements LogMessage {}
 
-  /** Which commands have failed at the sender; see {@link Failures}. */
-  record Failed(List<Failures.Change> changes) implements LogMessage {}
+  /** Which commands have failed at the sender; see {@link DivergenceDetector}. */
+  record Failed(List<DivergenceDetector.Change> changes) implements LogMessage {}
 
   /** The sender has no snapshot for a replica that is behind, for this reason. */
   record Refused(String why) implements LogMessage {}
 
   /**
    * A majority of the memories has lost its contents: asks the receiver to join the sender's
-   * attempt to continue the log. See {@link Founding}.
+   * attempt to continue the log. See {@link QuorumLossRecovery}.
    *
    * @param number the number of the attempt
    * @param decided the last entry that the sender has applied
@@ -266,9 +266,10 @@ sealed interface LogMessage {
   }
 
   private static Failed takeFailed(ValueReader reader) {
-    List<Failures.Change> changes = new ArrayList<>();
+    List<DivergenceDetector.Change> changes = new ArrayList<>();
     for (int left = reader.takeInt(); left > 0; left--) {
-      changes.add(new Failures.Change(reader.takeLong(), reader.takeLong(), reader.takeLong()));
+      changes.add(
+          new DivergenceDetector.Change(reader.takeLong(), reader.takeLong(), reader.takeLong()));
     }
     return new Failed(changes);
   }

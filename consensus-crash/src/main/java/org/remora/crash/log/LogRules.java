@@ -74,7 +74,7 @@ class LogRules {
 
   /**
    * Whether a claim made in term {@code claimed} covers an entry of {@code proposal}; see {@link
-   * Claims}.
+   * CommitTracker}.
    */
   boolean mayTrustClaim(long claimed, long proposal) {
     return proposal >= claimed;
@@ -254,7 +254,7 @@ class LogRules {
 
   /**
    * Whether a process does not begin a log by itself if it knows of processes that were added to
-   * one ({@link Founding#mayBegin}).
+   * one ({@link QuorumLossRecovery#mayBegin}).
    */
   boolean growsOnce() {
     return true;

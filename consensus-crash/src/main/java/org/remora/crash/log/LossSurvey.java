@@ -11,9 +11,9 @@ import org.remora.memory.ProcessSet;
 /**
  * Finds out how much of the log is left, for example after a majority of the memories has lost its
  * contents. It asks every replica for its last entry, and checks which memories answer. The result
- * is a {@link LossReport}. Unlike the log's ordinary status query ({@link Survey}), this survey
- * needs no leader. It changes nothing at the replicas or memories. If a report is requested while a
- * survey is running, the caller gets the result of that survey.
+ * is a {@link LossReport}. Unlike the log's ordinary status query ({@link StatusProbe}), this
+ * survey needs no leader. It changes nothing at the replicas or memories. If a report is requested
+ * while a survey is running, the caller gets the result of that survey.
  */
 final class LossSurvey {
   /**
@@ -25,10 +25,10 @@ final class LossSurvey {
 
   private final RequestContext core;
   private final Memories memories;
-  private final Founding founding;
+  private final QuorumLossRecovery recovery;
   private List<CompletableFuture<LossReport>> waiting = new ArrayList<>();
 
-  /** The number of the round, from {@link Survey#FAR}; 0 before the first one. */
+  /** The number of the round, from {@link StatusProbe#FAR}; 0 before the first one. */
   private long round;
 
   private long until;
@@ -44,10 +44,10 @@ final class LossSurvey {
   /** Whether each memory has answered in this round. */
   private final boolean[] answers;
 
-  LossSurvey(RequestContext core, Memories memories, Founding founding) {
+  LossSurvey(RequestContext core, Memories memories, QuorumLossRecovery recovery) {
     this.core = core;
     this.memories = memories;
-    this.founding = founding;
+    this.recovery = recovery;
     entries = new long[core.process().processes() + 1];
     whole = new boolean[entries.length];
     answers = new boolean[core.process().memories() + 1];
@@ -74,7 +74,7 @@ final class LossSurvey {
   private void begin() {
     if (round == 0) {
       // An answer to the previous run of this process may still arrive.
-      round = Survey.FAR + core.process().coin().below(Survey.FAR / 2);
+      round = StatusProbe.FAR + core.process().coin().below(StatusProbe.FAR / 2);
     }
     long number = ++round;
     askAt = core.process().clock().now();
@@ -85,7 +85,7 @@ final class LossSurvey {
         .forEach(
             memory ->
                 memories
-                    .way(memory)
+                    .connection(memory)
                     .read(
                         core.layout().region,
                         core.layout().slotOf(core.process().self()),
@@ -126,7 +126,7 @@ final class LossSurvey {
 
   /** Processes the answer of a replica; false if the message is none. */
   boolean received(int from, LogMessage.Gathered answer) {
-    if (answer.number() < Survey.FAR) {
+    if (answer.number() < StatusProbe.FAR) {
       return false;
     }
     if (answer.number() == round) {
@@ -161,7 +161,7 @@ final class LossSurvey {
   private LossReport report() {
     ProcessSet replicas = core.configuration().replicas();
     entries[core.process().self()] = core.decided();
-    whole[core.process().self()] = founding.isWhole();
+    whole[core.process().self()] = recovery.isWhole();
     List<Long> found = new ArrayList<>();
     List<Integer> incomplete = new ArrayList<>();
     long newest = 0;
@@ -178,7 +178,7 @@ final class LossSurvey {
       if (!incomplete.isEmpty() || !silentReplicas().isEmpty()) {
         loss = LossReport.Loss.MEMORIES;
       }
-    } else if (founding.waitsToBegin() && newest == 0) {
+    } else if (recovery.waitsToBegin() && newest == 0) {
       loss = LossReport.Loss.LOG;
     } else if (waitsForMemories()) {
       loss = LossReport.Loss.UNREACHABLE;

@@ -19,10 +19,11 @@ import org.remora.memory.Value;
  * another. Until a replica has found the first entry, it uses whichever incarnations answer. It
  * then switches to the named ones. Before the switch, a leader could mistake an emptied memory for
  * an empty log, and begin a second log. To prevent that, a leader proposes a new first entry only
- * after it has read all memories, not just a majority, and found no first entry ({@link Term}).
+ * after it has read all memories, not just a majority, and found no first entry ({@link
+ * LeaderTerm}).
  */
 final class Memories {
-  private final Stream.Owner core;
+  private final MemoryReplicator.Owner core;
   private final ProcessContext process;
 
   /** The members named by an entry that was found and is not learned yet; null if there is none. */
@@ -33,15 +34,15 @@ final class Memories {
 
   private boolean majorityLost;
 
-  private final @Nullable Stream[] streams;
+  private final @Nullable MemoryReplicator[] replicators;
 
-  /** Streams to incarnations that are no members now, but may be alive. */
-  private final List<Stream> former = new ArrayList<>();
+  /** Replicators to incarnations that are no members now, but may be alive. */
+  private final List<MemoryReplicator> former = new ArrayList<>();
 
-  Memories(Stream.Owner core) {
+  Memories(MemoryReplicator.Owner core) {
     this.core = core;
     process = core.process();
-    streams = new Stream[process.memories() + 1];
+    replicators = new MemoryReplicator[process.memories() + 1];
   }
 
   /**
@@ -126,16 +127,16 @@ final class Memories {
   }
 
   /** The connection to a memory. */
-  Memory way(int memory) {
+  Memory connection(int memory) {
     long incarnation = members().incarnation(memory);
     return incarnation == 0 || !core.rules().tellsIncarnationsApart()
         ? newest(process.memory(memory))
         : process.memory(memory, incarnation);
   }
 
-  private static Memory newest(Memory way) {
-    Memory newest = way;
-    for (Memory next = way.successor(); next != null; next = next.successor()) {
+  private static Memory newest(Memory connection) {
+    Memory newest = connection;
+    for (Memory next = connection.successor(); next != null; next = next.successor()) {
       newest = next;
     }
     return newest;
@@ -150,11 +151,11 @@ final class Memories {
     List<Long> answering = new ArrayList<>();
     int known = process.memories();
     for (int m = 1; m <= Math.max(known, configuration.incarnations().size()); m++) {
-      Stream takenOver = m > known ? null : streams[m];
+      MemoryReplicator takenOver = m > known ? null : replicators[m];
       if (m > known || !configuration.memories().contains(m)) {
         answering.add(0L);
       } else if (configuration.isNamed()) {
-        answering.add(newest(way(m)).incarnation());
+        answering.add(newest(connection(m)).incarnation());
       } else {
         answering.add(takenOver == null ? 0 : takenOver.incarnation());
       }
@@ -162,44 +163,46 @@ final class Memories {
     return answering;
   }
 
-  /** The stream to a memory; null if there was none yet. */
-  @Nullable Stream streamOrNull(int memory) {
-    return streams[memory];
+  /** The replicator to a memory; null if there was none yet. */
+  @Nullable MemoryReplicator replicatorOrNull(int memory) {
+    return replicators[memory];
   }
 
   /**
-   * The stream to a memory: the present one, or a new one if the member or the region has changed.
+   * The replicator to a memory: the present one, or a new one if the member or the region has
+   * changed.
    */
-  Stream stream(int memory) {
-    Memory way = way(memory);
-    Stream known = streams[memory];
+  MemoryReplicator replicator(int memory) {
+    Memory connection = connection(memory);
+    MemoryReplicator known = replicators[memory];
     if (known == null
         || !core.rules().awaitsStragglers()
-        || known.incarnation() != way.incarnation()
-        || (known.isLost() && way.successor() == null) // its contents are back
+        || known.incarnation() != connection.incarnation()
+        || (known.isLost() && connection.successor() == null) // its contents are back
         || !known.region().equals(core.layout().region)) {
-      known = streamTo(way, known);
-      streams[memory] = known;
+      known = replicatorTo(connection, known);
+      replicators[memory] = known;
     }
     return known;
   }
 
   /**
-   * A stream to another incarnation: a new one, because nothing of this process is in flight there.
-   * An incarnation that was a member before gets its old stream back.
+   * A replicator to another incarnation: a new one, because nothing of this process is in flight
+   * there. An incarnation that was a member before gets its old replicator back.
    */
-  private Stream streamTo(Memory way, @Nullable Stream before) {
+  private MemoryReplicator replicatorTo(Memory connection, @Nullable MemoryReplicator before) {
     if (before != null && core.rules().awaitsStragglers()) {
       former.add(before);
     }
     // A region that the log has left is never written again.
     former.removeIf(s -> s.isLost() || !s.region().equals(core.layout().region));
-    for (Stream stream : former) {
-      if (stream.number() == way.number() && stream.incarnation() == way.incarnation()) {
-        former.remove(stream);
-        return stream;
+    for (MemoryReplicator replicator : former) {
+      if (replicator.number() == connection.number()
+          && replicator.incarnation() == connection.incarnation()) {
+        former.remove(replicator);
+        return replicator;
       }
     }
-    return new Stream(core, way);
+    return new MemoryReplicator(core, connection);
   }
 }

@@ -10,8 +10,8 @@ import org.remora.memory.Value;
 
 /**
  * Handles linearizable reads. For each read, a replica asks the leader for a log index ({@link
- * Term#read}). It answers the read after it has applied all entries up to that index. While this
- * replica leads, this class also answers the other replicas when they ask for such an index.
+ * LeaderTerm#read}). It answers the read after it has applied all entries up to that index. While
+ * this replica leads, this class also answers the other replicas when they ask for such an index.
  */
 final class Reads {
   /** The replica, as far as this part needs it. */
@@ -137,7 +137,7 @@ final class Reads {
 
   private void push(long id) {
     Read read = reads.get(id);
-    Term current = core.term();
+    LeaderTerm current = core.term();
     if (read == null || read.from != 0) {
       return;
     }
@@ -182,7 +182,7 @@ final class Reads {
 
   /** Another replica asks about a read. */
   void received(int from, LogMessage.ReadAsk ask) {
-    Term current = core.term();
+    LeaderTerm current = core.term();
     Asked asked = new Asked(from, ask.id());
     // A question that is repeated while it waits is answered once.
     if (current != null

@@ -248,7 +248,7 @@ public final class Replica {
     if (entry < 0) {
       throw new IllegalArgumentException("the index of an entry must be at least 0, not " + entry);
     }
-    process.execute(() -> core.founding.acceptLoss(entry));
+    process.execute(() -> core.recovery.acceptLoss(entry));
   }
 
   /**
@@ -256,7 +256,7 @@ public final class Replica {
    * them now. It waits for silent members for {@link LogSettings.Timing#silenceNanos} at most.
    */
   public CompletableFuture<ReplicaStatus> status() {
-    return ask(status -> core.survey.ask(status::complete));
+    return ask(status -> core.statusProbe.ask(status::complete));
   }
 
   /**
@@ -270,7 +270,7 @@ public final class Replica {
     CompletableFuture<Value> answer = new CompletableFuture<>();
     return this.<ReplicaStatus>ask(
             status ->
-                core.survey.ask(
+                core.statusProbe.ask(
                     known -> {
                       core.reads.readStale(question, answer);
                       status.complete(known);

@@ -129,7 +129,7 @@ public final class ReplicaStarter {
     Replica replica =
         ReplicatedLog.held(node, detector, machine, settings, members, listener, archive);
     if (rehearses) {
-      node.execute(() -> Rehearsal.start(node));
+      node.execute(() -> WarmUp.start(node));
     }
     for (int m = 1; m <= answers.size(); m++) {
       int memory = m;

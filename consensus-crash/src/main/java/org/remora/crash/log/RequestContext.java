@@ -16,7 +16,7 @@ interface RequestContext extends LogContext {
   void overloaded(CompletableFuture<?> result, String why);
 
   /** This replica's term, if there is one. */
-  @Nullable Term term();
+  @Nullable LeaderTerm term();
 
   /** The process that leads, as far as this one knows; 0 if it is itself, or unknown. */
   int target();

@@ -87,7 +87,7 @@ final class Resizing {
    * So a leader that takes over a memory in a later region first records in this one how far the
    * log came here ({@link Shape#firstEnd}). A leader that was added later has no slot here, and
    * cannot do that. So a process that knows of added processes never begins a log by itself ({@link
-   * Founding#mayBegin}).
+   * QuorumLossRecovery#mayBegin}).
    */
   @Nullable Layout left() {
     return shape.generation() == 0 || core.process().self() > first.processes ? null : first;
@@ -245,7 +245,7 @@ final class Resizing {
 
     void ask() {
       for (int memory : memories.reachable(memories.members()).stream().toArray()) {
-        long present = memories.way(memory).incarnation();
+        long present = memories.connection(memory).incarnation();
         if (!found.getOrDefault(memory, false) && !Objects.equals(asked.get(memory), present)) {
           look(memory);
         }
@@ -258,10 +258,10 @@ final class Resizing {
      * registers.
      */
     private void look(int memory) {
-      Memory way = memories.way(memory);
-      long incarnation = way.incarnation();
+      Memory connection = memories.connection(memory);
+      long incarnation = connection.incarnation();
       asked.put(memory, incarnation);
-      way.read(
+      connection.read(
           region,
           region.registers() - 1,
           (outcome, value) -> {

@@ -21,7 +21,7 @@ import org.remora.memory.ValueWriter;
  *
  * <p>A leader that was added to the group later has no slot in the first region, so it cannot write
  * the marker. For this reason, a process that knows of added processes begins a log only if an
- * operator allows it ({@link Founding#mayBegin}).
+ * operator allows it ({@link QuorumLossRecovery#mayBegin}).
  *
  * @param generation the number of the region: 0 for the log's first region. Each change moves the
  *     log to a region with a higher number; numbers may be skipped

@@ -26,7 +26,7 @@ final class SnapshotCodec {
       LogRules rules,
       Configuration configuration,
       Sessions sessions,
-      Failures failures,
+      DivergenceDetector failures,
       Shape shape) {
     boolean fails = failures.bytes() > 0;
     boolean whole = rules.snapshotsSessions();
@@ -64,7 +64,7 @@ final class SnapshotCodec {
       sessions.decodeFrom(reader);
     }
     NavigableMap<Long, Long> failures =
-        (holds & 2) != 0 ? Failures.decodeFrom(reader) : Failures.none();
+        (holds & 2) != 0 ? DivergenceDetector.decodeFrom(reader) : DivergenceDetector.none();
     Shape shape = (holds & 4) != 0 ? Shape.decodeFrom(reader) : null;
     Value state = reader.takeValue();
     reader.end();
@@ -75,7 +75,7 @@ final class SnapshotCodec {
    * The content of a snapshot without the sessions.
    *
    * @param configuration the members
-   * @param failures as in {@link Failures}
+   * @param failures as in {@link DivergenceDetector}
    * @param shape the log's shape; null if it never changed
    * @param state the state machine's bytes
    */

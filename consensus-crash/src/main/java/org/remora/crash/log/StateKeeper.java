@@ -100,7 +100,7 @@ final class StateKeeper {
   void decided(long index, Value batch) {
     if (ring != core.settings().ring()) {
       ring = core.settings().ring();
-      // The leader stops appending if an archive lags by more than the ring (see Reports).
+      // The leader stops appending if an archive lags by more than the ring (see FollowerProgress).
       archive.gatherAtMost(ring / 4);
     }
     archive.append(index, batch);

@@ -91,6 +91,6 @@ public interface StateMachine {
       all.add(parts.next());
       bytes += all.get(all.size() - 1).length();
     }
-    restore(Outgoing.join(all, Math.toIntExact(bytes)));
+    restore(SnapshotSender.join(all, Math.toIntExact(bytes)));
   }
 }

@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * asks one other replica at a time, and gets only what it asks for. This keeps the number of
  * messages in flight small, so a slow receiver delays nobody else. The receiver gets the decided
  * entries that it lacks. If those are no longer kept, it gets a snapshot, and then the entries
- * after it. The snapshot travels in chunks: {@link Outgoing} sends them, and {@link Incoming}
- * collects them.
+ * after it. The snapshot travels in chunks: {@link SnapshotSender} sends them, and {@link
+ * SnapshotReceiver} collects them.
  *
  * <p>Replicas of earlier releases use an older format, in which the whole snapshot is encoded as a
  * single byte string of at most 2 GiB. {@link LogMessage.Fetch} says which snapshot format the
@@ -63,7 +63,7 @@ final class Transfer {
   private static final long ATTEMPTS_TOLD_NANOS = 10_000_000_000L;
 
   private final Owner core;
-  private final Claims claims;
+  private final CommitTracker commits;
   private boolean active;
 
   /** The replica that is asked now, and how many in a row were of no help. */
@@ -73,7 +73,7 @@ final class Transfer {
   private Clock.@Nullable Timer timer;
 
   /** The snapshot that is arriving. */
-  private @Nullable Incoming incoming;
+  private @Nullable SnapshotReceiver receiver;
 
   /** The number of the last transfer that is over for good. Late chunks of it do not count. */
   private long over;
@@ -99,9 +99,9 @@ final class Transfer {
   /** When the first of these transfers began. */
   @Forgettable private long attemptsSince;
 
-  Transfer(Owner core, Claims claims) {
+  Transfer(Owner core, CommitTracker commits) {
     this.core = core;
-    this.claims = claims;
+    this.commits = commits;
     peer = core.process().self();
   }
 
@@ -135,14 +135,14 @@ final class Transfer {
 
   /** Drops what has arrived of a snapshot that is of no use here. */
   private void reject() {
-    over = incoming != null ? incoming.transfer : over;
+    over = receiver != null ? receiver.transfer : over;
     drop();
   }
 
   private void drop() {
-    if (incoming != null) {
-      incoming.close();
-      incoming = null;
+    if (receiver != null) {
+      receiver.close();
+      receiver = null;
     }
     parts.clear();
     partsOf = 0;
@@ -172,8 +172,8 @@ final class Transfer {
   /** Asks for more of the snapshot that is arriving, or for anything that helps. */
   private LogMessage.Fetch request() {
     long next = core.decided() + 1;
-    if (incoming != null) {
-      return new LogMessage.Fetch(next, incoming.transfer, incoming.arrived());
+    if (receiver != null) {
+      return new LogMessage.Fetch(next, receiver.transfer, receiver.arrived());
     }
     return partsBytes > 0
         ? new LogMessage.Fetch(next, partsOf, partsBytes)
@@ -183,7 +183,7 @@ final class Transfer {
   /** Nothing new has arrived for a while. */
   private void silent() {
     long now = core.process().clock().now();
-    if (incoming != null && incoming.isWorthWaiting(now, core.settings().timing().silenceNanos())) {
+    if (receiver != null && receiver.isWorthWaiting(now, core.settings().timing().silenceNanos())) {
       ask();
     } else {
       noHelp();
@@ -221,7 +221,7 @@ final class Transfer {
         helpless = 0;
       }
       if (core.decided() >= message.decided()) {
-        boolean caughtUp = core.decided() > before || claims.highest() <= core.decided();
+        boolean caughtUp = core.decided() > before || commits.highest() <= core.decided();
         if (caughtUp) {
           logged = false;
           stop();
@@ -242,7 +242,7 @@ final class Transfer {
       return;
     }
     core.seen(chunk.proposal());
-    Incoming snapshot = incoming;
+    SnapshotReceiver snapshot = receiver;
     boolean continues = snapshot != null && snapshot.transfer == chunk.transfer();
     if (chunk.snapshot() <= core.decided()) {
       if (continues) {
@@ -257,8 +257,8 @@ final class Transfer {
         return; // late: that transfer was given up
       }
       drop();
-      snapshot = new Incoming(chunk, core.stage(), now);
-      incoming = snapshot;
+      snapshot = new SnapshotReceiver(chunk, core.stage(), now);
+      receiver = snapshot;
     }
     try {
       if (!snapshot.add(chunk, now)) {
@@ -279,7 +279,7 @@ final class Transfer {
       return;
     }
     if (snapshot.isComplete()) {
-      incoming = null;
+      receiver = null;
       over = snapshot.transfer;
       boolean installed = core.install(snapshot.index, snapshot.frame(), snapshot.state());
       snapshot.close();

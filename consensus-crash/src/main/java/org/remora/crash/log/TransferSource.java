@@ -51,10 +51,10 @@ final class TransferSource {
   private static final int RESTORE_FACTOR = 4;
 
   private final Owner core;
-  private final Tail tail;
+  private final EntryCache cache;
 
   /** The snapshots that this replica sends, by receiver. Each is of its own moment. */
-  private final Map<Integer, Outgoing> outgoing = new TreeMap<>();
+  private final Map<Integer, SnapshotSender> senders = new TreeMap<>();
 
   /** The number of the last of them; 0 if there was none. */
   private long lastNumber;
@@ -63,7 +63,7 @@ final class TransferSource {
   private long kept;
 
   /** The snapshot for replicas of earlier releases, or as much of it as is encoded. */
-  private @Nullable Handout handedOut;
+  private @Nullable LegacySnapshot legacy;
 
   /** The replicas that wait for that snapshot to be complete. */
   private final Set<Integer> waiting = new TreeSet<>();
@@ -95,15 +95,15 @@ final class TransferSource {
     }
   }
 
-  TransferSource(Owner core, Tail tail) {
+  TransferSource(Owner core, EntryCache cache) {
     this.core = core;
-    this.tail = tail;
+    this.cache = cache;
   }
 
   /** Another replica asks for entries or a snapshot. */
   void received(int from, LogMessage.Fetch fetch) {
-    Handout snapshot = handedOut;
-    Outgoing sent = outgoing.get(from);
+    LegacySnapshot snapshot = legacy;
+    SnapshotSender sent = senders.get(from);
     if (fetch.next() < 1) {
       return;
     }
@@ -122,17 +122,17 @@ final class TransferSource {
       core.send(
           from,
           new LogMessage.Entries(core.highestSeen(), core.decided(), fetch.next(), List.of()));
-    } else if (fetch.next() >= tail.first()) {
+    } else if (fetch.next() >= cache.first()) {
       core.send(
           from,
           new LogMessage.Entries(
               core.highestSeen(),
               core.decided(),
               fetch.next(),
-              tail.from(fetch.next(), core.settings().chunkBytes())));
+              cache.from(fetch.next(), core.settings().chunkBytes())));
     } else if (fetch.snapshot() < 0) {
       // If nothing of the last snapshot has arrived, it was perhaps lost, and is sent again.
-      boolean usable = sent != null && sent.isAtBeginning() && sent.index + 1 >= tail.first();
+      boolean usable = sent != null && sent.isAtBeginning() && sent.index + 1 >= cache.first();
       if (sent == null || !usable) {
         sent = beginTransfer(from);
       }
@@ -141,7 +141,7 @@ final class TransferSource {
       }
     } else {
       waiting.add(from);
-      if (snapshot == null || snapshot.index + 1 < tail.first()) {
+      if (snapshot == null || snapshot.index + 1 < cache.first()) {
         beginSnapshot();
       } else if (snapshot.isComplete()) {
         answerWaiting(snapshot);
@@ -155,9 +155,9 @@ final class TransferSource {
    * Begins to send the present state to a replica; returns null, and refuses, if that fails, or has
    * failed a short time ago.
    */
-  private @Nullable Outgoing beginTransfer(int to) {
+  private @Nullable SnapshotSender beginTransfer(int to) {
     long now = core.process().clock().now();
-    outgoing.remove(to);
+    senders.remove(to);
     if (refusal.holds(now)) {
       core.send(to, new LogMessage.Refused(refusal.why));
       return null;
@@ -169,9 +169,9 @@ final class TransferSource {
     lastNumber--;
     try {
       Iterator<Value> parts = new StateKeeper.Parts(core.frame(), core.capture());
-      Outgoing begun =
-          new Outgoing(lastNumber, core.decided(), parts, core.settings().chunkBytes(), now);
-      outgoing.put(to, begun);
+      SnapshotSender begun =
+          new SnapshotSender(lastNumber, core.decided(), parts, core.settings().chunkBytes(), now);
+      senders.put(to, begun);
       return begun;
     } catch (Throwable thrown) { // the user's code: affects only the replica that asked
       refuse(to, "the state machine's snapshot code threw " + UserMachine.text(thrown), thrown);
@@ -187,7 +187,7 @@ final class TransferSource {
    * once. Otherwise the same chunks would fill the link, and the replica would give up before the
    * next ones arrive.
    */
-  private void answer(int to, Outgoing snapshot, long offset) {
+  private void answer(int to, SnapshotSender snapshot, long offset) {
     long since = core.process().clock().now() - snapshot.askedAt;
     if (!snapshot.hasSent(offset) || since >= core.settings().timing().silenceNanos() / 2) {
       snapshot.askedFrom(offset);
@@ -197,7 +197,7 @@ final class TransferSource {
   }
 
   /** Sends a replica the next chunks of its snapshot. */
-  private void send(int to, Outgoing snapshot) {
+  private void send(int to, SnapshotSender snapshot) {
     long now = core.process().clock().now();
     List<LogMessage.SnapshotChunk> due;
     try {
@@ -232,7 +232,7 @@ final class TransferSource {
 
   private void keep(long bytes) {
     kept = bytes;
-    tail.keepMore(bytes);
+    cache.keepMore(bytes);
   }
 
   /**
@@ -240,27 +240,27 @@ final class TransferSource {
    */
   private void beginSnapshot() {
     long now = core.process().clock().now();
-    handedOut = null;
+    legacy = null;
     if (refusalOfWhole.holds(now)) {
       refuseWaiting();
       return;
     }
-    Handout next;
+    LegacySnapshot next;
     try {
-      next = new Handout(core.decided(), core.frame(), core.snapshot(), now);
+      next = new LegacySnapshot(core.decided(), core.frame(), core.snapshot(), now);
     } catch (Throwable thrown) { // the user's code: affects only the replica that asked
       refuse("the state machine's snapshot code threw " + UserMachine.text(thrown), thrown);
       return;
     }
-    handedOut = next;
+    legacy = next;
     // The entries after the snapshot must still be here when the receiver has it.
     keepAtLeast(SnapshotCodec.wholeBytesMax(core.settings()));
     encode(next);
   }
 
   /** Encodes the next part of a snapshot, and the others after a pause for other work. */
-  private void encode(Handout snapshot) {
-    if (snapshot != handedOut) {
+  private void encode(LegacySnapshot snapshot) {
+    if (snapshot != legacy) {
       return; // it was too old, and another one was begun
     }
     try {
@@ -274,7 +274,7 @@ final class TransferSource {
     } else if (snapshot.isComplete()) {
       refusalOfWhole.why = "";
       // As in send. The entries that were decided during the encoding are kept in addition.
-      keep(tail.bytes() + snapshot.length());
+      keep(cache.bytes() + snapshot.length());
       awaitNext();
       answerWaiting(snapshot);
     } else {
@@ -283,7 +283,7 @@ final class TransferSource {
     }
   }
 
-  private void answerWaiting(Handout snapshot) {
+  private void answerWaiting(LegacySnapshot snapshot) {
     waiting.forEach(to -> part(to, snapshot, 0));
     waiting.clear();
   }
@@ -301,7 +301,7 @@ final class TransferSource {
         core.settings().timing().silenceNanos() / 3,
         () -> {
           delaySet = false;
-          Handout snapshot = handedOut;
+          LegacySnapshot snapshot = legacy;
           if (snapshot != null && !snapshot.isComplete()) {
             LogMessage empty =
                 new LogMessage.Chunk(core.highestSeen(), snapshot.index, 1, 0, Value.EMPTY);
@@ -313,14 +313,14 @@ final class TransferSource {
 
   /** Ends a transfer, or does not begin it. */
   private void refuse(int to, String why, @Nullable Throwable cause) {
-    outgoing.remove(to);
+    senders.remove(to);
     refuse(refusal, why, cause);
     core.send(to, new LogMessage.Refused(why));
   }
 
   /** Ends the snapshot for replicas of earlier releases. */
   private void refuse(String why, @Nullable Throwable cause) {
-    handedOut = null;
+    legacy = null;
     refuse(refusalOfWhole, why, cause);
     refuseWaiting();
   }
@@ -340,7 +340,7 @@ final class TransferSource {
     refused.until =
         core.process().clock().now()
             + REFUSED_HOLD_BACKS * core.settings().timing().holdBackNanos();
-    if (handedOut == null && outgoing.isEmpty()) {
+    if (legacy == null && senders.isEmpty()) {
       keep(0);
     }
   }
@@ -357,32 +357,32 @@ final class TransferSource {
     }
     long now = core.process().clock().now();
     // A receiver whose messages are lost asks again for this long; see Transfer.silent.
-    long patience = (Incoming.SILENCES + 2) * core.settings().timing().silenceNanos();
-    outgoing.values().removeIf(snapshot -> now - snapshot.askedAt > patience);
+    long patience = (SnapshotReceiver.SILENCES + 2) * core.settings().timing().silenceNanos();
+    senders.values().removeIf(snapshot -> now - snapshot.askedAt > patience);
     long usual = core.settings().timing().holdBackNanos();
     asked =
         core.after(
-            Math.max(outgoing.isEmpty() ? usual : Math.max(usual, patience), restoredAt - now),
+            Math.max(senders.isEmpty() ? usual : Math.max(usual, patience), restoredAt - now),
             () -> {
               asked = null;
-              if (handedOut != null && !handedOut.isComplete()) {
+              if (legacy != null && !legacy.isComplete()) {
                 awaitNext(); // its receivers were told to wait
                 return;
               }
-              handedOut = null;
-              outgoing.clear();
+              legacy = null;
+              senders.clear();
               keep(0);
             });
   }
 
-  private void part(int to, Handout snapshot, int offset) {
+  private void part(int to, LegacySnapshot snapshot, int offset) {
     Value bytes = snapshot.from(offset, core.settings().chunkBytes());
     core.send(
         to,
         new LogMessage.Chunk(core.highestSeen(), snapshot.index, snapshot.length(), offset, bytes));
     if (offset + bytes.length() == snapshot.length()) {
       // As far as is known, no replica needs it any more, and it may be large.
-      handedOut = null;
+      legacy = null;
       // The receiver restores the state now, and asks for the entries after it only then.
       long now = core.process().clock().now();
       restoredAt = now + RESTORE_FACTOR * (now - snapshot.begunAt);

@@ -12,7 +12,7 @@ import org.remora.sim.SimWorld;
  * and records the messages that the part sends. A test adds the methods of the part's {@code
  * Owner}.
  */
-class FakeReplica implements Stream.Owner {
+class FakeReplica implements MemoryReplicator.Owner {
   /** The receiver of a broadcast. */
   static final int ALL = 0;
 

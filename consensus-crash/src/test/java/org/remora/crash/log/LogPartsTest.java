@@ -26,7 +26,7 @@ class LogPartsTest {
   /** Records the entries that a part decides. */
   static class Learning extends FakeReplica {
     final List<Value> learned = new ArrayList<>();
-    final Claims claims = new Claims(rules());
+    final CommitTracker commits = new CommitTracker(rules());
     final Memories memories = new Memories(this);
     boolean isBehind;
 
@@ -63,22 +63,22 @@ class LogPartsTest {
   }
 
   @Nested
-  class OfReports extends FakeReplica implements Reports.Owner {
-    private final Reports reports = new Reports(this);
+  class OfReports extends FakeReplica implements FollowerProgress.Owner {
+    private final FollowerProgress progress = new FollowerProgress(this);
 
     @Test
     void theRingWaitsForTheSlowestReplicaUntilItIsDropped() {
-      reports.received(2, new LogMessage.Report(7));
-      reports.received(3, new LogMessage.Report(2));
-      assertThat(reports.lowest()).isEqualTo(2);
-      reports.dropBelow(5);
-      assertThat(reports.lowest()).isEqualTo(7);
+      progress.received(2, new LogMessage.Report(7));
+      progress.received(3, new LogMessage.Report(2));
+      assertThat(progress.lowest()).isEqualTo(2);
+      progress.dropBelow(5);
+      assertThat(progress.lowest()).isEqualTo(7);
     }
 
     @Test
     void onlyStoredEntriesAreReported() {
       decided = 5;
-      run(30, reports::tell);
+      run(30, progress::tell);
       assertThat(sent).containsExactly(new Sent(ALL, new LogMessage.Report(4)));
     }
 
@@ -95,7 +95,7 @@ class LogPartsTest {
 
   @Nested
   class OfFollower extends Learning implements Follower.Owner {
-    private final Follower follower = new Follower(this, memories, claims);
+    private final Follower follower = new Follower(this, memories, commits);
 
     @Test
     void anEntryIsLearnedWhenALaterOneClaimsIt() {
@@ -117,7 +117,7 @@ class LogPartsTest {
 
     @Override
     public void claimed(long proposal, long upTo) {
-      claims.add(proposal, upTo);
+      commits.add(proposal, upTo);
     }
 
     @Override
@@ -132,10 +132,12 @@ class LogPartsTest {
     public void seekLeader() {}
   }
 
-  /** A term writes through its streams, and {@link Watch} observes them. */
+  /** A term writes through its replicators, and {@link QuorumMonitor} observes them. */
   @Nested
-  class OfTerm extends Learning implements Term.Owner, Reports.Owner, Watch.Owner {
-    private final Term term = new Term(this, memories, new Reports(this), new Tail(settings()), 9);
+  class OfTerm extends Learning
+      implements LeaderTerm.Owner, FollowerProgress.Owner, QuorumMonitor.Owner {
+    private final LeaderTerm term =
+        new LeaderTerm(this, memories, new FollowerProgress(this), new EntryCache(settings()), 9);
     private boolean metRival;
 
     @Test
@@ -159,12 +161,12 @@ class LogPartsTest {
     void aSilentMajorityCutsTheReplicaOff() {
       world.crashMemory(2);
       world.crashMemory(3);
-      Watch watch = new Watch(this, memories);
+      QuorumMonitor monitor = new QuorumMonitor(this, memories);
       run(20, term::begin);
-      run(30 * settings().timing().silenceNanos() / LogWorld.DELAY, watch::begin);
+      run(30 * settings().timing().silenceNanos() / LogWorld.DELAY, monitor::begin);
       assertThat(term.isLeading()).isFalse();
-      assertThat(watch.isCutOff()).isTrue();
-      assertThat(watch.silent()).containsExactly(2, 3);
+      assertThat(monitor.isCutOff()).isTrue();
+      assertThat(monitor.silent()).containsExactly(2, 3);
     }
 
     @Override
@@ -173,12 +175,12 @@ class LogPartsTest {
     }
 
     @Override
-    public void termEnded(Term ended, boolean rival) {
+    public void termEnded(LeaderTerm ended, boolean rival) {
       metRival = rival;
     }
 
     @Override
-    public Term term() {
+    public LeaderTerm term() {
       return term;
     }
 
@@ -198,7 +200,7 @@ class LogPartsTest {
     }
 
     @Override
-    public void leads(Term current) {}
+    public void leads(LeaderTerm current) {}
 
     @Override
     public void rest(long nanos) {}
@@ -221,7 +223,7 @@ class LogPartsTest {
 
   @Nested
   class OfTransfer extends Learning implements Transfer.Owner {
-    private final Transfer transfer = new Transfer(this, claims);
+    private final Transfer transfer = new Transfer(this, commits);
     private int ended;
 
     @Test
@@ -332,7 +334,7 @@ class LogPartsTest {
     }
 
     @Override
-    public @Nullable Term term() {
+    public @Nullable LeaderTerm term() {
       return null;
     }
 

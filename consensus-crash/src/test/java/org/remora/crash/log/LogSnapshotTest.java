@@ -345,7 +345,7 @@ class LogSnapshotTest {
   @Test
   void anEmptyStateMayHaveNoParts() {
     Value frame = new ValueWriter(8 + 4).putLong(7).putValue(Value.EMPTY).toValue();
-    Handout snapshot = new Handout(1, frame, Collections.emptyIterator(), 0);
+    LegacySnapshot snapshot = new LegacySnapshot(1, frame, Collections.emptyIterator(), 0);
     snapshot.encodeNext();
     assertThat(snapshot.isComplete()).isTrue();
     assertThat(snapshot.from(0, 100)).isEqualTo(frame);
@@ -485,7 +485,7 @@ class LogSnapshotTest {
             Archive.NONE);
     append(late, 61, 62);
     assertThat(restored).isEqualTo(1);
-    assertThat(sent).hasSizeGreaterThan(Outgoing.CHUNKS).doesNotHaveDuplicates();
+    assertThat(sent).hasSizeGreaterThan(SnapshotSender.CHUNKS).doesNotHaveDuplicates();
     assertThat(journal.violations()).isEmpty();
   }
 

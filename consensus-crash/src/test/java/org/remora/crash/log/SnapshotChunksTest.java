@@ -15,7 +15,8 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 
 /**
- * Tests how {@link Outgoing} splits a snapshot into chunks and {@link Incoming} reassembles them.
+ * Tests how {@link SnapshotSender} splits a snapshot into chunks and {@link SnapshotReceiver}
+ * reassembles them.
  */
 class SnapshotChunksTest {
   /** Parts of all sizes; some are empty, and some are ⊥. The first one is neither. */
@@ -29,7 +30,7 @@ class SnapshotChunksTest {
     return parts;
   }
 
-  private static List<Value> all(Incoming snapshot) {
+  private static List<Value> all(SnapshotReceiver snapshot) {
     List<Value> all = new ArrayList<>(List.of(snapshot.frame()));
     snapshot.state().forEachRemaining(all::add);
     return all;
@@ -41,8 +42,8 @@ class SnapshotChunksTest {
     SplittableRandom random = new SplittableRandom(seed);
     List<Value> parts = parts(random);
     int chunkBytes = 1 + random.nextInt(1 << random.nextInt(9));
-    Outgoing sender = new Outgoing(-2, 7, parts.iterator(), chunkBytes, 0);
-    Incoming receiver = null;
+    SnapshotSender sender = new SnapshotSender(-2, 7, parts.iterator(), chunkBytes, 0);
+    SnapshotReceiver receiver = null;
     List<Long> asked = new ArrayList<>();
     List<LogMessage.SnapshotChunk> chunks = new ArrayList<>();
     while (receiver == null || !receiver.isComplete()) {
@@ -57,14 +58,15 @@ class SnapshotChunksTest {
         if (!isLost) {
           sender.askedFrom(offset);
           List<LogMessage.SnapshotChunk> due = sender.due(1);
-          assertThat(due).hasSizeLessThanOrEqualTo(Outgoing.CHUNKS);
+          assertThat(due).hasSizeLessThanOrEqualTo(SnapshotSender.CHUNKS);
           chunks.addAll(due);
         }
       } else {
         int at = message - asked.size();
         LogMessage.SnapshotChunk chunk = isRepeated ? chunks.get(at) : chunks.remove(at);
         if (!isLost) {
-          receiver = receiver == null ? new Incoming(chunk, Archive.NONE.stage(), 0) : receiver;
+          receiver =
+              receiver == null ? new SnapshotReceiver(chunk, Archive.NONE.stage(), 0) : receiver;
           if (receiver.add(chunk, 0)) {
             asked.add(receiver.arrived());
           }
@@ -77,10 +79,11 @@ class SnapshotChunksTest {
 
   @Test
   void aSnapshotThatEndsWithinAPartIsRefused() {
-    Outgoing sender = new Outgoing(-2, 7, List.of(Value.of("a long part")).iterator(), 8, 0);
+    SnapshotSender sender =
+        new SnapshotSender(-2, 7, List.of(Value.of("a long part")).iterator(), 8, 0);
     LogMessage.SnapshotChunk first = sender.due(1).get(0);
     var cutOff = new LogMessage.SnapshotChunk(1, 7, -2, 0, true, first.bytes());
-    Incoming receiver = new Incoming(cutOff, Archive.NONE.stage(), 0);
+    SnapshotReceiver receiver = new SnapshotReceiver(cutOff, Archive.NONE.stage(), 0);
     assertThatThrownBy(() -> receiver.add(cutOff, 0)).isInstanceOf(MalformedValueException.class);
   }
 }

@@ -110,7 +110,7 @@ import org.remora.memory.Value;
  * will. This process also has no other write in flight to the same place in the memory, so the
  * retry is safe.
  */
-final class Stream {
+final class MemoryReplicator {
   /** The replica, as far as this part needs it. */
   interface Owner extends LogContext {
     /** The log's first region, if the log has left it; see {@link Resizing#left}. */
@@ -146,8 +146,8 @@ final class Stream {
   /** The first step of the next term, which waits for the last operation of the previous one. */
   private @Nullable Runnable waiting;
 
-  /** The term that uses this stream, or used it last. */
-  private @Nullable Term term;
+  /** The term that uses this replicator, or used it last. */
+  private @Nullable LeaderTerm term;
 
   /**
    * The result of the takeover, by ring position: the index found there, and the register that has
@@ -184,7 +184,7 @@ final class Stream {
   /** One for each index of the window. */
   private final Cell[] cells;
 
-  Stream(Owner core, Memory memory) {
+  MemoryReplicator(Owner core, Memory memory) {
     this.core = core;
     this.memory = memory;
     layout = core.layout();
@@ -215,7 +215,7 @@ final class Stream {
 
     @Override
     public void completed(Outcome outcome) {
-      Term current = ended();
+      LeaderTerm current = ended();
       if (current == null) {
         return;
       }
@@ -240,7 +240,7 @@ final class Stream {
   }
 
   /** Takes the memory over for a term, as soon as no operation of an earlier one is in flight. */
-  void begin(Term newTerm) {
+  void begin(LeaderTerm newTerm) {
     streaming = false;
     Runnable first =
         () -> {
@@ -262,10 +262,10 @@ final class Stream {
   /**
    * Records that an operation has ended. Returns the term that it belongs to; null if that is over.
    */
-  private @Nullable Term ended() {
+  private @Nullable LeaderTerm ended() {
     inFlight--;
     answers++;
-    Term current = term;
+    LeaderTerm current = term;
     if (current != null && !current.isOver() && waiting == null) {
       return current;
     }
@@ -297,7 +297,7 @@ final class Stream {
   }
 
   /** Begins to write entries, from the promised one on. */
-  void stream(long probe) {
+  void startWriting(long probe) {
     streaming = true;
     pump();
     probe(probe);
@@ -305,7 +305,7 @@ final class Stream {
 
   /** Writes the next entries, as far as the window allows. */
   void pump() {
-    Term current = term;
+    LeaderTerm current = term;
     if (!streaming || current == null || slotBusyForGap) {
       return;
     }
@@ -340,7 +340,7 @@ final class Stream {
    * Skips to the first undecided entry, because the leader no longer keeps the next one for this
    * memory, and announces the gap.
    */
-  private void leaveOut(Term current) {
+  private void leaveOut(LeaderTerm current) {
     from = current.decided() + 1;
     low = from;
     next = from;
@@ -360,13 +360,13 @@ final class Stream {
    */
   void probe(long number) {
     probeWanted = number;
-    Term current = term;
+    LeaderTerm current = term;
     if (streaming && !slotBusy && current != null && probeBegun < number) {
       writeSlot(current);
     }
   }
 
-  private void writeSlot(Term current) {
+  private void writeSlot(LeaderTerm current) {
     if (slotBusy) {
       return;
     }
@@ -402,7 +402,7 @@ final class Stream {
         });
   }
 
-  private void slot(Term current, Runnable written) {
+  private void slot(LeaderTerm current, Runnable written) {
     inFlight++;
     memory.write(
         layout.region,
@@ -425,14 +425,14 @@ final class Stream {
 
   /** The takeover: all steps before the first entry. */
   private final class Takeover {
-    private final Term current;
+    private final LeaderTerm current;
     private final long first;
     private long at;
     private long countFrom;
     private int empty;
     private boolean readsAll;
 
-    Takeover(Term current) {
+    Takeover(LeaderTerm current) {
       this.current = current;
       first = current.decided() + 1;
       at = first;
@@ -632,7 +632,7 @@ final class Stream {
       if (left != null && !saysSo && rules.tellsOfNewRegion()) {
         takePermission(left, () -> read(left, left.slotOf(self), OwnSlot.REGISTERS, this::tell));
       } else {
-        slot(current, () -> current.prepared(Stream.this));
+        slot(current, () -> current.prepared(MemoryReplicator.this));
       }
     }
 

@@ -15,7 +15,7 @@ import org.remora.memory.Value;
  * command of its own ahead of the queued commands, a replica may be notified one entry too early.
  * That costs only time.
  */
-final class News {
+final class CommitNotifier {
   /**
    * The most entries that are sent. A replica that lacks more is not waiting for one answer, and
    * reads them from a memory.
@@ -25,7 +25,7 @@ final class News {
   private static final int BYTES_MAX = 64 * 1024;
 
   private final LogContext core;
-  private final Tail tail;
+  private final EntryCache cache;
   private final Layout layout;
 
   /** The first and the last command that a replica waits for; 0 for none. */
@@ -46,9 +46,9 @@ final class News {
 
   private boolean anybody;
 
-  News(LogContext core, Tail tail, Layout layout) {
+  CommitNotifier(LogContext core, EntryCache cache, Layout layout) {
     this.core = core;
-    this.tail = tail;
+    this.cache = cache;
     this.layout = layout;
     // Processes without a slot in the log send commands, too.
     int processes = core.process().processes();
@@ -98,9 +98,9 @@ final class News {
   }
 
   private void tell(int to, long proposal, long decided) {
-    long from = Math.max(Math.max(sent[to] + 1, tail.first()), decided - ENTRIES_MAX + 1);
+    long from = Math.max(Math.max(sent[to] + 1, cache.first()), decided - ENTRIES_MAX + 1);
     if (from <= decided) {
-      List<Value> entries = tail.from(from, BYTES_MAX);
+      List<Value> entries = cache.from(from, BYTES_MAX);
       core.send(to, new LogMessage.Entries(proposal, decided, from, entries));
     }
     sent[to] = decided;

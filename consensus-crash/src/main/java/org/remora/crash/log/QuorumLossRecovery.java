@@ -50,9 +50,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>If the founder crashes after entry M + 1 was decided, the next leader need not repeat these
  * steps. It finds that entry at a majority of the present incarnations, and the entry names the
- * member memories (see {@link Term}).
+ * member memories (see {@link LeaderTerm}).
  */
-final class Founding {
+final class QuorumLossRecovery {
   /** The replica, as far as this part needs it. */
   interface Owner extends LogContext {
     /** Whether this replica is a member that may lead. */
@@ -141,7 +141,7 @@ final class Founding {
   private int rounds;
   private Clock.@Nullable Timer timer;
 
-  Founding(Owner core, Memories memories, Appends appends) {
+  QuorumLossRecovery(Owner core, Memories memories, Appends appends) {
     this.core = core;
     this.memories = memories;
     this.appends = appends;
@@ -345,7 +345,7 @@ final class Founding {
   /** Another replica asks this one to join. */
   void received(int from, LogMessage.Gather gather) {
     long members = core.configuration().index();
-    if (gather.number() >= Survey.FAR) { // no attempt, but a question of a LossSurvey
+    if (gather.number() >= StatusProbe.FAR) { // no attempt, but a question of a LossSurvey
       core.send(from, new LogMessage.Gathered(gather.number(), core.decided(), members, whole));
       return;
     }

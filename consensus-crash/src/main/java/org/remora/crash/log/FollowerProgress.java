@@ -6,7 +6,7 @@ package org.remora.crash.log;
  * applied that entry. The leader may give up on a replica that makes no progress. This is safe,
  * because that replica can later catch up from another replica's snapshot.
  */
-final class Reports {
+final class FollowerProgress {
   /** The replica, as far as this part needs it. */
   interface Owner extends LogContext {
     /** Whether this replica leads, or tries to. */
@@ -26,7 +26,7 @@ final class Reports {
   private long toldLast;
   private boolean waitsForDisk;
 
-  Reports(Owner core) {
+  FollowerProgress(Owner core) {
     this.core = core;
     reported = new long[core.process().processes() + 1];
     dropped = new boolean[core.process().processes() + 1];

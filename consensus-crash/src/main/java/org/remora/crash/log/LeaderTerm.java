@@ -12,8 +12,8 @@ import org.remora.memory.Value;
 /**
  * One term of this process as the leader, under one proposal number and one configuration. The
  * leader first takes over the memories: it acquires their write permission, and reads what earlier
- * leaders have written. The class {@link Stream} does this for one memory. Each log entry holds a
- * batch of commands.
+ * leaders have written. The class {@link MemoryReplicator} does this for one memory. Each log entry
+ * holds a batch of commands.
  *
  * <pre>
  * b = the proposal number, c = the last entry that this process knows to be decided
@@ -32,8 +32,8 @@ import org.remora.memory.Value;
  * <p>Why this is safe. Assume that a majority acknowledged batch v for index i under number b, and
  * that a leader with b' > b takes over. The two majorities share a memory. There the old leader
  * wrote before the new leader acquired the permission, or else the write would have been refused.
- * The takeover reads after it has acquired the permission. The comment of {@link Stream} shows that
- * one of three cases then holds:
+ * The takeover reads after it has acquired the permission. The comment of {@link MemoryReplicator}
+ * shows that one of three cases then holds:
  *
  * <ul>
  *   <li>The new leader finds the old leader's write of v.
@@ -56,7 +56,7 @@ import org.remora.memory.Value;
  * loses the permission of a memory gets a refusal there, and ends the term. Its pending entries may
  * or may not be decided; the next leader finds out.
  */
-final class Term {
+final class LeaderTerm {
   /** The replica, as far as this part needs it. */
   interface Owner extends LogContext {
     /** The sessions after the entry {@link #decided}. */
@@ -72,7 +72,7 @@ final class Term {
     void behind();
 
     /** This replica's term has taken over a majority. */
-    void leads(Term current);
+    void leads(LeaderTerm current);
 
     /**
      * This replica's term has ended.
@@ -80,15 +80,15 @@ final class Term {
      * @param rival whether it ended because of a rival, so that it is better to wait before the
      *     next one
      */
-    void termEnded(Term ended, boolean rival);
+    void termEnded(LeaderTerm ended, boolean rival);
 
     /** Begins no new term before this time has passed. */
     void rest(long nanos);
 
-    /** Whether a log may be begun in empty memories; see {@link Founding#mayBegin}. */
+    /** Whether a log may be begun in empty memories; see {@link QuorumLossRecovery#mayBegin}. */
     boolean mayBegin();
 
-    /** Whether new members may be named after a loss; see {@link Founding#mayFound}. */
+    /** Whether new members may be named after a loss; see {@link QuorumLossRecovery#mayFound}. */
     boolean mayFound(long proposal);
 
     /** Whether this replica has stored the entry that {@code next} would overwrite. */
@@ -98,7 +98,7 @@ final class Term {
   final long proposal;
   private final Owner core;
   private final Memories memories;
-  private final Reports reports;
+  private final FollowerProgress progress;
   private final Configuration configuration;
 
   /**
@@ -106,11 +106,11 @@ final class Term {
    */
   private final Layout layout;
 
-  private final List<Stream> streams = new ArrayList<>();
+  private final List<MemoryReplicator> replicators = new ArrayList<>();
   private final int quorum;
 
   /** Memories that were taken over before there was a majority. */
-  private final List<Stream> ready = new ArrayList<>();
+  private final List<MemoryReplicator> ready = new ArrayList<>();
 
   private boolean over;
 
@@ -151,7 +151,7 @@ final class Term {
   /** The commands of the entries made from the queue, so that they need not be decoded again. */
   private final @Nullable List<Command>[] made;
 
-  private final News news;
+  private final CommitNotifier notifier;
 
   /** Whether the queue holds a {@link Command.Kind#MEMORIES} command, which will end the term. */
   private boolean mends;
@@ -192,14 +192,15 @@ final class Term {
   /** Reads that wait until the adopted entries are decided. */
   private final List<Runnable> readsLater = new ArrayList<>();
 
-  Term(Owner core, Memories memories, Reports reports, Tail tail, long proposal) {
+  LeaderTerm(
+      Owner core, Memories memories, FollowerProgress progress, EntryCache cache, long proposal) {
     this.core = core;
     this.memories = memories;
-    this.reports = reports;
+    this.progress = progress;
     this.proposal = proposal;
     configuration = memories.members();
     layout = core.layout();
-    news = new News(core, tail, layout);
+    notifier = new CommitNotifier(core, cache, layout);
     base = core.decided();
     next = base + 1;
     quorum = core.rules().quorum(configuration.deciding().size());
@@ -219,8 +220,8 @@ final class Term {
 
   void begin() {
     memories.reachable(configuration).stream()
-        .forEach(memory -> streams.add(memories.stream(memory)));
-    streams.forEach(stream -> stream.begin(this));
+        .forEach(memory -> replicators.add(memories.replicator(memory)));
+    replicators.forEach(replicator -> replicator.begin(this));
   }
 
   boolean isOver() {
@@ -293,20 +294,20 @@ final class Term {
   }
 
   /** A memory was taken over. */
-  void prepared(Stream stream) {
+  void prepared(MemoryReplicator replicator) {
     prepared++;
     if (leading) {
-      stream.stream(probe);
+      replicator.startWriting(probe);
       return;
     }
-    ready.add(stream);
+    ready.add(replicator);
     lead();
   }
 
   /** A memory has another region in place of this log's, and so no entries of this log. */
   void refused() {
     refused++;
-    if (streams.size() - refused < quorum) {
+    if (replicators.size() - refused < quorum) {
       giveUp();
     } else if (!leading) {
       lead();
@@ -346,7 +347,7 @@ final class Term {
       return;
     }
     core.leads(this);
-    ready.forEach(each -> each.stream(probe));
+    ready.forEach(each -> each.startWriting(probe));
     fill();
   }
 
@@ -362,8 +363,8 @@ final class Term {
    * answering incarnations count, and the takeover is repeated with those.
    *
    * <p>The same holds after the loss of a majority, for the entry that names the new members. If it
-   * was decided, a majority of the present incarnations has it. If it is missing, {@link Founding}
-   * says whether this term may propose it.
+   * was decided, a majority of the present incarnations has it. If it is missing, {@link
+   * QuorumLossRecovery} says whether this term may propose it.
    */
   private boolean mayBegin() {
     Value first = adopted[layout.position(base + 1)];
@@ -432,14 +433,16 @@ final class Term {
       }
       queue.addFirst(named);
       queuedBytes += named.bytes();
-      news.queued(core.process().self());
+      notifier.queued(core.process().self());
       fillSoon();
     }
   }
 
   private boolean hasLostMemory() {
-    return streams.stream()
-        .anyMatch(stream -> stream.incarnation() != memories.way(stream.number()).incarnation());
+    return replicators.stream()
+        .anyMatch(
+            replicator ->
+                replicator.incarnation() != memories.connection(replicator.number()).incarnation());
   }
 
   /** Puts a command into the queue; false if that is full. */
@@ -461,7 +464,7 @@ final class Term {
     }
     queue.addLast(command);
     queuedBytes += command.bytes();
-    news.queued(from);
+    notifier.queued(from);
     return true;
   }
 
@@ -540,8 +543,8 @@ final class Term {
     }
     filling = false;
     if (next != before) {
-      for (int i = 0; i < streams.size(); i++) {
-        streams.get(i).pump();
+      for (int i = 0; i < replicators.size(); i++) {
+        replicators.get(i).pump();
       }
     }
   }
@@ -566,7 +569,7 @@ final class Term {
       waitForDisk();
       return false;
     }
-    long behind = next - reports.lowest();
+    long behind = next - progress.lowest();
     int reach = core.settings().reach();
     if (behind > reach / 2 && !holdSet) {
       // The timer starts before the ring is full, so that a replica that is silent from now on
@@ -578,7 +581,7 @@ final class Term {
           () -> {
             holdSet = false;
             if (!over) {
-              reports.dropBelow(due);
+              progress.dropBelow(due);
               fill();
             }
           });
@@ -601,7 +604,7 @@ final class Term {
   private Command removeFirst() {
     Command first = queue.removeFirst();
     queuedBytes -= first.bytes();
-    news.left();
+    notifier.left();
     return first;
   }
 
@@ -624,7 +627,7 @@ final class Term {
   }
 
   private void propose(List<Command> commands) {
-    news.proposed(next);
+    notifier.proposed(next);
     propose(Entry.encode(next, proposal, core.decided(), commands), commands);
   }
 
@@ -686,7 +689,7 @@ final class Term {
     if (over) {
       return;
     }
-    news.tell(proposal, core.decided());
+    notifier.tell(proposal, core.decided());
     noticeLater();
     if (!readsLater.isEmpty() && core.decided() >= top) {
       List<Runnable> reads = new ArrayList<>(readsLater);
@@ -762,8 +765,8 @@ final class Term {
     readsNext = new ArrayList<>();
     probe++;
     probeAcks = 0;
-    for (int i = 0; i < streams.size(); i++) {
-      streams.get(i).probe(probe);
+    for (int i = 0; i < replicators.size(); i++) {
+      replicators.get(i).probe(probe);
     }
   }
 
@@ -782,9 +785,9 @@ final class Term {
 
   /** The last entry up to which a memory has acknowledged all; −1 if it was not taken over. */
   long acknowledgedAt(int memory) {
-    for (Stream stream : streams) {
-      if (stream.number() == memory) {
-        return stream.isStreaming() ? stream.acknowledged() : -1;
+    for (MemoryReplicator replicator : replicators) {
+      if (replicator.number() == memory) {
+        return replicator.isStreaming() ? replicator.acknowledged() : -1;
       }
     }
     return -1;

@@ -19,7 +19,7 @@ package org.remora.crash.log;
  * further one replaces the claim with the lowest d. That is safe: with fewer claims, the replica
  * only recognises fewer entries as decided.
  */
-final class Claims {
+final class CommitTracker {
   private static final int KEPT_MAX = 8;
 
   private final LogRules rules;
@@ -27,7 +27,7 @@ final class Claims {
   private final long[] decided = new long[KEPT_MAX];
   private int size;
 
-  Claims(LogRules rules) {
+  CommitTracker(LogRules rules) {
     this.rules = rules;
   }
 

@@ -19,14 +19,14 @@ import org.remora.memory.Outcome;
  * index, and echoes the requested index. Each round requests a different index, so late answers to
  * an earlier round are recognised.
  */
-final class Survey {
+final class StatusProbe {
   /** The replica, as far as this part needs it. */
   interface Owner extends LogContext {
     /** This replica's term, if there is one. */
-    @Nullable Term term();
+    @Nullable LeaderTerm term();
 
     /** The status, with the members' answers to a survey. */
-    ReplicaStatus status(@Nullable Survey asked);
+    ReplicaStatus status(@Nullable StatusProbe asked);
   }
 
   /** Beyond every index of the log; rounds are numbered from there. */
@@ -39,7 +39,7 @@ final class Survey {
   private List<Consumer<ReplicaStatus>> next = new ArrayList<>();
 
   private List<Consumer<ReplicaStatus>> now = new ArrayList<>();
-  private @Nullable Term term;
+  private @Nullable LeaderTerm term;
 
   /** The number of the round; 0 before the first one. */
   private long round;
@@ -54,7 +54,7 @@ final class Survey {
   /** The last entry that each process has reported in this round; −1 if it has not answered. */
   private final long[] applied;
 
-  Survey(Owner core, Memories memories) {
+  StatusProbe(Owner core, Memories memories) {
     this.core = core;
     this.memories = memories;
     answers = new boolean[core.process().memories() + 1];
@@ -92,7 +92,7 @@ final class Survey {
         continue; // this process does not know how to reach it
       }
       memories
-          .way(memory)
+          .connection(memory)
           .read(
               core.layout().region,
               core.layout().slotOf(core.process().self()),
@@ -164,7 +164,7 @@ final class Survey {
 
   /** Whether this replica has led since the round began, so that the answers mean something. */
   boolean isLeading() {
-    Term current = term;
+    LeaderTerm current = term;
     return current != null && current.isLeading();
   }
 
@@ -180,7 +180,7 @@ final class Survey {
 
   /** Whether all members have all that was decided when the round began. */
   boolean isWhole() {
-    Term current = term;
+    LeaderTerm current = term;
     Configuration members = core.configuration();
     return current != null
         && current.isLeading()

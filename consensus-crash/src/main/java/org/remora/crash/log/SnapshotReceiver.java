@@ -12,12 +12,12 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 
 /**
- * Receives a snapshot from another replica; the sending side is {@link Outgoing}. A snapshot is a
- * sequence of parts, and each part is sent in chunks. This class puts the chunks in order and
+ * Receives a snapshot from another replica; the sending side is {@link SnapshotSender}. A snapshot
+ * is a sequence of parts, and each part is sent in chunks. This class puts the chunks in order and
  * reassembles the parts. The replica's archive (its local storage) keeps the parts until the
  * snapshot is complete.
  */
-final class Incoming {
+final class SnapshotReceiver {
   /** The longest wait for a sender that has fallen silent, in timeouts. */
   static final int SILENCES = 32;
 
@@ -52,7 +52,7 @@ final class Incoming {
    * @param state keeps the parts of the state machine's state
    * @param now the present time
    */
-  Incoming(LogMessage.SnapshotChunk first, Archive.Staging state, long now) {
+  SnapshotReceiver(LogMessage.SnapshotChunk first, Archive.Staging state, long now) {
     transfer = first.transfer();
     index = first.snapshot();
     this.state = state;
@@ -66,7 +66,7 @@ final class Incoming {
    * @throws MalformedValueException if the bytes are no snapshot
    */
   boolean add(LogMessage.SnapshotChunk chunk, long now) {
-    boolean fits = chunk.offset() == arrived || early.size() < Outgoing.CHUNKS;
+    boolean fits = chunk.offset() == arrived || early.size() < SnapshotSender.CHUNKS;
     if (chunk.offset() < arrived || complete || !fits) {
       return false;
     }
@@ -104,7 +104,7 @@ final class Incoming {
         missing -= taken;
         if (missing == 0) {
           int length = pieces.stream().mapToInt(Value::length).sum();
-          add(Outgoing.join(pieces, length));
+          add(SnapshotSender.join(pieces, length));
           pieces.clear();
         }
       }

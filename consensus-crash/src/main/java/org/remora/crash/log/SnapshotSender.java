@@ -14,7 +14,7 @@ import org.remora.memory.ValueWriter;
  * same number twice, a chunk or one of its reports was lost. All bytes after the reported position
  * are then sent again.
  */
-final class Outgoing {
+final class SnapshotSender {
   /** The most chunks in flight. Several hide the round trips. */
   static final int CHUNKS = 4;
 
@@ -55,7 +55,7 @@ final class Outgoing {
    * @param parts the log's own state, and then the parts of the state machine's
    * @param begunAt the present time
    */
-  Outgoing(long number, long index, Iterator<Value> parts, int chunkBytes, long begunAt) {
+  SnapshotSender(long number, long index, Iterator<Value> parts, int chunkBytes, long begunAt) {
     this.number = number;
     this.index = index;
     this.parts = parts;

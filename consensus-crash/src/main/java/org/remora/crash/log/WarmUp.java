@@ -26,10 +26,10 @@ import org.remora.memory.Value;
  *
  * <p>A dummy replica takes over a private log repeatedly, and appends a command each time. The
  * dummy replica is the only member of that log, and the memories are objects in this process. So no
- * real memory or replica is involved. The rehearsal runs in short steps on the event loop, between
+ * real memory or replica is involved. The warm-up runs in short steps on the event loop, between
  * the steps of the real replica.
  */
-final class Rehearsal implements Omega {
+final class WarmUp implements Omega {
   static final int TAKEOVERS = 100;
   private static final long NANOS_MAX = 1_000_000_000L;
   private static final Value COMMAND = Value.of(new byte[64]);
@@ -42,7 +42,7 @@ final class Rehearsal implements Omega {
   private int leader;
   private int takeovers;
 
-  private Rehearsal(ProcessContext process) {
+  private WarmUp(ProcessContext process) {
     this.process = process;
     until = process.clock().now() + NANOS_MAX;
     LogSettings settings = LogSettings.of(1);
@@ -58,7 +58,7 @@ final class Rehearsal implements Omega {
               @Override
               public void leaderChanged(int newLeader, long proposal) {
                 if (newLeader == process.self()) {
-                  process.execute(Rehearsal.this::append);
+                  process.execute(WarmUp.this::append);
                 }
               }
             },
@@ -67,12 +67,12 @@ final class Rehearsal implements Omega {
     replica = new Replica(stage, core);
   }
 
-  /** Starts the rehearsal of a process; on its event loop. */
-  static Rehearsal start(ProcessContext process) {
-    Rehearsal rehearsal = new Rehearsal(process);
-    rehearsal.core.start();
-    rehearsal.takeOver();
-    return rehearsal;
+  /** Starts the warm-up of a process; on its event loop. */
+  static WarmUp start(ProcessContext process) {
+    WarmUp warmUp = new WarmUp(process);
+    warmUp.core.start();
+    warmUp.takeOver();
+    return warmUp;
   }
 
   /** How many takeovers were rehearsed so far. */
@@ -133,7 +133,7 @@ final class Rehearsal implements Omega {
     public void restore(Value snapshot) {}
   }
 
-  /** The process, with memories and links that exist only in the rehearsal. */
+  /** The process, with memories and links that exist only in the warm-up. */
   private static final class Stage extends ForwardingProcess {
     private final List<Memory> memories = new ArrayList<>();
 
@@ -166,7 +166,7 @@ final class Rehearsal implements Omega {
 
     @Override
     public void onEnd(Consumer<Throwable> listener) {
-      // No outside caller waits for a future of the rehearsal.
+      // No outside caller waits for a future of the warm-up.
     }
   }
 

@@ -16,11 +16,11 @@ import org.slf4j.LoggerFactory;
  * look alive. This class also checks whether a memory has restarted without its contents. The
  * checks only speed up failover and inform operators; safety never depends on them.
  */
-final class Watch {
+final class QuorumMonitor {
   /** The replica, as far as this part needs it. */
   interface Owner extends LogContext {
     /** This replica's term, if there is one. */
-    @Nullable Term term();
+    @Nullable LeaderTerm term();
 
     /** Notifies Ω again whether this replica is fit to lead. */
     void stand();
@@ -50,7 +50,7 @@ final class Watch {
   /** Whether it was logged that the log waits for memories. */
   @Forgettable private boolean told;
 
-  Watch(Owner core, Memories memories) {
+  QuorumMonitor(Owner core, Memories memories) {
     this.core = core;
     this.memories = memories;
     silentLooks = new int[core.process().memories() + 1];
@@ -69,16 +69,18 @@ final class Watch {
     boolean wasCutOff = isCutOff();
     memories.look();
     ProcessSet members = core.configuration().deciding();
-    // After the loss of a majority, the log goes on with the emptied memories (see Founding).
+    // After the loss of a majority, the log goes on with the emptied memories (see
+    // QuorumLossRecovery).
     // Otherwise they cannot help this replica, but another one may reach more memories.
     ProcessSet emptied = memories.isMajorityLost() ? ProcessSet.none() : memories.emptied();
     int answering = memories.reachable(core.configuration()).size();
     boolean waits = false;
     for (int m = 1; m < silentLooks.length; m++) {
-      Stream stream = memories.streamOrNull(m);
+      MemoryReplicator replicator = memories.replicatorOrNull(m);
       boolean member = members.contains(m);
       // An incarnation that has lost its contents owes no answers any more.
-      boolean silent = member && stream != null && !stream.isLost() && stream.isSilent();
+      boolean silent =
+          member && replicator != null && !replicator.isLost() && replicator.isSilent();
       answering -= silent || emptied.contains(m) ? 1 : 0;
       waits |= silent;
       if (member) {
@@ -93,7 +95,7 @@ final class Watch {
       core.stand();
     }
     core.continueChanges();
-    Term term = core.term();
+    LeaderTerm term = core.term();
     if (term != null) {
       term.mend();
     }

@@ -10,25 +10,24 @@ import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 
 /**
- * Tests that the warm-up of the leader takeover code ({@link Rehearsal}) reaches no real memory and
- * no other replica.
+ * Tests that the warm-up of the leader takeover code ({@link WarmUp}) reaches no real memory and no
+ * other replica.
  */
-class RehearsalTest {
+class WarmUpTest {
   @Test
-  void aRehearsalReachesNoRealMemoryAndNoOtherReplica() {
+  void aWarmUpReachesNoRealMemoryAndNoOtherReplica() {
     LogWorld log =
         new LogWorld(SimWorld.of(3, 3), LogWorld.quiet(256, 8), LogWorld.scripted(0, 0, 0), null);
     log.appendNow(1, 1);
     log.runTo(100);
     Costs before = log.world.process(1).costs();
-    List<Rehearsal> rehearsals = new ArrayList<>();
+    List<WarmUp> warmUps = new ArrayList<>();
 
-    log.world.process(1).execute(() -> rehearsals.add(Rehearsal.start(log.world.process(1))));
+    log.world.process(1).execute(() -> warmUps.add(WarmUp.start(log.world.process(1))));
     log.world.run(
-        () -> !rehearsals.isEmpty() && rehearsals.get(0).takeovers() == Rehearsal.TAKEOVERS,
-        10_000_000);
+        () -> !warmUps.isEmpty() && warmUps.get(0).takeovers() == WarmUp.TAKEOVERS, 10_000_000);
 
-    assertThat(rehearsals.get(0).takeovers()).isEqualTo(Rehearsal.TAKEOVERS);
+    assertThat(warmUps.get(0).takeovers()).isEqualTo(WarmUp.TAKEOVERS);
     assertThat(log.world.process(1).costs()).isEqualTo(before);
     assertThat(log.appendNow(1, 2)).isEqualTo(Value.ofWord(1));
     assertThat(log.journal.violations()).isEmpty();

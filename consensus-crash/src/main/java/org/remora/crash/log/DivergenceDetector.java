@@ -34,7 +34,7 @@ import org.remora.memory.ValueWriter;
  *
  * <p>A replica does not take back the answers that it gave before it learned of the difference.
  */
-final class Failures {
+final class DivergenceDetector {
   /** The replica, as far as this part needs it. */
   interface Owner extends LogContext {
     /** Makes the next run begin without a state. */
@@ -75,7 +75,7 @@ final class Failures {
     }
   }
 
-  Failures(Owner core) {
+  DivergenceDetector(Owner core) {
     this.core = core;
   }
 

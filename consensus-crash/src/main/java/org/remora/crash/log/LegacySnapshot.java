@@ -9,11 +9,11 @@ import org.remora.memory.ValueWriter;
 
 /**
  * A snapshot for lagging replicas that run an earlier release. Such replicas need the snapshot as
- * one value, of at most 2 GiB; newer replicas get it as a stream ({@link Outgoing}). The value is
- * encoded part by part, so that a large state does not block the event loop. Sending starts only
- * when the encoding is complete, because every message states the total size.
+ * one value, of at most 2 GiB; newer replicas get it as a stream ({@link SnapshotSender}). The
+ * value is encoded part by part, so that a large state does not block the event loop. Sending
+ * starts only when the encoding is complete, because every message states the total size.
  */
-final class Handout {
+final class LegacySnapshot {
   /** The snapshot includes all entries up to this one. */
   final long index;
 
@@ -39,7 +39,7 @@ final class Handout {
    * @param state the bytes of the state, in parts
    * @param begunAt the present time
    */
-  Handout(long index, Value frame, Iterator<Value> state, long begunAt) {
+  LegacySnapshot(long index, Value frame, Iterator<Value> state, long begunAt) {
     this.index = index;
     this.begunAt = begunAt;
     this.frame = frame;

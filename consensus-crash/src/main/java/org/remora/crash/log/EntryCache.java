@@ -10,7 +10,7 @@ import org.remora.memory.Value;
  * Keeps the newest decided batches of commands, up to a limit in bytes, for replicas that are
  * behind.
  */
-final class Tail {
+final class EntryCache {
   /** The approximate overhead of an entry in memory. */
   private static final int OVERHEAD_BYTES = 64;
 
@@ -24,7 +24,7 @@ final class Tail {
   private long next = 1;
   private long bytes;
 
-  Tail(LogSettings settings) {
+  EntryCache(LogSettings settings) {
     bytesUsual = settings.tailBytes();
     bytesMax = bytesUsual;
   }
