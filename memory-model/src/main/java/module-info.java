@@ -5,6 +5,8 @@ module org.remora.memory {
 
   exports org.remora.memory;
   exports org.remora.memory.disk;
+  exports org.remora.memory.files to
+      org.remora.socket;
   exports org.remora.memory.remote to
       org.remora.sim,
       org.remora.socket,

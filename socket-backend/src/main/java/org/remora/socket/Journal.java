@@ -15,6 +15,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.memory.files.DirectorySync;
 import org.remora.memory.remote.Authentication;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -496,7 +497,7 @@ final class Journal {
     FileChannel made = null;
     boolean moved = false;
     // The directory is opened before the file is moved, because a failure can still be undone then.
-    try (FileChannel directory = openDirectory()) {
+    try (DirectorySync directory = openDirectory()) {
       Files.deleteIfExists(fresh);
       made =
           FileChannel.open(
@@ -543,9 +544,9 @@ final class Journal {
   /**
    * The file's directory, to be forced. Null if access is denied and the policy does not need it.
    */
-  private @Nullable FileChannel openDirectory() throws IOException {
+  private @Nullable DirectorySync openDirectory() throws IOException {
     try {
-      return FileChannel.open(Objects.requireNonNull(file.getParent()), StandardOpenOption.READ);
+      return new DirectorySync(Objects.requireNonNull(file.getParent()));
     } catch (AccessDeniedException e) {
       if (isEach()) {
         throw e;

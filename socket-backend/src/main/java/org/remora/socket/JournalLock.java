@@ -2,39 +2,30 @@ package org.remora.socket;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.HashSet;
 import java.util.Objects;
-import java.util.Set;
-import org.jspecify.annotations.Nullable;
+import org.remora.memory.files.LockFile;
 
 /**
  * Locks a {@link Journal}, the file in which a memory host keeps its contents, so that only one
  * host uses it.
  *
- * <p>On POSIX systems a process loses its lock on a file when it closes <em>any</em> descriptor of
- * that file. So a lock on the journal would be lost if somebody copied the journal within the
- * host's JVM. Therefore the lock is on a separate file beside the journal, which nothing else
- * opens. Within one JVM, a static set holds the paths of the journals in use. That set keeps a
- * second host out before it opens either file. Hosts of earlier releases do not know the lock file,
- * so the journal itself is locked as well.
+ * <p>The lock is a {@link LockFile} beside the journal. A lock on the journal would be lost if
+ * somebody copied the journal within the host's JVM, because that closes a descriptor of the file.
+ * Hosts of earlier releases do not know the lock file, so the journal itself is locked as well.
  */
 final class JournalLock {
-  /** The journals that hosts of this JVM use. */
-  private static final Set<Path> USED = new HashSet<>();
-
   /** The path of the journal, without symbolic links. */
   final Path file;
 
-  private @Nullable FileChannel beside;
+  private final LockFile beside;
 
-  private JournalLock(Path file) {
+  private JournalLock(Path file, LockFile beside) {
     this.file = file;
+    this.beside = beside;
   }
 
   /**
@@ -55,47 +46,37 @@ final class JournalLock {
     } catch (IOException e) {
       throw explained("cannot open", file, e);
     }
-    synchronized (USED) {
-      if (!USED.add(real)) {
-        throw inUse(file);
-      }
+    LockFile beside = LockFile.claim(lockFileOf(real));
+    if (beside == null) {
+      throw inUse(file);
     }
-    return new JournalLock(real);
+    return new JournalLock(real, beside);
+  }
+
+  private static Path lockFileOf(Path file) {
+    return file.resolveSibling(file.getFileName() + ".lock");
   }
 
   /** Excludes the hosts of other JVMs. */
   void lock() throws IOException {
-    Path path = file.resolveSibling(file.getFileName() + ".lock");
     FileChannel channel;
     try {
-      channel = FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+      channel = beside.open();
     } catch (IOException e) {
-      throw explained("cannot open", path, e);
+      throw explained("cannot open", lockFileOf(file), e);
     }
-    beside = channel;
     lock(channel, file);
   }
 
   /** Locks a channel until it is closed. */
   static void lock(FileChannel channel, Path file) throws IOException {
-    try {
-      if (channel.tryLock() != null) {
-        return;
-      }
-    } catch (OverlappingFileLockException here) {
-      // this JVM holds the lock: the same error
+    if (!LockFile.tryLock(channel)) {
+      throw inUse(file);
     }
-    throw inUse(file);
   }
 
   void release() throws IOException {
-    FileChannel held = beside;
-    if (held != null) {
-      held.close();
-    }
-    synchronized (USED) {
-      USED.remove(file);
-    }
+    beside.close();
   }
 
   private static IOException inUse(Path file) {

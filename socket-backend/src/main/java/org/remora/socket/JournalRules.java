@@ -1,7 +1,7 @@
 package org.remora.socket;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
+import org.remora.memory.files.DirectorySync;
 
 /**
  * The safety rules that a memory host's {@link Journal} follows when it handles files. The comment
@@ -41,7 +41,7 @@ class JournalRules {
    * Forces the directory to the disk after the journal's name was given to a new file. Otherwise a
    * power failure can bring back the previous file, or none.
    */
-  void forceDirectory(FileChannel directory) throws IOException {
-    directory.force(true);
+  void forceDirectory(DirectorySync directory) throws IOException {
+    directory.force();
   }
 }

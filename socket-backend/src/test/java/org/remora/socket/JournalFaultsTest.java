@@ -20,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.memory.Value;
+import org.remora.memory.files.DirectorySync;
 
 /**
  * Tests a journal that forces each write under random sequences of faults: the host stops, is
@@ -105,9 +106,9 @@ final class JournalFaultsTest {
     }
 
     @Override
-    void forceDirectory(FileChannel channel) throws IOException {
+    void forceDirectory(DirectorySync sync) throws IOException {
       if (broken != Broken.FORGET_DIRECTORY) {
-        super.forceDirectory(channel);
+        super.forceDirectory(sync);
         Files.deleteIfExists(onDisk);
         if (Files.exists(file)) {
           Files.createLink(onDisk, file);

@@ -9,11 +9,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -26,6 +24,7 @@ import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.memory.files.DirectorySync;
 
 /**
  * The formats of the files in which a {@link FileArchive} keeps a replica's log records and
@@ -232,7 +231,7 @@ final class ArchiveFiles {
 
   static void markForgotten(Path directory) throws IOException {
     Files.write(directory.resolve(FORGOTTEN), new byte[0]);
-    forceDirectory(directory);
+    DirectorySync.force(directory);
   }
 
   /** Deletes the contents of an archive that is marked as forgotten, and the mark last. */
@@ -246,7 +245,7 @@ final class ArchiveFiles {
         Files.delete(file(directory, kind, number));
       }
     }
-    forceDirectory(directory);
+    DirectorySync.force(directory);
     Files.delete(mark);
   }
 
@@ -416,12 +415,5 @@ final class ArchiveFiles {
 
   private static DataInputStream open(Path file) throws IOException {
     return new DataInputStream(new BufferedInputStream(Files.newInputStream(file), 1 << 16));
-  }
-
-  /** Forces new, renamed and deleted files of a directory to the disk. */
-  static void forceDirectory(Path directory) throws IOException {
-    try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
-      channel.force(true);
-    }
   }
 }

@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.Objects;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.LockFile;
 
 /**
  * An {@link Archive} that keeps a replica's log records and snapshots in a directory of its own. No
@@ -32,7 +34,7 @@ public final class FileArchive implements Archive {
   private static final long RETRY_NANOS = 5_000_000_000L;
 
   private final Path directory;
-  private final DirectoryLock lock;
+  private final LockFile lock;
   private final RecordWriter records;
   private final SnapshotWriter snapshots;
   private final SpareFiles spares = new SpareFiles();
@@ -51,7 +53,7 @@ public final class FileArchive implements Archive {
    */
   private boolean distrustsDisk;
 
-  private FileArchive(Path directory, boolean forces, DirectoryLock lock) throws IOException {
+  private FileArchive(Path directory, boolean forces, LockFile lock) throws IOException {
     this.directory = directory;
     this.lock = lock;
     ArchiveFiles.deleteForgotten(directory);
@@ -69,7 +71,7 @@ public final class FileArchive implements Archive {
     deleteUseless();
     // The note does not hold for this run, which may crash before it has written all its records.
     Files.deleteIfExists(directory.resolve(ArchiveFiles.CLOSED));
-    ArchiveFiles.forceDirectory(directory);
+    DirectorySync.force(directory);
     records = new RecordWriter(directory, forces, last, spares);
     snapshots = new SnapshotWriter(directory, records, spares);
   }
@@ -95,7 +97,7 @@ public final class FileArchive implements Archive {
     }
     try {
       ArchiveFiles.checkOurs(directory);
-      DirectoryLock lock = DirectoryLock.take(directory);
+      LockFile lock = lock(directory);
       try {
         return new FileArchive(directory, forces, lock);
       } catch (IOException | RuntimeException e) {
@@ -104,6 +106,26 @@ public final class FileArchive implements Archive {
       }
     } catch (java.nio.file.FileSystemException e) {
       throw new IOException("cannot use the directory " + directory + ": " + reason(e), e);
+    }
+  }
+
+  /**
+   * Takes the lock of an existing directory.
+   *
+   * @throws IOException if the lock is taken, or the directory cannot be written
+   */
+  private static LockFile lock(Path directory) throws IOException {
+    LockFile lock = LockFile.claim(directory.toRealPath().resolve("lock"));
+    try {
+      if (lock == null || !LockFile.tryLock(lock.open())) {
+        throw new IOException(directory + " is in use by another process");
+      }
+      return lock;
+    } catch (IOException | RuntimeException e) {
+      if (lock != null) {
+        lock.close();
+      }
+      throw e;
     }
   }
 

@@ -11,6 +11,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.remora.memory.files.DirectorySync;
 
 /**
  * A file that lets a memory's host refuse to start after the memory has lost its contents. A memory
@@ -90,6 +91,6 @@ public final class IncarnationFile {
   private static void write(Path file, String line) throws IOException {
     Files.writeString(
         file, line, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
-    ArchiveFiles.forceDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+    DirectorySync.force(Objects.requireNonNull(file.toAbsolutePath().getParent()));
   }
 }

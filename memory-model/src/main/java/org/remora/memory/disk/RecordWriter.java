@@ -13,6 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.memory.files.DirectorySync;
 
 /**
  * Writes the records of a {@link FileArchive} to disk, in order, on a thread of its own.
@@ -417,7 +418,7 @@ final class RecordWriter {
       end = write(made, ArchiveFiles.header(number, mask), 0);
       if (forces) {
         made.force(true);
-        ArchiveFiles.forceDirectory(directory);
+        DirectorySync.force(directory);
       }
       channel = made;
       file = path;
@@ -457,7 +458,7 @@ final class RecordWriter {
             StandardOpenOption.WRITE)) {
       write(note, ArchiveFiles.header(ArchiveFiles.Kind.CLOSED, number), 0);
       note.force(true);
-      ArchiveFiles.forceDirectory(directory);
+      DirectorySync.force(directory);
     } catch (IOException e) {
       trouble = "closing " + directory + " failed: " + FileArchive.reason(e);
     }

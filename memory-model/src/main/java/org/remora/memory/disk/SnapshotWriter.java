@@ -10,6 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.memory.files.DirectorySync;
 
 /**
  * Writes snapshots one by one on a thread of its own, and deletes the files that each snapshot
@@ -76,7 +77,7 @@ final class SnapshotWriter {
         done = write(unfinished, job);
         if (done) {
           Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
-          ArchiveFiles.forceDirectory(directory);
+          DirectorySync.force(directory);
           lastBytes = Files.size(file);
           records.coveredUpTo(job.number);
           deleteBefore(job.number);

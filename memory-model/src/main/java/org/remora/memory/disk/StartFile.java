@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 import org.remora.memory.EarlierRuns;
+import org.remora.memory.files.DirectorySync;
 
 /**
  * An empty file that records that a process has been started. If a starting process finds the file,
@@ -33,7 +34,7 @@ public final class StartFile {
     try (FileChannel created =
         FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
       created.force(true);
-      ArchiveFiles.forceDirectory(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+      DirectorySync.force(Objects.requireNonNull(file.toAbsolutePath().getParent()));
       return EarlierRuns.NONE;
     } catch (FileAlreadyExistsException recorded) {
       return EarlierRuns.SOME;

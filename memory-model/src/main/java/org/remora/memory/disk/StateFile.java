@@ -13,6 +13,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Iterator;
 import org.remora.memory.Value;
+import org.remora.memory.files.DirectorySync;
 
 /**
  * A backup: the whole state of a replica in one file. The file begins with a magic number, the
@@ -157,7 +158,7 @@ public final class StateFile {
     Files.move(file, target, StandardCopyOption.ATOMIC_MOVE);
     Path directory = target.toAbsolutePath().getParent();
     if (directory != null) {
-      ArchiveFiles.forceDirectory(directory);
+      DirectorySync.force(directory);
     }
   }
 }

@@ -1,0 +1,71 @@
+package org.remora.memory.files;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An empty file that serves as an exclusive lock, against other processes and within this JVM. To
+ * take the lock, {@link #claim} the file, {@link #open} it, and {@link #tryLock} the channel.
+ *
+ * <p>A file lock of the operating system belongs to the whole process. It keeps other processes
+ * out, but not other threads of this JVM. It is also released as soon as the process closes any
+ * descriptor of the locked file. So the locks of this JVM are also kept in a map. The map is
+ * checked before the file is opened, and no other code opens the locked file.
+ */
+public final class LockFile implements Closeable {
+  private static final Map<Path, LockFile> CLAIMED = new ConcurrentHashMap<>();
+
+  private final Path file;
+  private @Nullable FileChannel channel;
+
+  private LockFile(Path file) {
+    this.file = file;
+  }
+
+  /**
+   * Excludes the rest of this JVM, without touching the disk. Returns null if the file is claimed
+   * already.
+   *
+   * @param file an absolute path without symbolic links
+   */
+  public static @Nullable LockFile claim(Path file) {
+    LockFile made = new LockFile(file);
+    return CLAIMED.putIfAbsent(file, made) == null ? made : null;
+  }
+
+  /** Opens the file until {@link #close}, and creates it if necessary. Called at most once. */
+  public FileChannel open() throws IOException {
+    FileChannel opened =
+        FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    channel = opened;
+    return opened;
+  }
+
+  /** Locks the file of a channel until that is closed; false if any process holds the lock. */
+  public static boolean tryLock(FileChannel channel) throws IOException {
+    try {
+      return channel.tryLock() != null;
+    } catch (OverlappingFileLockException heldByThisJvm) {
+      return false;
+    }
+  }
+
+  /** Releases the lock and the claim. The file stays. */
+  @Override
+  public void close() throws IOException {
+    try {
+      if (channel != null) {
+        channel.close();
+      }
+    } finally {
+      CLAIMED.remove(file, this);
+    }
+  }
+}
