@@ -19,10 +19,9 @@ import org.remora.memory.Value;
 /**
  * A client through which one process accesses a remote memory, over any transport. The client is
  * bound to one <em>incarnation</em> of the memory; a new incarnation begins when the memory's host
- * restarts without its contents. The client keeps its operations in one queue: first the operations
- * in flight on the {@link RemoteConnection}, then the operations that are not sent yet. While the
- * client waits for the host to create a region, operations on that region are held back. They join
- * the queue when the host has answered, so operations on other regions may overtake them.
+ * restarts without its contents. The client keeps its operations in an {@code OperationQueue}.
+ * While the client waits for the host to create a region, operations on that region are held back.
+ * They join the queue when the host has answered, so operations on other regions may overtake them.
  *
  * <p>When the connection breaks, the fate of an operation in flight is unknown. It may have taken
  * effect, and it may still do so, because it may lie in buffers on its way to the host. So it stays
@@ -41,7 +40,6 @@ import org.remora.memory.Value;
 public final class RemoteMemory implements Memory {
   static final long RETRY_NANOS_MIN = 5_000_000;
   static final long RETRY_NANOS_MAX = 500_000_000;
-  static final int OPERATIONS_MAX = 1 << 16;
 
   /** A connection that lasts so long counts as successful. */
   private static final long LASTING_NANOS = 5_000_000_000L;
@@ -50,29 +48,13 @@ public final class RemoteMemory implements Memory {
   private final Transport transport;
   private final OperationGate gate;
   private final int number;
-  private final long bytesMax;
-  private final Ring<Operation> operations;
-
-  /**
-   * Operations on regions that are being defined. For the host a region is a number. If it refuses
-   * the definition because it has another region of that number, they must not take effect there.
-   */
-  private final Ring<Operation> held;
-
-  /** How many of the operations are in flight. */
-  private int inFlight;
-
-  /** How many of them have ended, but keep their slots because an older one has not. */
-  private int overtaking;
+  private final OperationQueue queue;
 
   /** The ids of the regions that are being defined, one for each definition without an answer. */
   private final List<Integer> defining = new ArrayList<>();
 
   /** The regions that the host refused, by their descriptors. */
   private final Map<Value, Region> refused = new LinkedHashMap<>();
-
-  /** The bytes of the values that wait to be sent. */
-  private long waitingBytes;
 
   private final Map<Integer, Definition> definitions = new TreeMap<>();
   private @Nullable RemoteConnection connection;
@@ -87,7 +69,6 @@ public final class RemoteMemory implements Memory {
 
   private boolean crashed;
   private boolean replaced;
-  private boolean overflowed;
   private boolean complained;
   private final Backoff retries;
 
@@ -110,10 +91,8 @@ public final class RemoteMemory implements Memory {
     this.transport = transport;
     gate = transport.gate();
     this.number = number;
-    this.bytesMax = bytesMax;
     this.incarnation = incarnation;
-    operations = new Ring<>(transport::operation);
-    held = new Ring<>(transport::operation);
+    queue = new OperationQueue(transport, number, bytesMax);
     retries = new Backoff(RETRY_NANOS_MIN, RETRY_NANOS_MAX, transport::jitter);
   }
 
@@ -388,60 +367,17 @@ public final class RemoteMemory implements Memory {
     refused.values().forEach(region -> there.define(region, new CompletableFuture<>()));
   }
 
-  /**
-   * Adds an operation to the queue; null if it will never end.
-   *
-   * <p>If there is no room for its value, the operation keeps its place without it, and ends as
-   * UNKNOWN when the host is reached. It must end: a caller may wait for it before its next
-   * operation, and could not use this memory even long after the memory is back.
-   */
+  /** Adds an operation to the queue; null if it will never end. */
   private @Nullable Operation add(
       Operation.Kind kind, Region region, Object completion, @Nullable Value value) {
     if (crashed) {
       return null;
     }
-    if (count() >= OPERATIONS_MAX && overtaking > 0) {
-      inFlight -= operations.removeIf(inFlight, each -> each.completion == null);
-      overtaking = 0;
-    }
-    int bytes = value == null ? 0 : value.length();
-    boolean fits =
-        waitingBytes == 0 || bytes <= bytesMax - waitingBytes || kind == Operation.Kind.DEFINE;
-    if (count() >= OPERATIONS_MAX || !fits) {
-      if (!overflowed) {
-        overflowed = true;
-        transport.error(
-            "process "
-                + transport.self()
-                + " drops operations on memory "
-                + number
-                + ": the queue for that memory is full, with "
-                + count()
-                + " operations");
-      }
-      if (count() >= OPERATIONS_MAX) {
-        return null; // as on a memory that does not answer
-      }
-    }
     boolean waits =
         kind != Operation.Kind.DEFINE
             && isBeingDefined(region.id())
             && all.rules.awaitsDefinitions();
-    Operation operation = (waits ? held : operations).addLast();
-    operation.kind = kind;
-    operation.region = region;
-    operation.completion = completion;
-    operation.dropped = !fits;
-    if (fits) {
-      operation.value = value;
-      operation.waitingBytes = bytes;
-      waitingBytes += bytes;
-    }
-    return operation;
-  }
-
-  private int count() {
-    return operations.size() + held.size();
+    return queue.add(kind, region, completion, value, waits);
   }
 
   private boolean isBeingDefined(int region) {
@@ -457,14 +393,11 @@ public final class RemoteMemory implements Memory {
     if (to == null || !all.hasBegun()) {
       return;
     }
-    while (inFlight < operations.size() && to.isOpen() && to.canPost()) {
-      Operation operation = operations.get(inFlight);
+    while (queue.hasUnsent() && to.isOpen() && to.canPost()) {
+      Operation operation = queue.takeUnsent();
       if (operation.kind != Operation.Kind.DEFINE) {
         operation.refused = isRefused(operation);
-        waitingBytes -= operation.waitingBytes;
-        operation.waitingBytes = 0;
       }
-      inFlight++;
       to.post(operation);
     }
   }
@@ -480,7 +413,7 @@ public final class RemoteMemory implements Memory {
 
   /** The oldest operation in flight; null if there is none. */
   public @Nullable Operation awaited() {
-    return inFlight == 0 ? null : operations.get(0);
+    return queue.oldestInFlight();
   }
 
   /**
@@ -506,15 +439,7 @@ public final class RemoteMemory implements Memory {
                 + " with a fence"
             : reason;
     Operation.Kind kind = operation.kind;
-    waitingBytes -= operation.waitingBytes;
-    operation.clear();
-    overtaking++;
-    // Where operations overtake each other, a slot is free once all before it have ended.
-    while (inFlight > 0 && operations.get(0).completion == null) {
-      operations.removeFirst();
-      inFlight--;
-      overtaking--;
-    }
+    queue.end(operation);
     // From here on, operations that the completion submits may reuse the slot.
     if (!transport.isStopped()) { // by the completion of an answer that came with this one
       complete(kind, completion, told, value, values, before, why);
@@ -551,7 +476,7 @@ public final class RemoteMemory implements Memory {
     int region = definition.region.id();
     defining.remove(Integer.valueOf(region));
     if (!isBeingDefined(region)) {
-      held.moveTo(operations, each -> Objects.requireNonNull(each.region).id() == region);
+      queue.release(region);
     }
     Value descriptor = transport.encode(definition.region);
     if (outcome == Outcome.ACK) {
@@ -610,22 +535,15 @@ public final class RemoteMemory implements Memory {
     if (now != null) {
       now.close("the memory has lost its contents");
     }
-    List<Definition> undefined = new ArrayList<>();
-    while (operations.size() > 0) {
-      Operation operation = operations.removeFirst();
-      if (operation.completion instanceof Definition definition) {
-        undefined.add(definition);
-      }
-      operation.clear();
-    }
-    inFlight = 0;
-    while (held.size() > 0) {
-      held.removeFirst().clear();
-    }
+    List<Object> unanswered = queue.clear();
     defining.clear();
     // A process that starts may know the memory by a lost incarnation. Its regions are then defined
     // at the present one, because a failure here would look like a refusal.
-    undefined.forEach(each -> all.memory(number, other).define(each.region, each.defined));
+    for (Object completion : unanswered) {
+      if (completion instanceof Definition each) {
+        all.memory(number, other).define(each.region, each.defined);
+      }
+    }
   }
 
   /**
@@ -641,43 +559,20 @@ public final class RemoteMemory implements Memory {
     if (!brief) {
       retries.reset();
     }
-    overtaking = 0;
-    overflowed = false;
     if (complained) {
       complained = false;
       transport.info("process " + transport.self() + " can reach memory " + number + " again");
     }
-    List<Runnable> unknown = new ArrayList<>();
-    List<Operation> again = new ArrayList<>();
-    while (inFlight > 0) {
-      Operation operation = operations.removeFirst();
-      inFlight--;
-      Object completion = operation.completion;
-      Operation.Kind kind = operation.kind;
-      if (completion != null && kind == Operation.Kind.DEFINE) {
-        // Defining a region twice does no harm, and the operations that are held depend on it. So
-        // definitions are sent again, before all others.
-        Operation copy = new Operation();
-        copy.takeDefinition(operation);
-        again.add(copy);
-      } else if (completion != null) {
-        unknown.add(
-            () ->
-                complete(kind, completion, Outcome.UNKNOWN, Value.BOTTOM, List.of(), 0, "unknown"));
-      }
-      operation.clear();
-    }
-    for (int i = again.size() - 1; i >= 0; i--) {
-      operations.addFirst().takeDefinition(again.get(i));
-    }
+    List<OperationQueue.Unanswered> unknown = queue.reconnected();
     all.established(number, proven);
     all.admitted();
     send();
-    for (Runnable each : unknown) {
+    for (OperationQueue.Unanswered each : unknown) {
       if (transport.isStopped()) {
         return;
       }
-      each.run();
+      complete(
+          each.kind(), each.completion(), Outcome.UNKNOWN, Value.BOTTOM, List.of(), 0, "unknown");
     }
     if (isSame(opened, connection)) {
       send();

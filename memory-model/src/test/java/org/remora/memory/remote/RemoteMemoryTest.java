@@ -123,7 +123,7 @@ final class RemoteMemoryTest {
     FakeTransport.Connection connection = transport.last();
     connection.establish(7);
     write(memory, "slow");
-    int count = 2 * RemoteMemory.OPERATIONS_MAX;
+    int count = 2 * OperationQueue.OPERATIONS_MAX;
     for (int i = 1; i <= count; i++) {
       write(memory, "fast");
       assertThat(connection.posted).hasSize(i + 1);
