@@ -104,7 +104,7 @@ public record Run(long epoch, long session) implements Comparable<Run> {
 
   /** The run as 16 bytes. */
   public Value encode() {
-    return new ValueWriter(2 * Long.BYTES).putLong(epoch).putLong(session).toValue();
+    return new ValueWriter().putLong(epoch).putLong(session).toValue();
   }
 
   /**

@@ -98,7 +98,7 @@ final class Handshake {
       long first) {
     Value encode() {
       ValueWriter writer =
-          new ValueWriter(4 + 2 + 1 + 1 + 5 + 5 + NONCE_BYTES + 8 + 8)
+          new ValueWriter()
               .putInt(Wire.MAGIC)
               .putByte(version >>> 8)
               .putByte(version)
@@ -163,11 +163,7 @@ final class Handshake {
     }
 
     Value encode() {
-      return new ValueWriter(NONCE_BYTES + 8 + proof.length())
-          .putBytes(nonce)
-          .putLong(incarnation)
-          .putBytes(proof)
-          .toValue();
+      return new ValueWriter().putBytes(nonce).putLong(incarnation).putBytes(proof).toValue();
     }
 
     static Challenge decode(Value bytes) {
@@ -191,10 +187,7 @@ final class Handshake {
   /** The nonce of a memory host. It names the operations that the host has; 20 bytes are random. */
   static Value nonceOfHost() {
     return Authentication.nonce(
-        new ValueWriter(Long.BYTES + Integer.BYTES)
-            .putLong(FENCE_MAGIC)
-            .putInt(OMITS_MAGIC)
-            .toValue());
+        new ValueWriter().putLong(FENCE_MAGIC).putInt(OMITS_MAGIC).toValue());
   }
 
   /** The wrong key or certificate of a member that proves nothing, as text for logs. */

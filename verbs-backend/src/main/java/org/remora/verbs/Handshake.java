@@ -95,8 +95,7 @@ final class Handshake {
 
   /** The nonce of a process's greeting. It names the run, and its last 8 bytes are random. */
   static Value nonce(Run run) {
-    return Authentication.nonce(
-        run.greeting(), new ValueWriter(Long.BYTES).putLong(run.session()).toValue());
+    return Authentication.nonce(run.greeting(), new ValueWriter().putLong(run.session()).toValue());
   }
 
   /**
@@ -180,8 +179,7 @@ final class Handshake {
    */
   static Value transcript(
       boolean ofProcess, Hello hello, Challenge challenge, int processPair, int hostPair) {
-    return new ValueWriter(
-            ValueWriter.sizeOf(NAME) + 1 + HELLO_BYTES + CHALLENGE_BYTES + 2 * Integer.BYTES)
+    return new ValueWriter()
         .putValue(NAME)
         .putByte(ofProcess ? 1 : 2)
         .putBytes(Value.of(hello.encode()))

@@ -91,10 +91,7 @@ public final class Authentication {
    * @param epoch that of the newer run
    */
   public static Value refusal(Value transcript, long epoch) {
-    return new ValueWriter(transcript.length() + Long.BYTES)
-        .putBytes(transcript)
-        .putLong(epoch)
-        .toValue();
+    return new ValueWriter().putBytes(transcript).putLong(epoch).toValue();
   }
 
   /** The URIs among the subject alternative names of a certificate, in their order. */

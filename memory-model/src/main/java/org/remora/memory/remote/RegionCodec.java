@@ -66,7 +66,7 @@ public enum RegionCodec {
    * @throws IllegalArgumentException if the layout cannot hold one of its processes
    */
   public Value encode(Permission permission) {
-    ValueWriter writer = new ValueWriter(sizeOf(permission));
+    ValueWriter writer = new ValueWriter();
     put(writer, permission);
     return writer.toValue();
   }
@@ -97,15 +97,7 @@ public enum RegionCodec {
               + " bytes; the limit is "
               + NAME_BYTES_MAX);
     }
-    int nameLengthBytes = this == BITS ? Integer.BYTES : 1;
-    ValueWriter writer =
-        new ValueWriter(
-            3 * Integer.BYTES
-                + 1
-                + sizeOf(region.initial())
-                + sizeOf(region.legalChange())
-                + nameLengthBytes
-                + name.length());
+    ValueWriter writer = new ValueWriter();
     writer
         .putInt(region.id())
         .putInt(region.registers())
@@ -174,10 +166,6 @@ public enum RegionCodec {
 
   // Permissions
 
-  private int sizeOf(Permission permission) {
-    return sizeOf(permission.read()) + sizeOf(permission.write()) + sizeOf(permission.readWrite());
-  }
-
   private void put(ValueWriter writer, Permission permission) {
     put(writer, permission.read());
     put(writer, permission.write());
@@ -195,13 +183,6 @@ public enum RegionCodec {
           "invalid permission: a process is in more than one of its read, write and read-write"
               + " sets");
     }
-  }
-
-  private int sizeOf(ProcessSet set) {
-    if (this == BITS) {
-      return 1 + Long.BYTES * words(set);
-    }
-    return Integer.BYTES * (isRange(set) ? 1 : 1 + set.size());
   }
 
   private static boolean isRange(ProcessSet set) {
@@ -288,10 +269,6 @@ public enum RegionCodec {
   }
 
   // Policies
-
-  private static int sizeOf(LegalChange policy) {
-    return 1 + (policy instanceof LegalChange.Fenced ? 2 : 1) * Integer.BYTES;
-  }
 
   private void put(ValueWriter writer, LegalChange policy) {
     if (policy instanceof LegalChange.Never) {

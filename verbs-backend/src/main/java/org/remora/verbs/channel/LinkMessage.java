@@ -43,7 +43,7 @@ sealed interface LinkMessage {
     }
 
     Value encode() {
-      return new ValueWriter(1 + 2 * Integer.BYTES + Long.BYTES + ValueWriter.sizeOf(nonce))
+      return new ValueWriter()
           .putByte(1)
           .putInt(from)
           .putInt(to)
@@ -61,12 +61,7 @@ sealed interface LinkMessage {
    */
   record Proof(Value proof, long received, long next) implements LinkMessage {
     Value encode() {
-      return new ValueWriter(1 + 2 * Long.BYTES + ValueWriter.sizeOf(proof))
-          .putByte(2)
-          .putLong(received)
-          .putLong(next)
-          .putValue(proof)
-          .toValue();
+      return new ValueWriter().putByte(2).putLong(received).putLong(next).putValue(proof).toValue();
     }
   }
 
@@ -83,7 +78,7 @@ sealed interface LinkMessage {
   /** Acknowledges the first {@code received} messages. */
   record Ack(long received) implements LinkMessage {
     Value encode() {
-      return new ValueWriter(1 + Long.BYTES).putByte(4).putLong(received).toValue();
+      return new ValueWriter().putByte(4).putLong(received).toValue();
     }
   }
 
@@ -95,11 +90,7 @@ sealed interface LinkMessage {
    */
   record Replaced(Value proof, long epoch) implements LinkMessage {
     Value encode() {
-      return new ValueWriter(1 + Long.BYTES + ValueWriter.sizeOf(proof))
-          .putByte(5)
-          .putLong(epoch)
-          .putValue(proof)
-          .toValue();
+      return new ValueWriter().putByte(5).putLong(epoch).putValue(proof).toValue();
     }
   }
 
@@ -157,7 +148,7 @@ sealed interface LinkMessage {
     byte[] name = "remora links 1".getBytes(StandardCharsets.US_ASCII);
     Value one = connecting.encode();
     Value other = accepting.encode();
-    return new ValueWriter(name.length + 5 + ValueWriter.sizeOf(one) + ValueWriter.sizeOf(other))
+    return new ValueWriter()
         .putValue(Value.of(name))
         .putByte(connected ? 1 : 2)
         .putValue(one)

@@ -97,11 +97,7 @@ public interface PeerAuthentication {
       }
 
       private Value code(int member, Value transcript) {
-        Value input =
-            new ValueWriter(Integer.BYTES + transcript.length())
-                .putInt(member)
-                .putBytes(transcript)
-                .toValue();
+        Value input = new ValueWriter().putInt(member).putBytes(transcript).toValue();
         return Value.of(Authentication.hmac(secret.toBytes(), input.toBytes()));
       }
     };
