@@ -3,9 +3,9 @@ package org.remora.memory;
 import java.util.Iterator;
 
 /**
- * The durable storage of one process, for recovery after a restart. It holds one snapshot of the
- * process's state, and consecutively numbered records of what happened after that snapshot, such as
- * log entries.
+ * The write-ahead log and snapshot store of one process, for recovery after a restart. It holds one
+ * snapshot of the process's state, and consecutively numbered records of what happened after that
+ * snapshot, such as log entries.
  *
  * <p>Other threads do the writing, so {@link #append} and {@link #snapshot} return at once. All
  * methods except {@link #close} are called on the process's event loop.

@@ -4,7 +4,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one process's operations on one memory strictly one after the other.
+ * A serial queue: runs one process's operations on one memory strictly one after the other.
  *
  * <p>A lane is for a process that overwrites a register in successive attempts, such as the ballots
  * of Paxos. Concurrent operations take effect in any order. Without a lane, a late write of an

@@ -7,9 +7,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives access to the processes that a backend runs in this JVM and to the memories that they use.
- * An algorithm is set up through this interface: it defines the memory regions that it needs, and
- * then creates its instance on each process. Thread-safe.
+ * A cluster: gives access to the processes that a backend runs in this JVM and to the memories that
+ * they use. An algorithm is set up through this interface: it defines the memory regions that it
+ * needs, and then creates its instance on each process. Thread-safe.
  */
 public interface Machine {
   /** The number of processes. */

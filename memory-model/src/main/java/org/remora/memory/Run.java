@@ -3,11 +3,11 @@ package org.remora.memory;
 import java.util.Comparator;
 
 /**
- * Identifies one run of a process, which lasts from a start of the process to its end. This <em>run
- * id</em> consists of an epoch and a session number. Two runs of one process must never work at the
- * same time. Permissions name processes, not runs, so they cannot enforce this rule: a run that was
- * only paused could still write with the rights of a run that started later. The hosts that serve
- * the memories enforce the rule as follows.
+ * Identifies one run (an incarnation) of a process, which lasts from a start of the process to its
+ * end. This <em>run id</em> consists of an epoch and a session number. Two runs of one process must
+ * never work at the same time. Permissions name processes, not runs, so they cannot enforce this
+ * rule: a run that was only paused could still write with the rights of a run that started later.
+ * The hosts that serve the memories enforce the rule as follows.
  *
  * <p><b>Order.</b> Run ids are ordered by {@link #epoch}, then by {@link #session}, which is
  * generated at random once per run. So the order is total, the same at every host, and valid even

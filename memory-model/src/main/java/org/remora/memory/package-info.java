@@ -9,7 +9,24 @@
  * implements {@link org.remora.memory.Machine}; the permission check itself is written once, in
  * {@link org.remora.memory.RegionTable}.
  *
- * <p>Processes and memories are numbered from 1.
+ * <p>Processes and memories are numbered from 1. {@code docs/GLOSSARY.md} has the terms. Start with
+ * {@code ProcessContext} and {@code Memory}.
+ *
+ * <ul>
+ *   <li>A process: {@code ProcessContext}, {@code Links}, {@code Clock}, {@code Coin}, {@code
+ *       Signer}, {@code Archive}, {@code Run}, {@code EarlierRuns}.
+ *   <li>A memory: {@code Memory}, {@code Outcome}, {@code Region}, {@code Permission}, {@code
+ *       LegalChange}, {@code ProcessSet}, {@code RegionConflictException}.
+ *   <li>Bytes: {@code Value}, {@code ValueWriter}, {@code ValueReader}, {@code
+ *       MalformedValueException}.
+ *   <li>Building blocks of algorithms: {@code Quorum}, {@code Lane}, {@code OwnSlot}, {@code
+ *       WriteOnceRegisters}, {@code AtomicRegister}.
+ *   <li>Running a group: {@code Machine}, {@code RunningMachine}, {@code Node}, {@code Host},
+ *       {@code Calls}, {@code Costs}.
+ *   <li>For backends and tools: {@code RegionTable}, {@code FramedMemory}, {@code Frame}, {@code
+ *       ForwardingMemory}, {@code ForwardingProcess}, {@code CostCounter}, {@code Forgettable},
+ *       {@code Names}.
+ * </ul>
  */
 @NullMarked
 package org.remora.memory;

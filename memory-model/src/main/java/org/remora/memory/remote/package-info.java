@@ -1,7 +1,16 @@
 /**
- * The parts that the backends share: the checks before a memory operation, the event loop, the
- * client of a remote memory, the encoding of regions, the parts of handshakes, and the links
- * between processes. For Remora's own modules; applications do not use it.
+ * The parts that the backends share. For Remora's own modules; applications do not use it.
+ *
+ * <ul>
+ *   <li>The client of a remote memory: start with {@link org.remora.memory.remote.RemoteMemory}.
+ *       {@code OperationGate} checks its operations, and {@code OperationQueue} holds them. A
+ *       backend implements {@code Transport} and {@code RemoteConnection}.
+ *   <li>The event loop: {@code EventLoop}, with {@code Inbox}, {@code Timers} and a backend's
+ *       {@code Waiter}.
+ *   <li>Links between processes: {@code LinkChannels}, {@code LinkOutbox} and {@code LinkInbox};
+ *       {@code LocalLinks} within one JVM.
+ *   <li>Parts of the protocols: {@code RegionCodec} and {@code Authentication}.
+ * </ul>
  */
 @NullMarked
 package org.remora.memory.remote;
