@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.nio.channels.CancelledKeyException;
 import java.nio.channels.SelectionKey;
 import org.jspecify.annotations.Nullable;
+import org.remora.socket.wire.Frames;
+import org.remora.socket.wire.SecuredSocket;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,14 +22,12 @@ abstract class Connection extends Frames implements Sockets.Ready {
   private boolean closed;
 
   /** Creates a connection over a channel that is connected or still connecting. */
-  Connection(Sockets sockets, Pipe pipe) throws IOException {
-    super(pipe);
+  Connection(Sockets sockets, SecuredSocket socket) throws IOException {
+    super(socket);
     this.sockets = sockets;
     key =
         sockets.register(
-            pipe.channel,
-            pipe.channel.isConnected() ? SelectionKey.OP_READ : SelectionKey.OP_CONNECT,
-            this);
+            channel, channel.isConnected() ? SelectionKey.OP_READ : SelectionKey.OP_CONNECT, this);
   }
 
   /** Called when the socket is connected. */
@@ -43,12 +43,12 @@ abstract class Connection extends Frames implements Sockets.Ready {
   abstract void closed(String why, @Nullable IOException cause);
 
   @Override
-  final boolean isClosed() {
+  public final boolean isClosed() {
     return closed;
   }
 
   @Override
-  final void dirty() {
+  protected final void dirty() {
     if (!dirty) {
       dirty = true;
       sockets.dirty(this);
@@ -58,7 +58,7 @@ abstract class Connection extends Frames implements Sockets.Ready {
   /** Sends the data that waits, as far as the socket takes it. */
   final void flush() {
     dirty = false;
-    if (closed || !pipe.channel.isConnected()) {
+    if (closed || !channel.isConnected()) {
       return;
     }
     try {
@@ -77,14 +77,14 @@ abstract class Connection extends Frames implements Sockets.Ready {
   }
 
   @Override
-  final void close(String why, @Nullable IOException cause) {
+  public final void close(String why, @Nullable IOException cause) {
     if (closed) {
       return;
     }
     closed = true;
     key.cancel();
     try {
-      pipe.channel.close();
+      channel.close();
     } catch (IOException e) {
       LOG.debug("closing a socket failed", e); // the descriptor is closed all the same
     }
@@ -95,7 +95,7 @@ abstract class Connection extends Frames implements Sockets.Ready {
   public final void ready(SelectionKey readyKey) {
     try {
       if (readyKey.isConnectable()) {
-        pipe.channel.finishConnect();
+        channel.finishConnect();
         connected();
         flush();
       }

@@ -7,6 +7,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.remote.LinkInbox;
+import org.remora.socket.wire.Handshake;
+import org.remora.socket.wire.SecuredSocket;
+import org.remora.socket.wire.ServerHandshake;
+import org.remora.socket.wire.Wire;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,17 +46,13 @@ final class LinkReceiver extends Connection {
     }
   }
 
-  LinkReceiver(SocketProcess process, Pipe pipe) throws IOException {
-    super(process.network().sockets, pipe);
+  LinkReceiver(SocketProcess process, SecuredSocket socket) throws IOException {
+    super(process.network().sockets, socket);
     this.process = process;
     since = process.loop().now();
     handshake =
         new ServerHandshake(
-            this,
-            process.security(),
-            Identity.process(process.self()),
-            Handshake.LINK,
-            process.session());
+            this, Identity.process(process.self()), Handshake.LINK, process.session());
   }
 
   boolean isOpen() {
@@ -60,14 +60,14 @@ final class LinkReceiver extends Connection {
   }
 
   @Override
-  int frameBytesMax() {
+  protected int frameBytesMax() {
     return isOpen()
         ? Wire.COUNTED_BYTES + HEADER_BYTES + process.messageBytesMax()
         : Wire.HANDSHAKE_BYTES_MAX;
   }
 
   @Override
-  void malformed(String what) {
+  protected void malformed(String what) {
     Peer from = peer;
     process.countMalformed();
     LOG.warn(
@@ -88,7 +88,7 @@ final class LinkReceiver extends Connection {
   }
 
   @Override
-  boolean frame(int type, int number, ByteBuffer in, int from, int to) {
+  protected boolean frame(int type, int number, ByteBuffer in, int from, int to) {
     if (number != 0) {
       return false;
     }
@@ -120,7 +120,7 @@ final class LinkReceiver extends Connection {
         return open(handshake.hello());
       }
       case REFUSED -> {
-        if (process.complaints().isDue("link of " + handshake.claimed())) {
+        if (process.throttle().isDue("link of " + handshake.claimed())) {
           LOG.warn(
               "process {} refuses a connection from {}: {}",
               process.self(),

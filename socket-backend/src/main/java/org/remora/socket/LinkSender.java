@@ -9,6 +9,10 @@ import org.remora.memory.Clock;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Backoff;
 import org.remora.memory.remote.LinkOutbox;
+import org.remora.socket.wire.ClientHandshake;
+import org.remora.socket.wire.Handshake;
+import org.remora.socket.wire.SecuredSocket;
+import org.remora.socket.wire.Wire;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -124,7 +128,7 @@ final class LinkSender implements Network.Ticking {
               Pipes.connecting(
                   endpoint.connect(), process.network().sockets.scratch, process.security()));
       connection = made;
-      if (made.pipe.channel.isConnected()) {
+      if (made.channel.isConnected()) {
         made.connected();
       }
     } catch (IOException e) {
@@ -169,11 +173,9 @@ final class LinkSender implements Network.Ticking {
     private final ClientHandshake handshake;
     private boolean open;
 
-    LinkConnection(Pipe pipe) throws IOException {
-      super(process.network().sockets, pipe);
-      handshake =
-          new ClientHandshake(
-              this, process.security(), Identity.process(process.self()), Identity.process(to));
+    LinkConnection(SecuredSocket socket) throws IOException {
+      super(process.network().sockets, socket);
+      handshake = new ClientHandshake(this, Identity.process(process.self()), Identity.process(to));
     }
 
     @Override
@@ -182,7 +184,7 @@ final class LinkSender implements Network.Ticking {
     }
 
     @Override
-    int frameBytesMax() {
+    protected int frameBytesMax() {
       return Wire.HANDSHAKE_BYTES_MAX;
     }
 
@@ -192,7 +194,7 @@ final class LinkSender implements Network.Ticking {
     }
 
     @Override
-    void malformed(String what) {
+    protected void malformed(String what) {
       LOG.warn("process {}: process {} sent {}", process.self(), to, what);
     }
 
@@ -209,7 +211,7 @@ final class LinkSender implements Network.Ticking {
     }
 
     @Override
-    boolean frame(int type, int number, ByteBuffer in, int from, int end) {
+    protected boolean frame(int type, int number, ByteBuffer in, int from, int end) {
       if (number != 0) {
         return false;
       }
@@ -262,7 +264,7 @@ final class LinkSender implements Network.Ticking {
         }
       } else if (refusal == Handshake.Refusal.NOT_PROVEN) {
         process.warnOfMismatch("process " + to + " at " + endpoint);
-      } else if (process.complaints().isDue("refusal " + to)) {
+      } else if (process.throttle().isDue("refusal " + to)) {
         LOG.warn(
             "process {}: the connection to process {} was refused: {}",
             process.self(),

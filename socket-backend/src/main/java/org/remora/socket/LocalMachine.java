@@ -14,6 +14,8 @@ import org.remora.memory.Region;
 import org.remora.memory.RunningMachine;
 import org.remora.memory.Signer;
 import org.remora.memory.remote.LocalLinks;
+import org.remora.socket.local.LocalMemory;
+import org.remora.socket.local.LocalProcess;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,7 +44,7 @@ public final class LocalMachine implements RunningMachine {
     for (int process = 1; process <= settings.processes; process++) {
       processes.add(
           new LocalProcess(
-              this,
+              settings.processes,
               process,
               random.split(),
               settings.signers == null ? null : settings.signers.apply(process),

@@ -14,6 +14,10 @@ import org.remora.memory.Value;
 import org.remora.memory.remote.Operation;
 import org.remora.memory.remote.RemoteConnection;
 import org.remora.memory.remote.RemoteMemory;
+import org.remora.socket.wire.ClientHandshake;
+import org.remora.socket.wire.Handshake;
+import org.remora.socket.wire.SecuredSocket;
+import org.remora.socket.wire.Wire;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,24 +65,22 @@ final class MemoryConnection extends Connection implements RemoteConnection {
   /** How many bytes the pipe had taken at the previous write. */
   private long passedBefore;
 
-  MemoryConnection(SocketProcess process, SocketTransport transport, RemoteMemory memory, Pipe pipe)
+  MemoryConnection(
+      SocketProcess process, SocketTransport transport, RemoteMemory memory, SecuredSocket socket)
       throws IOException {
-    super(process.network().sockets, pipe);
+    super(process.network().sockets, socket);
     this.process = process;
     this.transport = transport;
     this.memory = memory;
     since = process.loop().now();
     handshake =
         new ClientHandshake(
-            this,
-            process.security(),
-            Identity.process(process.self()),
-            Identity.memory(memory.number()));
+            this, Identity.process(process.self()), Identity.memory(memory.number()));
   }
 
   /** Begins the handshake, now or when the socket is connected. */
   void begin() {
-    if (pipe.channel.isConnected()) {
+    if (channel.isConnected()) {
       connected();
     }
   }
@@ -98,7 +100,7 @@ final class MemoryConnection extends Connection implements RemoteConnection {
   }
 
   @Override
-  int frameBytesMax() {
+  protected int frameBytesMax() {
     Operation operation = memory.awaited();
     if (!open || operation == null) {
       return Wire.HANDSHAKE_BYTES_MAX;
@@ -243,7 +245,7 @@ final class MemoryConnection extends Connection implements RemoteConnection {
   }
 
   @Override
-  void malformed(String what) {
+  protected void malformed(String what) {
     LOG.warn("process {}: memory {} sent {}", process.self(), memory.number(), what);
   }
 
@@ -268,7 +270,7 @@ final class MemoryConnection extends Connection implements RemoteConnection {
   }
 
   @Override
-  boolean frame(int type, int number, ByteBuffer in, int from, int to) {
+  protected boolean frame(int type, int number, ByteBuffer in, int from, int to) {
     if (!open) {
       return number == 0 && greeted(type, in, from, to);
     }

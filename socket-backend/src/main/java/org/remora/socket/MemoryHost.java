@@ -8,26 +8,23 @@ import java.nio.channels.Selector;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Host;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
-import org.remora.memory.Run;
 import org.remora.memory.disk.IncarnationFile;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.LogThrottle;
+import org.remora.socket.host.HostMemory;
+import org.remora.socket.host.HostState;
+import org.remora.socket.journal.FullException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,33 +52,27 @@ import org.slf4j.LoggerFactory;
 public final class MemoryHost implements Host {
   private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
   private static final long CLOSE_MILLIS_MAX = 5_000;
-  private static final long HANDSHAKE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
   private static final long SWEEP_MILLIS = 500;
   private static final int ACCEPTS_AT_ONCE_MAX = 64;
 
   /** How long the host accepts no connection after accepting one has failed. */
   private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
-  /** This many unauthenticated connections are always allowed. */
-  private static final int STRANGERS_MIN = 8;
-
   /** How many bytes one connection reads or writes in one system call, at most. */
   private static final int SCRATCH_BYTES = 64 * 1024;
 
-  final int number;
-  final Security security;
-  final Settings settings;
   final HostMemory memory;
-  final long incarnation;
-  final Counters counters = new Counters();
-  final Seldom complaints = new Seldom();
+  final LogThrottle throttle = new LogThrottle();
+
+  private final int number;
+  private final Security security;
+  private final boolean durable;
+  private final long incarnation;
+  private final HostState state;
   private final Endpoint endpoint;
   private final ServerSocketChannel listener;
   private final Selector selector;
   private final Thread thread;
-
-  /** All connections, the oldest first; guarded by itself. */
-  private final Set<HostConnection> connections = new LinkedHashSet<>();
 
   /**
    * Runs the connections. Later connections reuse the threads of earlier ones, because ending a
@@ -90,14 +81,11 @@ public final class MemoryHost implements Host {
    */
   private final ExecutorService threads;
 
-  /** One seat per process. */
-  private final Map<Integer, Seat> seats = new ConcurrentHashMap<>();
-
   private volatile boolean closing;
   private volatile @Nullable Throwable failure;
 
   private MemoryHost(Settings settings) throws IOException {
-    this.settings = settings;
+    durable = settings.durability != null;
     number = settings.number;
     security = settings.security;
     memory = new HostMemory(settings.regionsMax, settings.bytesMax, settings.frameBytesMax);
@@ -122,6 +110,15 @@ public final class MemoryHost implements Host {
       listener.close();
       throw e;
     }
+    state =
+        new HostState(
+            number,
+            incarnation,
+            memory,
+            settings.connectionsMax,
+            settings.frameBytesMax,
+            settings.definers,
+            throttle);
     thread = daemon(this::run, "remora-memory-" + number);
     threads =
         Executors.newCachedThreadPool(
@@ -174,7 +171,7 @@ public final class MemoryHost implements Host {
   private void keep(Region region) throws IOException {
     try {
       memory.define(region);
-    } catch (HostMemory.FullException full) {
+    } catch (FullException full) {
       throw new IOException(
           "region " + region.name() + " could not be defined: " + full.getMessage());
     }
@@ -192,7 +189,7 @@ public final class MemoryHost implements Host {
 
   /** Counters since the start of the host. */
   public HostCounts counts() {
-    return counters.counts();
+    return state.counts();
   }
 
   /**
@@ -213,7 +210,7 @@ public final class MemoryHost implements Host {
   private void run() {
     try {
       while (!closing) {
-        selector.select(sweep() || settings.durability != null ? SWEEP_MILLIS : 0);
+        selector.select(state.sweep() || durable ? SWEEP_MILLIS : 0);
         selector.selectedKeys().clear();
         memory.inspect();
         accept();
@@ -228,10 +225,7 @@ public final class MemoryHost implements Host {
 
   private void end() {
     closing = true;
-    for (HostConnection connection : all()) {
-      connection.close("the host is shutting down", null);
-    }
-    awaitEnds();
+    state.closeAll(CLOSE_MILLIS_MAX / 2);
     threads.shutdown();
     memory.close();
     try {
@@ -240,17 +234,6 @@ public final class MemoryHost implements Host {
       endpoint.removeFile();
     } catch (IOException e) {
       LOG.warn("memory {}: cannot close or remove the listening socket at {}", number, endpoint, e);
-    }
-  }
-
-  /**
-   * Waits a bounded time until all connections have ended. Then nothing more is executed, and
-   * nothing more is written to the journal.
-   */
-  private void awaitEnds() {
-    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS_MAX / 2);
-    while (!all().isEmpty() && System.nanoTime() < deadline) {
-      LockSupport.parkNanos(100_000);
     }
   }
 
@@ -269,8 +252,7 @@ public final class MemoryHost implements Host {
       if (channel == null) {
         return;
       }
-      counters.accepted.increment();
-      makeRoom();
+      state.accepted();
       try {
         serve(channel);
       } catch (IOException e) {
@@ -292,153 +274,8 @@ public final class MemoryHost implements Host {
   private void serve(SocketChannel channel) throws IOException {
     channel.configureBlocking(true);
     Endpoint.tune(channel);
-    HostConnection connection =
-        new HostConnection(
-            this, Pipes.accepted(channel, ByteBuffer.allocateDirect(SCRATCH_BYTES), security));
-    synchronized (connections) {
-      connections.add(connection);
-    }
-    threads.execute(connection);
-  }
-
-  /**
-   * Makes room for one more connection by closing the oldest unauthenticated one. A few of those
-   * are always allowed: a process whose connection broke unnoticed here must be able to
-   * authenticate a new one, which then replaces the old.
-   */
-  private void makeRoom() {
-    List<HostConnection> now = all();
-    List<HostConnection> strangers = now.stream().filter(c -> !c.isProven()).toList();
-    if (now.size() >= settings.connectionsMax && strangers.size() >= STRANGERS_MIN) {
-      strangers.get(0).close("too many connections", null);
-      ended(strangers.get(0));
-    }
-  }
-
-  /** Closes connections that have not authenticated in time; true if others still may. */
-  private boolean sweep() {
-    long now = System.nanoTime();
-    boolean open = false;
-    for (HostConnection connection : all()) {
-      if (!connection.isProven()) {
-        open = true;
-        if (now - connection.since > HANDSHAKE_NANOS_MAX) {
-          connection.close("no handshake in time", null);
-        }
-      }
-    }
-    return open;
-  }
-
-  private List<HostConnection> all() {
-    synchronized (connections) {
-      return new ArrayList<>(connections);
-    }
-  }
-
-  /**
-   * Makes a connection the live one of its process. Runs on the connection's thread, before the
-   * process is told that the connection is established.
-   *
-   * <p>The older connection executes nothing from here on, because it executes only under the lock
-   * of the seat and only while the seat is its own. A run older than one that was admitted before
-   * never gets the seat ({@link Run}).
-   *
-   * @return why the connection is refused; null if it is admitted
-   */
-  Handshake.@Nullable Refusal admit(HostConnection connection, int process, Run run) {
-    if (all().stream().filter(c -> c.isProven() && !c.isOf(process)).count()
-        >= settings.connectionsMax) {
-      return Handshake.Refusal.BUSY;
-    }
-    Seat seat = seat(process);
-    HostConnection older;
-    boolean stood;
-    synchronized (seat) {
-      int order = run.compareTo(memory.run(process));
-      if (order < 0) {
-        return Handshake.Refusal.REPLACED;
-      }
-      if (order > 0) {
-        try {
-          memory.admit(process, run);
-        } catch (HostMemory.FullException full) {
-          // The run cannot be remembered. If it were admitted, an older run could come back later.
-          warnOfFull(full);
-          return Handshake.Refusal.BUSY;
-        }
-      }
-      older = seat.live;
-      // Checked before the seat changes hands: after that the older connection may notice it and
-      // close by itself.
-      stood = older != null && !older.isClosed();
-      seat.live = connection;
-    }
-    if (older != null && stood) {
-      counters.superseded.increment();
-      older.close("a newer connection replaced this connection", null);
-    }
-    counters.admitted.increment();
-    return null;
-  }
-
-  Seat seat(int process) {
-    return seats.computeIfAbsent(process, Seat::new);
-  }
-
-  /** Logs that there is no room for an operation, or for its record in the journal. */
-  void warnOfFull(HostMemory.FullException full) {
-    if (complaints.isDue("full")) {
-      LOG.error(
-          "memory {} leaves operations unanswered because it cannot store their data: {}",
-          number,
-          full.getMessage());
-    }
-  }
-
-  /** Forgets a connection that ends. */
-  void ended(HostConnection connection) {
-    synchronized (connections) {
-      connections.remove(connection);
-    }
-  }
-
-  /**
-   * The seat of one process. It belongs to one connection, the only one whose operations are
-   * executed.
-   */
-  static final class Seat {
-    final int process;
-    private @Nullable HostConnection live;
-
-    Seat(int process) {
-      this.process = process;
-    }
-
-    /** Called under this object's lock. */
-    boolean isLive(HostConnection connection) {
-      return connection.equals(live);
-    }
-  }
-
-  /** Counters, incremented by several threads. */
-  static final class Counters {
-    final LongAdder accepted = new LongAdder();
-    final LongAdder admitted = new LongAdder();
-    final LongAdder refused = new LongAdder();
-    final LongAdder malformed = new LongAdder();
-    final LongAdder superseded = new LongAdder();
-    final LongAdder operations = new LongAdder();
-
-    HostCounts counts() {
-      return new HostCounts(
-          accepted.sum(),
-          admitted.sum(),
-          refused.sum(),
-          malformed.sum(),
-          superseded.sum(),
-          operations.sum());
-    }
+    threads.execute(
+        state.add(Pipes.accepted(channel, ByteBuffer.allocateDirect(SCRATCH_BYTES), security)));
   }
 
   /** The settings of a host. Not thread-safe. */
@@ -449,8 +286,8 @@ public final class MemoryHost implements Host {
     private int regionsMax = 1_024;
     private long bytesMax = 1L << 30;
     private int connectionsMax = 256;
-    int frameBytesMax = 16 << 20;
-    @Nullable ProcessSet definers;
+    private int frameBytesMax = 16 << 20;
+    private @Nullable ProcessSet definers;
     private @Nullable Durability durability;
     private @Nullable Path incarnationFile;
     private List<Region> regions = List.of();

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * selector reports.
  */
 public class Pipe {
-  final SocketChannel channel;
+  private final SocketChannel channel;
 
   /**
    * A direct buffer, which the system reads and writes in place of buffers that are not; shared by

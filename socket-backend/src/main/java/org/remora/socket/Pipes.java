@@ -3,6 +3,8 @@ package org.remora.socket;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
+import org.jspecify.annotations.Nullable;
+import org.remora.socket.wire.SecuredSocket;
 
 /**
  * Wraps a socket in a {@link Pipe}: with TLS if the {@link Security} setting asks for it, otherwise
@@ -11,22 +13,36 @@ import java.nio.channels.SocketChannel;
 final class Pipes {
   private Pipes() {}
 
-  static Pipe accepted(SocketChannel channel, ByteBuffer scratch, Security security)
+  static SecuredSocket accepted(SocketChannel channel, ByteBuffer scratch, Security security)
       throws IOException {
     return make(channel, scratch, security, false);
   }
 
-  static Pipe connecting(SocketChannel channel, ByteBuffer scratch, Security security)
+  static SecuredSocket connecting(SocketChannel channel, ByteBuffer scratch, Security security)
       throws IOException {
     return make(channel, scratch, security, true);
   }
 
-  private static Pipe make(
+  private static SecuredSocket make(
       SocketChannel channel, ByteBuffer scratch, Security security, boolean client)
       throws IOException {
-    if (security instanceof TlsSecurity tls) {
-      return new TlsPipe(channel, scratch, tls.engine(client));
+    Pipe pipe =
+        security instanceof TlsSecurity tls
+            ? new TlsPipe(channel, scratch, tls.engine(client))
+            : new Pipe(channel, scratch);
+    return new Secured(channel, pipe, security);
+  }
+
+  private record Secured(SocketChannel channel, Pipe pipe, Security security)
+      implements SecuredSocket {
+    @Override
+    public byte @Nullable [] key(Identity self, Identity peer) {
+      return security instanceof PreSharedKeys keys ? keys.key(self, peer) : null;
     }
-    return new Pipe(channel, scratch);
+
+    @Override
+    public @Nullable Identity certified() {
+      return pipe.peer();
+    }
   }
 }

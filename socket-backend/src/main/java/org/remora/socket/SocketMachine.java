@@ -20,6 +20,7 @@ import org.remora.memory.Region;
 import org.remora.memory.RegionConflictException;
 import org.remora.memory.RunningMachine;
 import org.remora.memory.Signer;
+import org.remora.socket.journal.FullException;
 
 /**
  * Processes and memory hosts in this JVM that communicate over sockets of this computer. This class
@@ -65,7 +66,7 @@ public final class SocketMachine implements RunningMachine {
       if (!host.memory.define(region)) {
         throw new RegionConflictException("region " + region.id() + " is defined already");
       }
-    } catch (HostMemory.FullException full) {
+    } catch (FullException full) {
       throw new IllegalStateException(
           "internal error: a memory without a journal reported a full journal", full);
     }

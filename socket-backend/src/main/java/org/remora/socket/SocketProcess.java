@@ -36,7 +36,10 @@ import org.remora.memory.remote.LinkChannels;
 import org.remora.memory.remote.LinkOwner;
 import org.remora.memory.remote.LinkRefusals;
 import org.remora.memory.remote.LocalCoin;
+import org.remora.memory.remote.LogThrottle;
 import org.remora.memory.remote.RemoteMemories;
+import org.remora.socket.wire.Handshake;
+import org.remora.socket.wire.Wire;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -63,7 +66,7 @@ public final class SocketProcess implements Node {
   private final int self;
   private final Group group;
 
-  private final Seldom complaints = new Seldom();
+  private final LogThrottle throttle = new LogThrottle();
   private final AtomicBoolean closed = new AtomicBoolean();
   private final EventLoop loop;
   private final Network network;
@@ -365,8 +368,8 @@ public final class SocketProcess implements Node {
     return memories.run();
   }
 
-  Seldom complaints() {
-    return complaints;
+  LogThrottle throttle() {
+    return throttle;
   }
 
   RemoteMemories remotes() {
@@ -409,7 +412,7 @@ public final class SocketProcess implements Node {
 
   /** Logs that another member does not have the key that this process expects. */
   void warnOfMismatch(String member) {
-    if (complaints.isDue("key of " + member)) {
+    if (throttle.isDue("key of " + member)) {
       LOG.warn("process {}: {} has {}", self, member, Handshake.mismatch(settings.security));
     }
   }

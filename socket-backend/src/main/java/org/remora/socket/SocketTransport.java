@@ -14,6 +14,7 @@ import org.remora.memory.remote.OperationGate;
 import org.remora.memory.remote.RemoteConnection;
 import org.remora.memory.remote.RemoteMemory;
 import org.remora.memory.remote.Transport;
+import org.remora.socket.wire.Wire;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,7 +70,7 @@ final class SocketTransport implements Transport, Network.Ticking {
 
   @Override
   public int rangeMax() {
-    return HostConnection.RANGE_MAX;
+    return Wire.RANGE_MAX;
   }
 
   @Override
@@ -156,6 +157,6 @@ final class SocketTransport implements Transport, Network.Ticking {
 
   @Override
   public boolean isWarningDue(String subject) {
-    return process.complaints().isDue(subject);
+    return process.throttle().isDue(subject);
   }
 }

@@ -26,6 +26,8 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.socket.journal.Journal;
+import org.remora.socket.wire.Wire;
 
 /** Tests hosts that keep the contents of their memory in a journal. */
 final class DurabilityTest {

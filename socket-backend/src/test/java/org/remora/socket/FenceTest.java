@@ -27,6 +27,8 @@ import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.socket.wire.Handshake;
+import org.remora.socket.wire.Wire;
 
 /**
  * Tests regions with a fence, which accept only operations of their current epoch: across restarts

@@ -23,6 +23,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.socket.wire.Wire;
 
 /** Tests processes that restart while their previous run may still be active. */
 final class FencingTest {

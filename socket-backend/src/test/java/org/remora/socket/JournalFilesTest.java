@@ -23,6 +23,9 @@ import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.socket.journal.Journal;
+import org.remora.socket.journal.JournalFile;
+import org.remora.socket.wire.Wire;
 
 /** Tests damaged, moved, deleted and replaced journal files, and files that are not journals. */
 final class JournalFilesTest {

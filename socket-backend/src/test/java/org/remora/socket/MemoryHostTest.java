@@ -35,6 +35,10 @@ import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.socket.host.HostMemory;
+import org.remora.socket.journal.FullException;
+import org.remora.socket.wire.Handshake;
+import org.remora.socket.wire.Wire;
 
 /**
  * Tests a memory host against clients that violate the protocol, fail to authenticate or ask for
@@ -517,7 +521,7 @@ final class MemoryHostTest {
                 written[0]++;
               }
             })
-        .isInstanceOf(HostMemory.FullException.class);
+        .isInstanceOf(FullException.class);
     // A page of 32 references, a value and its bytes.
     assertThat(written[0]).isBetween(3_000, 1_000_000 / (32 * 4 + 24 + 24));
   }

@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.socket.wire.Handshake;
+import org.remora.socket.wire.Wire;
 
 /**
  * A low-level client of a memory's host. It sends exactly the frames that a test asks for, valid or

@@ -23,6 +23,8 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.socket.wire.Frames;
+import org.remora.socket.wire.Handshake;
 
 /** Tests processes whose connections break, and memories that restart without their contents. */
 final class SocketProcessTest {
@@ -509,9 +511,9 @@ final class SocketProcessTest {
     assertThat(host.counts().admitted()).isZero();
     assertThat(host.counts().malformed()).isZero();
     // Both were logged, once.
-    assertThat(host.complaints.isDue("process 1" + "the peer has " + Handshake.mismatch(KEYS)))
+    assertThat(host.throttle.isDue("process 1" + "the peer has " + Handshake.mismatch(KEYS)))
         .isFalse();
-    assertThat(process.complaints().isDue("key of memory 1 at " + host.endpoint())).isFalse();
+    assertThat(process.throttle().isDue("key of memory 1 at " + host.endpoint())).isFalse();
   }
 
   /** A value that no region of the host could hold is a nak, as a region that is not there. */

@@ -19,6 +19,8 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.socket.wire.Handshake;
+import org.remora.socket.wire.Wire;
 
 final class WireTest {
   @Provide

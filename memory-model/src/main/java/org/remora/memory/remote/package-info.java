@@ -9,7 +9,8 @@
  *       {@code Waiter}.
  *   <li>Links between processes: {@code LinkChannels}, {@code LinkOutbox} and {@code LinkInbox};
  *       {@code LocalLinks} within one JVM.
- *   <li>Parts of the protocols: {@code RegionCodec} and {@code Authentication}.
+ *   <li>Parts of the protocols: {@code RegionCodec} and {@code Authentication}. {@code LogThrottle}
+ *       limits the warnings that peers can cause.
  * </ul>
  */
 @NullMarked

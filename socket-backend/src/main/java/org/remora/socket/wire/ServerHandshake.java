@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.socket.wire;
 
 import java.nio.ByteBuffer;
 import java.util.Objects;
@@ -7,11 +7,15 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.socket.Identity;
+import org.remora.socket.PreSharedKeys;
+import org.remora.socket.Security;
+import org.remora.socket.TlsSecurity;
 
 /** The server's side of the handshake of one connection. */
-final class ServerHandshake {
+public final class ServerHandshake {
   /** The result of a frame. */
-  enum Step {
+  public enum Step {
     /** The handshake goes on. */
     GOES_ON,
     /** The client has proven its identity. */
@@ -39,27 +43,27 @@ final class ServerHandshake {
 
   private Value proof = Value.EMPTY;
 
-  ServerHandshake(
-      Frames connection, Security security, Identity self, int service, long incarnation) {
+  /** Creates the handshake of a server that offers {@code service} and no other. */
+  public ServerHandshake(Frames connection, Identity self, int service, long incarnation) {
     this.connection = connection;
-    this.security = security;
+    security = connection.socket.security();
     this.self = self;
     this.service = service;
     this.incarnation = incarnation;
   }
 
   /** The client's HELLO, once it has been accepted. Its contents may not be proven yet. */
-  Handshake.Hello hello() {
+  public Handshake.Hello hello() {
     return Objects.requireNonNull(hello);
   }
 
   /** The identity that the client claims, for logs; not proven. */
-  String claimed() {
+  public String claimed() {
     return claimed;
   }
 
   /** Why the client was refused, for logs. */
-  String refusal() {
+  public String refusal() {
     return refusal;
   }
 
@@ -67,7 +71,7 @@ final class ServerHandshake {
    * Puts the refusal of a run, because {@code known} was admitted before. Clients of earlier
    * releases name no run, and get the code only.
    */
-  void refuse(Run known) {
+  public void refuse(Run known) {
     boolean numbered = hello().run().epoch() > 0;
     ByteBuffer out = connection.begin(Wire.REFUSED, 0, numbered ? 1 + Long.BYTES : 1);
     out.put((byte) Handshake.Refusal.REPLACED.code);
@@ -76,7 +80,8 @@ final class ServerHandshake {
     }
   }
 
-  Step frame(int type, ByteBuffer in, int from, int to) {
+  /** Takes a frame of the client, whose body is {@code in[from, to)}, and puts the answer. */
+  public Step frame(int type, ByteBuffer in, int from, int to) {
     Value body = Value.copyOf(in, from, to - from);
     if (hello == null && type == Wire.HELLO) {
       try {
@@ -106,14 +111,14 @@ final class ServerHandshake {
     }
     Value nonce = service == Handshake.MEMORY ? Handshake.nonceOfHost() : Authentication.nonce();
     Value own = Value.EMPTY;
-    if (security instanceof PreSharedKeys keys) {
-      byte @Nullable [] key = keys.key(self, said.from());
+    if (security instanceof PreSharedKeys) {
+      byte @Nullable [] key = connection.socket.key(self, said.from());
       if (key == null) {
         return refuse(Handshake.Refusal.NOT_PROVEN);
       }
       own = Handshake.serverProof(key, bytes, nonce, incarnation);
       proof = Handshake.clientProof(key, bytes, nonce, incarnation);
-    } else if (!said.from().equals(connection.pipe.peer())) {
+    } else if (!said.from().equals(connection.socket.certified())) {
       // The certificate names another member than the client claims to be.
       return refuse(Handshake.Refusal.NOT_PROVEN);
     }

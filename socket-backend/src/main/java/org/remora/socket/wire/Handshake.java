@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.socket.wire;
 
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -8,6 +8,9 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 import org.remora.memory.remote.Authentication;
+import org.remora.socket.Identity;
+import org.remora.socket.Security;
+import org.remora.socket.TlsSecurity;
 
 /**
  * The handshake of a connection: the contents of its frames, and the proofs of identity that both
@@ -29,14 +32,15 @@ import org.remora.memory.remote.Authentication;
  * also contains the role and both identities, so no proof is valid in the other direction or
  * between other members. Under TLS the certificates prove the identities, and the proofs are empty.
  */
-final class Handshake {
+public final class Handshake {
   static final int NONCE_BYTES = Authentication.NONCE_BYTES;
   static final int PROOF_BYTES = 32;
 
-  /** The services that a client can ask for. */
-  static final int MEMORY = 1;
+  /** The service of a memory host: operations on regions. */
+  public static final int MEMORY = 1;
 
-  static final int LINK = 2;
+  /** The service of a process: it receives messages. */
+  public static final int LINK = 2;
 
   /** The first bytes of the nonce of a memory host that knows fences. */
   private static final long FENCE_MAGIC = 0x524d5241464e4331L; // RMRAFNC1
@@ -52,7 +56,7 @@ final class Handshake {
   private Handshake() {}
 
   /** Why a connection is refused. */
-  enum Refusal {
+  public enum Refusal {
     /** The other end uses another version of the protocol. */
     VERSION(1, "the protocol versions differ"),
     /** The client wants another member, or a service that is not offered here. */
@@ -65,10 +69,10 @@ final class Handshake {
     REPLACED(5, "a newer instance of the connecting process has already connected");
 
     /** The number on the wire. */
-    final int code;
+    public final int code;
 
     /** The text for logs. */
-    final String reason;
+    public final String reason;
 
     Refusal(int code, String reason) {
       this.code = code;
@@ -87,7 +91,7 @@ final class Handshake {
    * @param session generated anew at each start of the client; 0 to a memory in earlier releases
    * @param first for a link, the number of the oldest message that the sender still has
    */
-  record Hello(
+  public record Hello(
       int version,
       int service,
       boolean tls,
@@ -96,7 +100,8 @@ final class Handshake {
       Value nonce,
       long session,
       long first) {
-    Value encode() {
+    /** The body of the frame. */
+    public Value encode() {
       ValueWriter writer =
           new ValueWriter()
               .putInt(Wire.MAGIC)
@@ -110,7 +115,7 @@ final class Handshake {
     }
 
     /** The run that the client belongs to. */
-    Run run() {
+    public Run run() {
       return Run.ofGreeting(nonce, session);
     }
 
@@ -123,7 +128,8 @@ final class Handshake {
       return reader.takeByte() << 8 | reader.takeByte();
     }
 
-    static Hello decode(Value bytes) {
+    /** Decodes the body of the frame, or throws {@link MalformedValueException}. */
+    public static Hello decode(Value bytes) {
       ValueReader reader = new ValueReader(bytes);
       reader.takeInt();
       int version = reader.takeByte() << 8 | reader.takeByte();
@@ -150,7 +156,7 @@ final class Handshake {
    *     contents
    * @param proof the server's proof; empty under TLS
    */
-  record Challenge(Value nonce, long incarnation, Value proof) {
+  public record Challenge(Value nonce, long incarnation, Value proof) {
     /** Whether the server accepts operations on regions with a fence. */
     boolean knowsFences() {
       return new ValueReader(nonce).takeLong() == FENCE_MAGIC;
@@ -162,11 +168,13 @@ final class Handshake {
       return reader.takeLong() == FENCE_MAGIC && reader.takeInt() == OMITS_MAGIC;
     }
 
-    Value encode() {
+    /** The body of the frame. */
+    public Value encode() {
       return new ValueWriter().putBytes(nonce).putLong(incarnation).putBytes(proof).toValue();
     }
 
-    static Challenge decode(Value bytes) {
+    /** Decodes the body of the frame, or throws {@link MalformedValueException}. */
+    public static Challenge decode(Value bytes) {
       ValueReader reader = new ValueReader(bytes);
       Value nonce = takeBytes(reader, NONCE_BYTES);
       long incarnation = reader.takeLong();
@@ -180,7 +188,7 @@ final class Handshake {
   }
 
   /** The nonce of a client's HELLO, of which 16 bytes are random. */
-  static Value nonce(Run run) {
+  public static Value nonce(Run run) {
     return Authentication.nonce(run.greeting());
   }
 
@@ -191,17 +199,19 @@ final class Handshake {
   }
 
   /** The wrong key or certificate of a member that proves nothing, as text for logs. */
-  static String mismatch(Security security) {
+  public static String mismatch(Security security) {
     return security instanceof TlsSecurity
         ? "a certificate that belongs to a different group member than expected"
         : "a key that differs from the local key (check key-file)";
   }
 
-  static Value serverProof(byte[] key, Value hello, Value nonce, long incarnation) {
+  /** The proof in CHALLENGE, over the client's HELLO and the server's nonce and incarnation. */
+  public static Value serverProof(byte[] key, Value hello, Value nonce, long incarnation) {
     return proof(SERVER, key, hello, nonce, incarnation);
   }
 
-  static Value clientProof(byte[] key, Value hello, Value nonce, long incarnation) {
+  /** The body of PROOF, over the client's HELLO and the server's nonce and incarnation. */
+  public static Value clientProof(byte[] key, Value hello, Value nonce, long incarnation) {
     return proof(CLIENT, key, hello, nonce, incarnation);
   }
 
@@ -212,7 +222,7 @@ final class Handshake {
   }
 
   /** The refusal with that code; null if there is none. */
-  static @Nullable Refusal refusal(int code) {
+  public static @Nullable Refusal refusal(int code) {
     for (Refusal refusal : Refusal.values()) {
       if (refusal.code == code) {
         return refusal;
@@ -222,7 +232,7 @@ final class Handshake {
   }
 
   /** The text of a code, for logs. */
-  static String reason(int code) {
+  public static String reason(int code) {
     Refusal refusal = refusal(code);
     return refusal == null
         ? "unknown reason code " + code + "; the other end may run a newer release"

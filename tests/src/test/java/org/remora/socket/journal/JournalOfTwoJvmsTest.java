@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.socket.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.socket.Durability;
 
 /**
  * A JVM copies the journal that its host uses, and so closes a descriptor of that file. Another JVM

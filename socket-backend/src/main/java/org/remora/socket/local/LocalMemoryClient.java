@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.socket.local;
 
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -15,7 +15,7 @@ import org.remora.memory.remote.OperationGate;
  * synchronously, within the call that submits it, on the thread that runs the process's event loop.
  * The event loop runs the operation's callback later.
  */
-final class LocalMemoryWay implements Memory {
+final class LocalMemoryClient implements Memory {
   private final int self;
   private final OperationGate gate;
   private final Completions completions;
@@ -24,11 +24,11 @@ final class LocalMemoryWay implements Memory {
   /** The epoch that operations are tagged with. */
   private final long epoch;
 
-  LocalMemoryWay(int self, OperationGate gate, Completions completions, LocalMemory memory) {
+  LocalMemoryClient(int self, OperationGate gate, Completions completions, LocalMemory memory) {
     this(self, gate, completions, memory, RegionTable.UNTAGGED);
   }
 
-  private LocalMemoryWay(
+  private LocalMemoryClient(
       int self, OperationGate gate, Completions completions, LocalMemory memory, long epoch) {
     this.epoch = epoch;
     this.self = self;
@@ -101,7 +101,7 @@ final class LocalMemoryWay implements Memory {
 
   @Override
   public Memory at(long tag) {
-    return new LocalMemoryWay(self, gate, completions, memory, tag);
+    return new LocalMemoryClient(self, gate, completions, memory, tag);
   }
 
   @Override

@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.socket.journal;
 
 import java.io.IOException;
 import org.remora.memory.files.DirectorySync;

@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.socket.host;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,6 +20,11 @@ import org.remora.memory.RegionConflictException;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.socket.Durability;
+import org.remora.socket.journal.FullException;
+import org.remora.socket.journal.Journal;
+import org.remora.socket.journal.JournalFile;
+import org.remora.socket.wire.Wire;
 
 /**
  * The contents of a memory host: a region table with limits on the number of regions and on their
@@ -33,7 +38,7 @@ import org.remora.memory.Value;
  *
  * <p>Thread-safe.
  */
-final class HostMemory {
+public final class HostMemory {
   /** The approximate size of a written register besides its bytes. */
   private static final long REGISTER_BYTES = 48;
 
@@ -51,15 +56,6 @@ final class HostMemory {
    */
   private static final int DURABLE_REGISTERS_MAX = 1 << 26;
 
-  /** Thrown when there is no room for a write. */
-  static final class FullException extends Exception {
-    private static final long serialVersionUID = 1L;
-
-    FullException(String message) {
-      super(message, null, false, false);
-    }
-  }
-
   /**
    * A region whose size is counted at each write. Its lock makes the count and the write one step.
    */
@@ -71,7 +67,9 @@ final class HostMemory {
     final BitSet pages = new BitSet();
   }
 
-  final RegionTable table = new RegionTable();
+  /** The regions. A change that bypasses this class is neither counted nor kept in the journal. */
+  public final RegionTable table = new RegionTable();
+
   private final Map<Integer, Value> descriptors = new HashMap<>();
   private final int regionsMax;
   private final long bytesMax;
@@ -86,7 +84,7 @@ final class HostMemory {
   private volatile @Nullable Counted[] counted = new Counted[0];
 
   /** The journal that keeps all changes; null if there is none. Its lock orders the changes. */
-  @Nullable Journal journal;
+  public @Nullable Journal journal;
 
   /** The registers that were written, by region id. Guarded by the journal's lock. */
   private final Map<Integer, BitSet> written = new TreeMap<>();
@@ -94,7 +92,8 @@ final class HostMemory {
   /** The largest admitted run of each process, by its number. */
   private final Map<Integer, Run> runs = new ConcurrentHashMap<>();
 
-  HostMemory(int regionsMax, long bytesMax, int frameBytesMax) {
+  /** Creates an empty memory, whose registers must each fit into a frame. */
+  public HostMemory(int regionsMax, long bytesMax, int frameBytesMax) {
     this.regionsMax = regionsMax;
     this.bytesMax = bytesMax;
     this.frameBytesMax = frameBytesMax;
@@ -106,7 +105,7 @@ final class HostMemory {
    *
    * @throws IOException if the journal cannot be read, or exceeds a limit of this memory
    */
-  long recover(Durability durability, int number) throws IOException {
+  public long recover(Durability durability, int number) throws IOException {
     Journal opened = Journal.open(durability, number, this::recovered, this::snapshot);
     journal = opened;
     return opened.incarnation();
@@ -139,7 +138,7 @@ final class HostMemory {
   /**
    * Makes all that an answer depends on as durable as configured. Called before the answer is sent.
    */
-  void settle() throws IOException {
+  public void settle() throws IOException {
     Journal kept = journal;
     if (kept != null) {
       kept.settle();
@@ -147,7 +146,7 @@ final class HostMemory {
   }
 
   /** Ends this memory. Its contents can be recovered if it has a journal. */
-  void close() {
+  public void close() {
     Journal kept = journal;
     if (kept != null) {
       kept.close();
@@ -182,7 +181,7 @@ final class HostMemory {
   }
 
   /** Checks the journal, if there is one. Called regularly. */
-  void inspect() {
+  public void inspect() {
     Journal kept = journal;
     if (kept != null) {
       kept.inspect();
@@ -216,7 +215,7 @@ final class HostMemory {
    * @throws IllegalArgumentException if it cannot be defined; the message says why
    * @throws FullException if the journal has no room for it now
    */
-  boolean define(Region region) throws FullException {
+  public boolean define(Region region) throws FullException {
     Journal kept = journal;
     if (kept == null) {
       return defineInMemory(region);
@@ -306,7 +305,7 @@ final class HostMemory {
   }
 
   /** As {@link RegionTable#write(int, long, int, int, ByteBuffer, int, int)}. */
-  Outcome write(
+  public Outcome write(
       int process, long epoch, int region, int register, ByteBuffer source, int from, int length)
       throws FullException {
     Journal kept = journal;

@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.socket.local;
 
 import java.util.concurrent.locks.LockSupport;
 import org.remora.memory.remote.Timers;

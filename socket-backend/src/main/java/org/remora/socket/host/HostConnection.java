@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.socket.host;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -10,6 +10,14 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
+import org.remora.socket.Identity;
+import org.remora.socket.MemoryHost;
+import org.remora.socket.journal.FullException;
+import org.remora.socket.wire.Frames;
+import org.remora.socket.wire.Handshake;
+import org.remora.socket.wire.SecuredSocket;
+import org.remora.socket.wire.ServerHandshake;
+import org.remora.socket.wire.Wire;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,20 +35,17 @@ final class HostConnection extends Frames implements Runnable {
    */
   private static final int UNSENT_BYTES_MAX = KEPT_BYTES_MAX;
 
-  /** The most registers that one operation reads. */
-  static final int RANGE_MAX = 1 << 22;
-
   /** The most bytes that one operation reads. */
   private static final int RANGE_BYTES_MAX = 1 << 30;
 
   private static final int REASON_BYTES_MAX = 300;
 
   final long since = System.nanoTime();
-  private final MemoryHost host;
+  private final HostState host;
   private final ServerHandshake handshake;
 
   /** The seat of the process, once the process is authenticated. */
-  private volatile MemoryHost.@Nullable Seat seat;
+  private volatile HostState.@Nullable Seat seat;
 
   /** Whether this thread holds the lock of its seat, as the live connection there. */
   private boolean seated;
@@ -56,12 +61,11 @@ final class HostConnection extends Frames implements Runnable {
 
   private int rangeNext;
 
-  HostConnection(MemoryHost host, Pipe pipe) {
-    super(pipe);
+  HostConnection(HostState host, SecuredSocket socket) {
+    super(socket);
     this.host = host;
     handshake =
-        new ServerHandshake(
-            this, host.security, Identity.memory(host.number), Handshake.MEMORY, host.incarnation);
+        new ServerHandshake(this, Identity.memory(host.number), Handshake.MEMORY, host.incarnation);
   }
 
   boolean isProven() {
@@ -70,7 +74,7 @@ final class HostConnection extends Frames implements Runnable {
 
   /** Whether it is authenticated as a connection of that process. */
   boolean isOf(int process) {
-    MemoryHost.Seat mine = seat;
+    HostState.Seat mine = seat;
     return mine != null && mine.process == process;
   }
 
@@ -115,7 +119,7 @@ final class HostConnection extends Frames implements Runnable {
    * Executes the received operations, as far as there is room for answers; true if some are left.
    */
   private boolean execute() {
-    MemoryHost.Seat mine = seat;
+    HostState.Seat mine = seat;
     if (mine == null) {
       return take();
     }
@@ -141,49 +145,49 @@ final class HostConnection extends Frames implements Runnable {
   }
 
   @Override
-  int frameBytesMax() {
-    return isProven() ? host.settings.frameBytesMax : Wire.HANDSHAKE_BYTES_MAX;
+  protected int frameBytesMax() {
+    return isProven() ? host.frameBytesMax : Wire.HANDSHAKE_BYTES_MAX;
   }
 
   @Override
-  boolean isPaused() {
+  protected boolean isPaused() {
     return stalled || unsentBytes() >= UNSENT_BYTES_MAX || range != null || (isProven() && !seated);
   }
 
   @Override
-  void malformed(String what) {
+  protected void malformed(String what) {
     host.counters.malformed.increment();
     LOG.warn("memory {}: {} sent {}; closing the connection", host.number, whom(), what);
   }
 
   @Override
-  boolean isClosed() {
+  public boolean isClosed() {
     return closed;
   }
 
   /** Closes the connection from any thread, and so ends the wait of its own thread. */
   @Override
-  void close(String why, @Nullable IOException cause) {
+  public void close(String why, @Nullable IOException cause) {
     if (closed) {
       return;
     }
     closed = true;
     LOG.debug("memory {}: the connection of {} ends: {}", host.number, whom(), why, cause);
     try {
-      pipe.channel.close();
+      channel.close();
     } catch (IOException e) {
       LOG.debug("closing a socket failed", e); // the descriptor is closed all the same
     }
   }
 
   private String whom() {
-    MemoryHost.Seat mine = seat;
+    HostState.Seat mine = seat;
     return mine == null ? "an unauthenticated peer" : "process " + mine.process;
   }
 
   @Override
-  boolean frame(int type, int number, ByteBuffer in, int from, int to) {
-    MemoryHost.Seat mine = seat;
+  protected boolean frame(int type, int number, ByteBuffer in, int from, int to) {
+    HostState.Seat mine = seat;
     if (mine == null) {
       return number == 0 && greet(type, in, from, to);
     }
@@ -235,7 +239,7 @@ final class HostConnection extends Frames implements Runnable {
         }
         sequence = 1;
         seat = host.seat(process);
-        begin(Wire.READY, 0, Integer.BYTES).putInt(host.settings.frameBytesMax);
+        begin(Wire.READY, 0, Integer.BYTES).putInt(host.frameBytesMax);
         return true;
       }
       case REFUSED -> {
@@ -251,7 +255,7 @@ final class HostConnection extends Frames implements Runnable {
   /** Sends the refusal that was put, and closes the connection. */
   private boolean refused(String why) {
     host.counters.refused.increment();
-    if (host.complaints.isDue(handshake.claimed() + why)) {
+    if (host.throttle.isDue(handshake.claimed() + why)) {
       LOG.warn("memory {} refuses {}: {}", host.number, handshake.claimed(), why);
     }
     try {
@@ -273,7 +277,7 @@ final class HostConnection extends Frames implements Runnable {
   }
 
   private boolean readRange(int type, int process, long epoch, long least, ByteBuffer in, int at) {
-    if (in.getInt(at + 8) > RANGE_MAX) {
+    if (in.getInt(at + 8) > Wire.RANGE_MAX) {
       return false;
     }
     RegionTable.Loan values =
@@ -330,7 +334,7 @@ final class HostConnection extends Frames implements Runnable {
       return answer(
           type,
           host.memory.write(process, epoch, in.getInt(at), in.getInt(at + 4), in, valueAt, bytes));
-    } catch (HostMemory.FullException full) {
+    } catch (FullException full) {
       return stall(full);
     }
   }
@@ -339,7 +343,7 @@ final class HostConnection extends Frames implements Runnable {
     OptionalLong epoch;
     try {
       epoch = host.memory.wish(process, in.getInt(at), in.getLong(at + 4));
-    } catch (HostMemory.FullException full) {
+    } catch (FullException full) {
       return stall(full);
     }
     if (epoch.isEmpty()) {
@@ -354,7 +358,7 @@ final class HostConnection extends Frames implements Runnable {
    * it is executed or answered. A NAK would mean that the permission is gone, so a memory that
    * cannot continue stays silent.
    */
-  private boolean stall(HostMemory.FullException full) {
+  private boolean stall(FullException full) {
     stalled = true;
     host.warnOfFull(full);
     return true;
@@ -366,7 +370,7 @@ final class HostConnection extends Frames implements Runnable {
       before =
           host.memory.compareAndSwap(
               process, in.getInt(at), in.getInt(at + 4), in.getLong(at + 8), in.getLong(at + 16));
-    } catch (HostMemory.FullException full) {
+    } catch (FullException full) {
       return stall(full);
     }
     if (before.isEmpty()) {
@@ -382,7 +386,7 @@ final class HostConnection extends Frames implements Runnable {
           Wire.CHANGE_PERMISSION,
           host.memory.changePermission(
               process, in.getInt(at), Wire.decodePermission(Value.copyOf(in, at + 4, bytes))));
-    } catch (HostMemory.FullException full) {
+    } catch (FullException full) {
       return stall(full);
     } catch (MalformedValueException malformed) {
       return false;
@@ -395,8 +399,8 @@ final class HostConnection extends Frames implements Runnable {
       return false;
     }
     String refusal = null;
-    if (host.settings.definers != null
-        && !host.settings.definers.contains(process)
+    if (host.definers != null
+        && !host.definers.contains(process)
         && !host.memory.table.has(region.id(), 0)) { // an existing definition is only compared
       refusal = "process " + process + " is not allowed to define regions on this memory";
     } else {
@@ -404,7 +408,7 @@ final class HostConnection extends Frames implements Runnable {
         host.memory.define(region);
       } catch (IllegalArgumentException refused) {
         refusal = String.valueOf(refused.getMessage());
-      } catch (HostMemory.FullException full) {
+      } catch (FullException full) {
         return stall(full); // a process never uses a region again that was refused
       }
     }

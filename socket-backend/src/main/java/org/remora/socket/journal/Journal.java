@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.socket.journal;
 
 import java.io.IOException;
 import java.nio.MappedByteBuffer;
@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
 import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.LogThrottle;
+import org.remora.socket.Durability;
+import org.remora.socket.MemoryHost;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,32 +40,39 @@ import org.slf4j.LoggerFactory;
  * then discards the recorded contents and starts empty. That is safer: processes can detect that a
  * memory was emptied, but they could not detect that its contents are outdated.
  */
-final class Journal {
+public final class Journal {
   private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
 
-  static final int DEFINE = 1;
-  static final int WRITE = 2;
-  static final int PERMISSION = 3;
+  /** A region was defined. The bytes are its descriptor. */
+  public static final int DEFINE = 1;
+
+  /** A register was written. The bytes are its new value. */
+  public static final int WRITE = 2;
+
+  /** A region's permission has changed. The bytes encode the new one. */
+  public static final int PERMISSION = 3;
 
   /** A run of a process was admitted. The process's number is in the place of the region. */
-  static final int RUN = 4;
+  public static final int RUN = 4;
 
   /** Like {@link #DEFINE}, for a region with a fence. */
-  static final int DEFINE_FENCED = 5;
+  public static final int DEFINE_FENCED = 5;
 
   /** A process wishes for an epoch. Its number is in the place of the register. */
-  static final int WISH = 6;
+  public static final int WISH = 6;
 
   private static final long COMPACTION_BYTES = 64L << 20;
   private static final long INTERVAL_MILLIS = 10;
 
   /** Receives the records that recovery finds. */
-  interface Contents {
+  public interface Contents {
+    /** Called for each complete record, in the order of the file. */
     void recovered(int type, int region, int register, Value value) throws IOException;
   }
 
   /** Writes all present contents into a file. */
-  interface Snapshot {
+  public interface Snapshot {
+    /** Appends the records from which recovery rebuilds the contents. */
     void writeTo(JournalFile copy) throws IOException;
   }
 
@@ -80,13 +90,13 @@ final class Journal {
   private volatile long forced;
 
   /** Held while the file is forced to the disk. Taken before this object's own lock. */
-  final Object forcing = new Object();
+  public final Object forcing = new Object();
 
   /**
    * Held while the memory shows a change that is not in the journal yet. Taken while holding this
    * object's own lock. An answer waits for this lock only, and so not for a compaction.
    */
-  final Object showing = new Object();
+  public final Object showing = new Object();
 
   /** How many files have replaced an earlier one. */
   private int files;
@@ -102,7 +112,7 @@ final class Journal {
    */
   private @Nullable Object placed;
 
-  private final Seldom complaints = new Seldom();
+  private final LogThrottle throttle = new LogThrottle();
   private volatile boolean closed;
 
   private Journal(
@@ -128,8 +138,8 @@ final class Journal {
    * @throws IOException if it is in use, not a journal of this memory, or cannot be read or
    *     created; the message says which, and an existing file stays as it was
    */
-  static Journal open(Durability durability, int number, Contents contents, Snapshot snapshot)
-      throws IOException {
+  public static Journal open(
+      Durability durability, int number, Contents contents, Snapshot snapshot) throws IOException {
     return open(durability, number, contents, snapshot, JournalRules.KEPT);
   }
 
@@ -235,20 +245,20 @@ final class Journal {
     return Objects.requireNonNull(current);
   }
 
-  long incarnation() {
+  /** The incarnation of the contents: the recorded one, or a new one if they were lost. */
+  public long incarnation() {
     return incarnation;
   }
 
   /**
    * Reserves room for a record with {@code bytes} bytes of content, so that {@link #put} has it.
    *
-   * @throws HostMemory.FullException if there is none
+   * @throws FullException if there is none
    */
-  synchronized void reserve(int bytes) throws HostMemory.FullException {
+  public synchronized void reserve(int bytes) throws FullException {
     String failed = failure;
     if (failed != null || closed) {
-      throw new HostMemory.FullException(
-          failed == null ? "the memory's journal is closed" : failed);
+      throw new FullException(failed == null ? "the memory's journal is closed" : failed);
     }
     if (current().fits(bytes)) {
       return;
@@ -267,7 +277,7 @@ final class Journal {
         // The calling thread was interrupted, which closes the channel. Only a new file helps.
         fail(file + " was closed because a thread was interrupted during I/O", e);
       }
-      throw new HostMemory.FullException(
+      throw new FullException(
           String.valueOf(JournalLock.explained("no room in", file, e).getMessage()));
     }
     try {
@@ -276,7 +286,7 @@ final class Journal {
       former.force();
     } catch (RuntimeException | Error e) {
       fail("forcing " + file + " to the disk failed", e);
-      throw new HostMemory.FullException("the memory's journal could not be forced to the disk");
+      throw new FullException("the memory's journal could not be forced to the disk");
     }
   }
 
@@ -295,7 +305,7 @@ final class Journal {
   }
 
   /** Puts a record into the room that was reserved for it. */
-  synchronized void put(int type, int region, int register, Value value) {
+  public synchronized void put(int type, int region, int register, Value value) {
     try {
       current().put(type, region, register, value);
     } catch (RuntimeException | Error e) {
@@ -311,7 +321,7 @@ final class Journal {
    *
    * @throws IOException if that failed, now or before
    */
-  void settle() throws IOException {
+  public void settle() throws IOException {
     // An answer must not report anything that is lost when this process ends. Another thread may
     // have changed the memory, and be about to record the change here.
     synchronized (showing) {
@@ -381,7 +391,7 @@ final class Journal {
   }
 
   /** Whether nothing may be answered until the file has been written anew. */
-  boolean hasFailed() {
+  public boolean hasFailed() {
     return failure != null;
   }
 
@@ -389,7 +399,7 @@ final class Journal {
    * Checks the file. Called regularly. If the file has failed, or somebody has removed it, all
    * contents of the memory are written anew as soon as possible.
    */
-  void inspect() {
+  public void inspect() {
     synchronized (this) {
       if (closed) {
         return;
@@ -407,7 +417,7 @@ final class Journal {
         }
       } catch (IOException | RuntimeException e) {
         fail(String.valueOf(e.getMessage()), null);
-        if (complaints.isDue("")) {
+        if (throttle.isDue("")) {
           LOG.error("memory {} answers nothing: {}", number, e.getMessage());
         }
       }
@@ -439,7 +449,7 @@ final class Journal {
   }
 
   /** Forces everything, and marks the file as complete. */
-  void close() {
+  public void close() {
     closed = true;
     synchronized (forcing) {
       synchronized (this) {

@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.memory.remote;
 
 import java.util.HashMap;
 import java.util.Map;
@@ -10,13 +10,17 @@ import java.util.concurrent.TimeUnit;
  * Unauthenticated peers could cause any number of different subjects, so the number of subjects
  * that are logged per minute is limited too. Thread-safe.
  */
-final class Seldom {
+public final class LogThrottle {
   private static final long NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final int SUBJECTS_MAX = 16;
 
   private final Map<Object, Long> logged = new HashMap<>();
 
-  synchronized boolean isDue(Object subject) {
+  /** Creates a throttle that has logged nothing yet. */
+  public LogThrottle() {}
+
+  /** Whether to log a message of this subject now. If so, it counts as logged. */
+  public synchronized boolean isDue(Object subject) {
     long now = System.nanoTime();
     logged.values().removeIf(at -> now - at >= NANOS);
     return logged.size() < SUBJECTS_MAX && logged.putIfAbsent(subject, now) == null;

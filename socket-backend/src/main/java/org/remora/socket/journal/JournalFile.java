@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.socket.journal;
 
 import java.io.IOException;
 import java.lang.invoke.VarHandle;
@@ -53,8 +53,10 @@ import org.remora.memory.remote.Authentication;
  *
  * <p>Callers must hold the journal's lock.
  */
-final class JournalFile {
-  static final int HEADER_BYTES = 64;
+public final class JournalFile {
+  /** The position of the first record. */
+  public static final int HEADER_BYTES = 64;
+
   private static final long MAGIC = 0x524d52414a524e4cL; // RMRAJRNL
   private static final int FORMAT_AT = 8;
   private static final int FORMAT_MIN = 1;
@@ -247,7 +249,7 @@ final class JournalFile {
   }
 
   /** Puts a record, after making room for it if necessary. */
-  void append(int type, int region, int register, Value value) throws IOException {
+  public void append(int type, int region, int register, Value value) throws IOException {
     if (!fits(value.length())) {
       grow(value.length());
     }

@@ -1,9 +1,11 @@
-package org.remora.socket;
+package org.remora.socket.wire;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.SocketChannel;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.socket.Pipe;
 
 /**
  * Splits the bytes that one connection receives into frames, and collects the frames to send. Used
@@ -13,13 +15,19 @@ import org.remora.memory.Value;
  * #frameBytesMax} bytes, and grows only as the bytes arrive. A subclass can suspend the processing
  * of input frames with {@link #isPaused}, for example while too much output is waiting to be sent.
  */
-abstract class Frames {
+public abstract class Frames {
   private static final int BUFFER_BYTES = 16 * 1024;
 
   /** A buffer larger than this is released when it is empty. */
-  static final int KEPT_BYTES_MAX = 256 * 1024;
+  public static final int KEPT_BYTES_MAX = 256 * 1024;
 
-  final Pipe pipe;
+  /** For selecting and closing only; bytes go through the {@link #pipe}. */
+  public final SocketChannel channel;
+
+  /** Carries the bytes of the frames. */
+  protected final Pipe pipe;
+
+  final SecuredSocket socket;
 
   /** Received bytes, from 0 to the position. */
   private ByteBuffer in = ByteBuffer.allocate(BUFFER_BYTES);
@@ -32,8 +40,11 @@ abstract class Frames {
 
   private boolean taking;
 
-  Frames(Pipe pipe) {
-    this.pipe = pipe;
+  /** Begins with small buffers on the heap. */
+  protected Frames(SecuredSocket socket) {
+    this.socket = socket;
+    channel = socket.channel();
+    pipe = socket.pipe();
   }
 
   /**
@@ -60,65 +71,66 @@ abstract class Frames {
   // Defined by each kind of connection.
 
   /** The largest value that the length field of the next frame may have. */
-  abstract int frameBytesMax();
+  protected abstract int frameBytesMax();
 
   /**
    * Handles a frame. Its body is {@code in[from, to)}, which stays unchanged only until this
    * returns. False if the frame is malformed; then the connection is closed.
    */
-  abstract boolean frame(int type, int sequence, ByteBuffer in, int from, int to);
+  protected abstract boolean frame(int type, int sequence, ByteBuffer in, int from, int to);
 
   /** Whether no further frame may be taken now. */
-  boolean isPaused() {
+  protected boolean isPaused() {
     return false;
   }
 
   /** Called when the other end has sent malformed input, just before the connection is closed. */
-  void malformed(String what) {}
+  protected void malformed(String what) {}
 
   /** Called when there is something to send. */
-  void dirty() {}
+  protected void dirty() {}
 
-  abstract boolean isClosed();
+  /** Whether {@link #close} was called. No frame is taken after that. */
+  public abstract boolean isClosed();
 
   /** Closes the connection; data that waits to be sent is lost. */
-  abstract void close(String why, @Nullable IOException cause);
+  public abstract void close(String why, @Nullable IOException cause);
 
   // Used by each kind of connection.
 
   /** The bytes that wait to be sent. */
-  final int unsentBytes() {
+  public final int unsentBytes() {
     return out.position();
   }
 
   /** The bytes that the pipe has taken so far. */
-  final long passedBytes() {
+  protected final long passedBytes() {
     return passed;
   }
 
   /** Whether there is room to receive. */
-  final boolean hasRoom() {
+  protected final boolean hasRoom() {
     return in.hasRemaining();
   }
 
   /**
    * Begins a frame: puts its header, and returns the buffer. The caller puts the whole body there.
    */
-  final ByteBuffer begin(int type, int sequence, int bodyBytes) {
+  public final ByteBuffer begin(int type, int sequence, int bodyBytes) {
     return begin(type, sequence, bodyBytes, bodyBytes);
   }
 
   /**
    * The same, but with room for {@code roomBytes} bytes of the body only; the rest is put later.
    */
-  final ByteBuffer begin(int type, int sequence, int bodyBytes, int roomBytes) {
+  protected final ByteBuffer begin(int type, int sequence, int bodyBytes, int roomBytes) {
     ByteBuffer room = room(Wire.HEADER_BYTES + roomBytes);
     Wire.header(room, type, sequence, bodyBytes);
     return room;
   }
 
   /** The buffer of bytes to send, with room for {@code bytes} more. */
-  final ByteBuffer room(int bytes) {
+  protected final ByteBuffer room(int bytes) {
     if (out.remaining() < bytes) {
       int needed = Math.addExact(out.position(), bytes);
       out = larger(grown(out.capacity(), needed)).put(out.flip());
@@ -128,12 +140,12 @@ abstract class Frames {
   }
 
   /** Sends a frame with this body. */
-  final void send(int type, int sequence, Value body) {
+  protected final void send(int type, int sequence, Value body) {
     body.putInto(begin(type, sequence, body.length()));
   }
 
   /** Sends the bytes that wait, as far as the pipe takes them; false if it took none. */
-  final boolean drain() throws IOException {
+  protected final boolean drain() throws IOException {
     int before = out.position();
     out.flip();
     try {
@@ -150,19 +162,19 @@ abstract class Frames {
   }
 
   /** Receives the available bytes. Returns their number, or −1 at the end of the stream. */
-  final int fill() throws IOException {
+  protected final int fill() throws IOException {
     return pipe.read(in);
   }
 
   /** Discards the received bytes that no frame was taken from. */
-  final void dropUntaken() {
+  protected final void dropUntaken() {
     in.clear();
   }
 
   /**
    * Takes the complete frames out of the received bytes; true if it paused while bytes were left.
    */
-  final boolean take() {
+  protected final boolean take() {
     if (taking) {
       return false; // called by the handler of a frame that is being taken
     }

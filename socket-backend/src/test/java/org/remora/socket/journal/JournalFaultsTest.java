@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.socket.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
+import org.remora.socket.Durability;
 
 /**
  * Tests a journal that forces each write under random sequences of faults: the host stops, is
@@ -175,7 +176,7 @@ final class JournalFaultsTest {
       int register = random.nextInt(4);
       try {
         journal.reserve(VALUE_BYTES);
-      } catch (HostMemory.FullException e) {
+      } catch (FullException e) {
         throw new IOException(e);
       }
       contents.put(register, value);

@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.socket.wire;
 
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -6,13 +6,17 @@ import org.remora.memory.MalformedValueException;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.socket.Identity;
+import org.remora.socket.PreSharedKeys;
+import org.remora.socket.Security;
+import org.remora.socket.TlsSecurity;
 
 /**
  * The client's side of the {@link Handshake} that authenticates a socket connection to a memory
  * host or to another process.
  */
-final class ClientHandshake {
-  private final Connection connection;
+public final class ClientHandshake {
+  private final Frames connection;
   private final Security security;
   private final Identity self;
   private final Identity peer;
@@ -23,39 +27,41 @@ final class ClientHandshake {
   private boolean knowsFences;
   private boolean omitsOldValues;
 
-  ClientHandshake(Connection connection, Security security, Identity self, Identity peer) {
+  /** Creates the handshake of {@code self}, which expects {@code peer} at the other end. */
+  public ClientHandshake(Frames connection, Identity self, Identity peer) {
     this.connection = connection;
-    this.security = security;
+    security = connection.socket.security();
     this.self = self;
     this.peer = peer;
   }
 
   /** The server's incarnation; 0 until the server has proven its identity. */
-  long incarnation() {
+  public long incarnation() {
     return incarnation;
   }
 
   /** Whether the server is a memory host that knows fences. */
-  boolean knowsFences() {
+  public boolean knowsFences() {
     return knowsFences;
   }
 
   /** Whether the server is a memory host that can omit old values from a range. */
-  boolean omitsOldValues() {
+  public boolean omitsOldValues() {
     return omitsOldValues;
   }
 
   /** Whether the server has proven its identity. */
-  boolean isChallenged() {
+  public boolean isChallenged() {
     return challenged;
   }
 
   /** Whether the server has failed to prove its identity, so that nothing it says is believed. */
-  boolean isMistrusted() {
+  public boolean isMistrusted() {
     return mistrusted;
   }
 
-  void greet(int service, Run run, long first) {
+  /** Sends the HELLO; {@link Handshake.Hello} explains the arguments. */
+  public void greet(int service, Run run, long first) {
     hello =
         new Handshake.Hello(
                 Wire.VERSION,
@@ -75,7 +81,7 @@ final class ClientHandshake {
    * names another member. If the server does not prove the right key, the answer proves nothing
    * either. Then the server logs the wrong key as well.
    */
-  boolean challenge(ByteBuffer in, int from, int to) {
+  public boolean challenge(ByteBuffer in, int from, int to) {
     if (challenged || mistrusted) {
       return false;
     }
@@ -86,8 +92,8 @@ final class ClientHandshake {
       return false;
     }
     Value proof = Value.EMPTY;
-    if (security instanceof PreSharedKeys keys) {
-      byte @Nullable [] key = keys.key(self, peer);
+    if (security instanceof PreSharedKeys) {
+      byte @Nullable [] key = connection.socket.key(self, peer);
       if (key == null
           || !Authentication.matches(
               Handshake.serverProof(key, hello, challenge.nonce(), challenge.incarnation()),
@@ -97,7 +103,7 @@ final class ClientHandshake {
         return true;
       }
       proof = Handshake.clientProof(key, hello, challenge.nonce(), challenge.incarnation());
-    } else if (!peer.equals(connection.pipe.peer())) {
+    } else if (!peer.equals(connection.socket.certified())) {
       return false;
     }
     incarnation = challenge.incarnation();

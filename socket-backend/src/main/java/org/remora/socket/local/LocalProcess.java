@@ -1,4 +1,4 @@
-package org.remora.socket;
+package org.remora.socket.local;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -22,18 +22,23 @@ import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LocalCoin;
 import org.remora.memory.remote.LocalLinks;
 import org.remora.memory.remote.OperationGate;
+import org.remora.socket.LocalMachine;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * One process of a {@link LocalMachine}. It has its own event loop and uses memories in this JVM.
  */
-final class LocalProcess implements ProcessContext {
+public final class LocalProcess implements ProcessContext {
   private static final Logger LOG = LoggerFactory.getLogger(LocalMachine.class);
 
-  final EventLoop loop;
-  final CostCounter costs = new CostCounter();
-  private final LocalMachine machine;
+  /** Runs the callbacks. The machine starts and stops it. */
+  public final EventLoop loop;
+
+  /** Counts operations, messages and signatures; readable by any thread. */
+  public final CostCounter costs = new CostCounter();
+
+  private final int processes;
   private final int self;
   private final List<Memory> memories = new ArrayList<>();
   private final LocalLinks links;
@@ -43,15 +48,16 @@ final class LocalProcess implements ProcessContext {
 
   private final boolean callerRuns;
 
-  LocalProcess(
-      LocalMachine machine,
+  /** Creates process {@code self} of {@code processes}. Its loop is not started yet. */
+  public LocalProcess(
+      int processes,
       int self,
       SplittableRandom random,
       @Nullable Signer signer,
       List<LocalMemory> memories,
       LocalLinks links,
       boolean callerRuns) {
-    this.machine = machine;
+    this.processes = processes;
     this.self = self;
     this.links = links;
     this.callerRuns = callerRuns;
@@ -62,7 +68,7 @@ final class LocalProcess implements ProcessContext {
     this.signer = signer == null ? null : new CountingSigner(signer, costs, loop);
     OperationGate gate = new OperationGate(loop, costs);
     for (LocalMemory memory : memories) {
-      this.memories.add(new LocalMemoryWay(self, gate, completions, memory));
+      this.memories.add(new LocalMemoryClient(self, gate, completions, memory));
     }
   }
 
@@ -79,7 +85,7 @@ final class LocalProcess implements ProcessContext {
 
   @Override
   public int processes() {
-    return machine.processes();
+    return processes;
   }
 
   @Override
@@ -140,7 +146,8 @@ final class LocalProcess implements ProcessContext {
         bug -> LOG.error("process {}: an onEnd listener threw an exception", self, bug));
   }
 
-  Optional<Throwable> failure() {
+  /** The exception that a callback threw; empty if none did. */
+  public Optional<Throwable> failure() {
     return Optional.ofNullable(failure);
   }
 

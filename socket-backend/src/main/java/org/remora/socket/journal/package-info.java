@@ -1,0 +1,9 @@
+/**
+ * The file in which a memory host keeps its contents across restarts. Start with {@code Journal}.
+ * {@code JournalFile} has the format, {@code JournalLock} keeps a second host out, and {@code
+ * JournalRules} has the safety rules with their reasons.
+ */
+@NullMarked
+package org.remora.socket.journal;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,25 @@
+package org.remora.socket.wire;
+
+import java.nio.channels.SocketChannel;
+import org.jspecify.annotations.Nullable;
+import org.remora.socket.Identity;
+import org.remora.socket.Pipe;
+import org.remora.socket.Security;
+
+/** The socket of one connection, with the keys or certificates that its handshake uses. */
+public interface SecuredSocket {
+  /** For selecting and closing only; bytes go through the {@link #pipe}. */
+  SocketChannel channel();
+
+  /** Reads and writes the socket, under TLS if the security asks for it. */
+  Pipe pipe();
+
+  /** How both ends prove their identities. */
+  Security security();
+
+  /** The pre-shared key of two members; null if there is none, as under TLS. */
+  byte @Nullable [] key(Identity self, Identity peer);
+
+  /** The identity in the other end's certificate; null without TLS, or if it names none. */
+  @Nullable Identity certified();
+}
