@@ -103,6 +103,12 @@ final class SocketProcessTest {
     await("the effect", () -> host.memory.table.peek(0, 0).equals(Value.of("second")));
     proxy.refusing = true;
     proxy.cut();
+    // Until the process has noticed the break, it would send the next write into it.
+    await(
+        "the break",
+        () ->
+            !CompletableFuture.supplyAsync(process.memory(1)::isReachable, process::execute)
+                .join());
     CompletableFuture<Outcome> waits = write(process, 1, Value.of("third"));
     aWhile();
     assertThat(executed).isNotDone();
