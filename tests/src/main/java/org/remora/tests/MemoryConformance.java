@@ -1,20 +1,24 @@
 package org.remora.tests;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.remora.tests.MemoryChecks.VALUE_BYTES;
+import static org.remora.tests.MemoryChecks.assertAllNak;
+import static org.remora.tests.MemoryChecks.assertSoleWriter;
+import static org.remora.tests.MemoryChecks.assertSwaps;
+import static org.remora.tests.MemoryChecks.outcome;
+import static org.remora.tests.MemoryChecks.protectedSlots;
+import static org.remora.tests.MemoryChecks.refused;
+import static org.remora.tests.MemoryChecks.slots;
+import static org.remora.tests.MemoryChecks.words;
 
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
@@ -29,7 +33,6 @@ import org.remora.memory.Value;
  * each.
  */
 public abstract class MemoryConformance {
-  private static final int VALUE_BYTES = 64;
   private static final int LARGE_BYTES = 64 * 1024;
 
   /**
@@ -369,38 +372,7 @@ public abstract class MemoryConformance {
    */
   @Test
   public final void acknowledgedRevocationsHaveNoStragglers() {
-    for (int machine = 0; machine < machines(); machine++) {
-      Region slots = protectedSlots(0, 2);
-      with(
-          2,
-          1,
-          machine,
-          List.of(slots),
-          (test, driver) -> {
-            AtomicInteger acknowledged = new AtomicInteger();
-            for (int round = 0; round < rounds(); round++) {
-              driver.change(1, 1, slots, Permission.soleWriter(1, 2));
-              Stream stream = new Stream(slots, round, acknowledged);
-              driver.run(1, stream::start);
-              int before = acknowledged.get();
-              test.await("a write of the stream", () -> acknowledged.get() > before);
-              assertEquals(Outcome.ACK, driver.change(2, 1, slots, Permission.soleWriter(2, 2)));
-              Value left = driver.read(2, 1, slots, 0).value();
-              for (int again = 0; again < 3; again++) {
-                assertEquals(
-                    left,
-                    driver.read(2, 1, slots, 0).value(),
-                    "a write took effect after its permission was revoked");
-              }
-              stream.stopped.set(true);
-              test.await("the end of the stream", () -> stream.inFlight.get() == 0);
-              assertEquals(
-                  left,
-                  driver.read(2, 1, slots, 0).value(),
-                  "a write took effect after its permission was revoked");
-            }
-          });
-    }
+    race(2, protectedSlots(0, 2), MemoryRaces::revokeDuringWrites);
   }
 
   /**
@@ -411,22 +383,7 @@ public abstract class MemoryConformance {
    */
   @Test
   public final void checkAndAccessAreOneStep() {
-    for (int machine = 0; machine < machines(); machine++) {
-      Region slots = protectedSlots(0, 3);
-      with(
-          3,
-          1,
-          machine,
-          List.of(slots),
-          (test, driver) -> {
-            AtomicInteger ended = new AtomicInteger();
-            for (int process = 1; process <= 3; process++) {
-              Contender contender = new Contender(slots, rounds(), ended);
-              driver.run(process, contender::start);
-            }
-            test.await("the contenders", () -> ended.get() == 3);
-          });
-    }
+    race(3, protectedSlots(0, 3), MemoryRaces::contendForPermission);
   }
 
   // Fences
@@ -516,32 +473,8 @@ public abstract class MemoryConformance {
           3,
           1,
           machine,
-          (region, test, driver) -> {
-            AtomicInteger acknowledged = new AtomicInteger();
-            for (int round = 0; round < rounds(); round++) {
-              long epoch = round;
-              Stream stream = new Stream(region, round, acknowledged);
-              int before = acknowledged.get();
-              driver.run(1, context -> stream.start(context.memory(1).at(epoch)));
-              test.await("a write of the stream", () -> acknowledged.get() > before);
-              driver.wish(2, 1, region, epoch + 1);
-              assertEquals(epoch + 1, driver.wish(3, 1, region, epoch + 1));
-              Driver next = driver.at(epoch + 1);
-              Value left = next.read(2, 1, region, 0).value();
-              for (int again = 0; again < 3; again++) {
-                assertEquals(
-                    left,
-                    next.read(2, 1, region, 0).value(),
-                    "a write took effect after its permission was revoked");
-              }
-              stream.stopped.set(true);
-              test.await("the end of the stream", () -> stream.inFlight.get() == 0);
-              assertEquals(
-                  left,
-                  next.read(2, 1, region, 0).value(),
-                  "a write took effect after its permission was revoked");
-            }
-          });
+          (region, test, driver) ->
+              MemoryRaces.raiseFenceDuringWrites(region, test, driver, rounds()));
     }
   }
 
@@ -550,51 +483,13 @@ public abstract class MemoryConformance {
   /** Concurrent writes to one register never mix, and no read returns a partly written value. */
   @Test
   public final void valuesNeverMix() {
-    for (int machine = 0; machine < machines(); machine++) {
-      Region slots = slots(0, Permission.open(4));
-      with(
-          4,
-          1,
-          machine,
-          List.of(slots),
-          (test, driver) -> {
-            AtomicInteger ended = new AtomicInteger();
-            for (int writer = 1; writer <= 2; writer++) {
-              driver.run(writer, context -> writeOn(context, slots, rounds(), ended));
-            }
-            for (int reader = 3; reader <= 4; reader++) {
-              driver.run(reader, context -> readOn(context, slots, rounds(), ended));
-            }
-            test.await("the writers and readers", () -> ended.get() == 4);
-            Value last = Patterned.of(50, 7);
-            driver.write(1, 1, slots, 0, last);
-            assertEquals(last, driver.read(2, 1, slots, 0).value());
-          });
-    }
+    race(4, slots(0, Permission.open(4)), MemoryRaces::readDuringWrites);
   }
 
   /** Compare-and-swap is atomic: concurrent increments are all counted. */
   @Test
   public final void compareAndSwapIsAtomic() {
-    for (int machine = 0; machine < machines(); machine++) {
-      Region words = words(0, Permission.open(3));
-      with(
-          3,
-          1,
-          machine,
-          List.of(words),
-          (test, driver) -> {
-            if (!assertSwaps(new Driver.Swap(Outcome.ACK, 0), driver, 1, words, 0, 0)) {
-              return;
-            }
-            AtomicInteger ended = new AtomicInteger();
-            for (int process = 1; process <= 3; process++) {
-              driver.run(process, context -> increment(context, words, 0, rounds(), ended));
-            }
-            test.await("the increments", () -> ended.get() == 3);
-            assertEquals(3L * rounds(), driver.read(1, 1, words, 2).value().word());
-          });
-    }
+    race(3, words(0, Permission.open(3)), MemoryRaces::incrementTogether);
   }
 
   // Crash, identity and forgery of memories
@@ -756,6 +651,23 @@ public abstract class MemoryConformance {
         });
   }
 
+  /** Runs a race on each of the {@link #machines}, with one memory that has the region. */
+  private void race(int processes, Region region, Race race) {
+    for (int machine = 0; machine < machines(); machine++) {
+      with(
+          processes,
+          1,
+          machine,
+          List.of(region),
+          (test, driver) -> race.run(region, test, driver, rounds()));
+    }
+  }
+
+  @FunctionalInterface
+  private interface Race {
+    void run(Region region, TestMachine test, Driver driver, int rounds);
+  }
+
   @FunctionalInterface
   private interface FenceBody {
     void run(Region region, TestMachine test, Driver driver);
@@ -764,237 +676,5 @@ public abstract class MemoryConformance {
   @FunctionalInterface
   private interface Body {
     void run(TestMachine test, Driver driver);
-  }
-
-  private static Region slots(int id, Permission permission) {
-    return Region.of(id, "slots", 4, VALUE_BYTES, permission, LegalChange.NEVER);
-  }
-
-  private static Region words(int id, Permission permission) {
-    return Region.ofWords(id, "words", 4, permission, LegalChange.NEVER);
-  }
-
-  /** Slots with process 1 as the sole writer. Each process may make itself the sole writer. */
-  private static Region protectedSlots(int id, int processes) {
-    return Region.of(
-        id,
-        "slots",
-        4,
-        VALUE_BYTES,
-        Permission.soleWriter(1, processes),
-        new LegalChange.SoleWriterForOneself(processes));
-  }
-
-  private static Outcome outcome(boolean allowed) {
-    return allowed ? Outcome.ACK : Outcome.NAK;
-  }
-
-  private static <E extends RuntimeException> E refused(
-      Class<E> error, Driver driver, Consumer<Memory> submission) {
-    return assertThrows(
-        error, () -> driver.run(1, context -> submission.accept(context.memory(1))));
-  }
-
-  /**
-   * Checks how a compare-and-swap of word 0 ends. A memory without compare-and-swap must refuse the
-   * call; then this returns false.
-   */
-  private static boolean assertSwaps(
-      Driver.Swap expected, Driver driver, int process, Region words, long before, long after) {
-    if (driver.call(process, context -> context.memory(1).supportsCompareAndSwap())) {
-      assertEquals(expected, driver.swap(process, 1, words, 0, before, after));
-      return true;
-    }
-    assertThrows(
-        UnsupportedOperationException.class,
-        () -> driver.swap(process, 1, words, 0, before, after));
-    return false;
-  }
-
-  private static void assertSoleWriter(Driver driver, Region slots, int writer) {
-    for (int process = 1; process <= 3; process++) {
-      Value before = driver.read(process, 1, slots, 0).value();
-      Value value = Patterned.of(12, 31L * before.hashCode() + process);
-      assertNotEquals(before, value);
-      assertEquals(
-          outcome(process == writer), driver.write(process, 1, slots, 0, value), "the writer");
-      assertEquals(
-          new Driver.Read(Outcome.ACK, process == writer ? value : before),
-          driver.read(process, 1, slots, 0));
-    }
-  }
-
-  private static void assertAllNak(Driver driver, Region slots, Region words) {
-    assertEquals(new Driver.Read(Outcome.NAK, Value.BOTTOM), driver.read(1, 1, slots, 0));
-    assertEquals(new Driver.Range(Outcome.NAK, List.of()), driver.readRange(1, 1, slots, 0, 2));
-    assertEquals(Outcome.NAK, driver.write(1, 1, slots, 0, Value.of("short")));
-    assertEquals(Outcome.NAK, driver.write(1, 1, slots, 0, Patterned.of(60, 1)));
-    assertSwaps(new Driver.Swap(Outcome.NAK, 0), driver, 1, words, 0, 1);
-    assertEquals(Outcome.NAK, driver.change(1, 1, slots, Permission.open(1)));
-  }
-
-  /** Keeps several writes to register 0 in flight until it is stopped. */
-  private static final class Stream {
-    private static final int IN_FLIGHT = 4;
-
-    private final Region slots;
-    private final AtomicInteger acknowledged;
-    final AtomicBoolean stopped = new AtomicBoolean();
-    final AtomicInteger inFlight = new AtomicInteger();
-    private long number;
-
-    Stream(Region slots, int round, AtomicInteger acknowledged) {
-      this.slots = slots;
-      this.acknowledged = acknowledged;
-      number = (long) round << 32;
-    }
-
-    void start(ProcessContext context) {
-      start(context.memory(1));
-    }
-
-    void start(Memory memory) {
-      for (int i = 0; i < IN_FLIGHT; i++) {
-        next(memory);
-      }
-    }
-
-    private void next(Memory memory) {
-      inFlight.incrementAndGet();
-      memory.write(
-          slots,
-          0,
-          Patterned.of(40, number++),
-          outcome -> {
-            if (outcome == Outcome.ACK) {
-              acknowledged.incrementAndGet();
-            }
-            if (!stopped.get()) {
-              next(memory);
-            }
-            inFlight.decrementAndGet();
-          });
-    }
-  }
-
-  /** Repeatedly makes its process the sole writer, writes, reads, and writes once more. */
-  private static final class Contender {
-    private final Region slots;
-    private final AtomicInteger ended;
-    private int left;
-
-    Contender(Region slots, int rounds, AtomicInteger ended) {
-      this.slots = slots;
-      this.ended = ended;
-      left = rounds;
-    }
-
-    void start(ProcessContext context) {
-      if (left-- == 0) {
-        ended.incrementAndGet();
-        return;
-      }
-      Memory memory = context.memory(1);
-      Value mine = Patterned.of(30, (long) context.self() << 32 | left);
-      memory.changePermission(
-          slots,
-          Permission.soleWriter(context.self(), 3),
-          granted -> {
-            assertEquals(Outcome.ACK, granted);
-            memory.write(
-                slots,
-                0,
-                mine,
-                written ->
-                    memory.read(
-                        slots,
-                        0,
-                        (outcome, read) -> writeAgain(context, memory, mine, written, read)));
-          });
-    }
-
-    private void writeAgain(
-        ProcessContext context, Memory memory, Value mine, Outcome written, Value read) {
-      memory.write(
-          slots,
-          1,
-          mine,
-          again -> {
-            if (again == Outcome.ACK) {
-              // The process held the permission from the grant to this write.
-              assertEquals(
-                  Outcome.ACK,
-                  written,
-                  "a write was refused while its process held the permission");
-              assertEquals(mine, read, "another process wrote while this one held the permission");
-            }
-            start(context);
-          });
-    }
-  }
-
-  private static void writeOn(ProcessContext context, Region slots, int left, AtomicInteger ended) {
-    if (left == 0) {
-      ended.incrementAndGet();
-      return;
-    }
-    Value value = Patterned.of(Patterned.BYTES_MIN + left % 48, context.self() * 1_000_003L + left);
-    context
-        .memory(1)
-        .write(
-            slots,
-            left % 2,
-            value,
-            outcome -> {
-              assertEquals(Outcome.ACK, outcome);
-              writeOn(context, slots, left - 1, ended);
-            });
-  }
-
-  private static void readOn(ProcessContext context, Region slots, int left, AtomicInteger ended) {
-    if (left == 0) {
-      ended.incrementAndGet();
-      return;
-    }
-    Memory memory = context.memory(1);
-    memory.read(
-        slots,
-        0,
-        (outcome, value) -> {
-          assertEquals(Outcome.ACK, outcome);
-          Patterned.check(value);
-          memory.readRange(
-              slots,
-              0,
-              2,
-              (rangeOutcome, values) -> {
-                assertEquals(2, values.size());
-                values.forEach(Patterned::check);
-                readOn(context, slots, left - 1, ended);
-              });
-        });
-  }
-
-  private static void increment(
-      ProcessContext context, Region words, long guess, int left, AtomicInteger ended) {
-    if (left == 0) {
-      ended.incrementAndGet();
-      return;
-    }
-    context
-        .memory(1)
-        .compareAndSwap(
-            words,
-            2,
-            guess,
-            guess + 1,
-            (outcome, before) -> {
-              assertEquals(Outcome.ACK, outcome);
-              if (before == guess) {
-                increment(context, words, guess + 1, left - 1, ended);
-              } else {
-                increment(context, words, before, left, ended);
-              }
-            });
   }
 }
