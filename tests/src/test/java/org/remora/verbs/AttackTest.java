@@ -385,7 +385,7 @@ class AttackTest {
     int before = queuePairs();
     List<RawPeer> flood = new ArrayList<>();
     try {
-      for (int i = 0; i < 3 * MemoryHost.STRANGERS_MAX; i++) {
+      for (int i = 0; i < 3 * MemoryHost.PENDING_MAX; i++) {
         Handshake.Hello hello = new Handshake.Hello(1 + i % 4, 1, Authentication.nonce());
         RawPeer peer = new RawPeer(scene.at(), hello, hello.encode());
         flood.add(peer);
@@ -394,7 +394,7 @@ class AttackTest {
         }
       }
       assertThat(queuePairs())
-          .isLessThanOrEqualTo(before + 2 * flood.size() + MemoryHost.STRANGERS_MAX + 1);
+          .isLessThanOrEqualTo(before + 2 * flood.size() + MemoryHost.PENDING_MAX + 1);
       try (RawPeer victim = scene.member(VICTIM)) {
         assertThat(victim.ask(VAULT.id()).rights()).isEqualTo(Geometry.READ | Geometry.WRITE);
       }

@@ -102,7 +102,7 @@ public final class ChannelLinks implements AutoCloseable {
   private static final int ACKNOWLEDGED_PART = 8;
 
   /** Most unauthenticated connections, per process of the group. */
-  private static final int STRANGERS_PER_PROCESS = 4;
+  private static final int PENDING_PER_PROCESS = 4;
 
   private static final int RETRY_DOUBLINGS_MAX = 6;
 
@@ -152,7 +152,7 @@ public final class ChannelLinks implements AutoCloseable {
 
   private final Peer[] peers;
   private final LinkRefusals refusals;
-  private final Set<LinkConnection> strangers = new LinkedHashSet<>();
+  private final Set<LinkConnection> pending = new LinkedHashSet<>();
   private List<InetSocketAddress> addresses = List.of();
 
   /** This run of the process; set by {@link #start}, as is what to do when it is replaced. */
@@ -430,7 +430,7 @@ public final class ChannelLinks implements AutoCloseable {
     if (!peer.outbox.resume(proof.received())) {
       return false;
     }
-    strangers.remove(connection);
+    pending.remove(connection);
     LinkConnection before = peer.connection;
     if (before != null) {
       before.channel.close();
@@ -456,7 +456,7 @@ public final class ChannelLinks implements AutoCloseable {
           selector.selectedKeys().remove(key);
           serve(key);
         }
-        dropLateStrangers();
+        dropLateHandshakes();
         reportBreaks();
       }
     } catch (ClosedSelectorException
@@ -512,7 +512,7 @@ public final class ChannelLinks implements AutoCloseable {
     try {
       channel.connect(addresses.get(to - 1));
       peer.attempt = connection;
-      strangers.add(connection);
+      pending.add(connection);
     } catch (IOException e) {
       LOG.debug("connecting to process {} failed", to, e);
       channel.close();
@@ -567,11 +567,11 @@ public final class ChannelLinks implements AutoCloseable {
       LinkConnection connection = new LinkConnection(this, channel, 0, deadline(System.nanoTime()));
       lock.lock();
       try {
-        if (strangers.size() >= STRANGERS_PER_PROCESS * processes) {
-          LinkConnection oldest = strangers.iterator().next();
+        if (pending.size() >= PENDING_PER_PROCESS * processes) {
+          LinkConnection oldest = pending.iterator().next();
           drop(oldest);
         }
-        strangers.add(connection);
+        pending.add(connection);
       } finally {
         lock.unlock();
       }
@@ -641,7 +641,7 @@ public final class ChannelLinks implements AutoCloseable {
 
   private void drop(LinkConnection connection) {
     connection.channel.close();
-    strangers.remove(connection);
+    pending.remove(connection);
     if (connection.peer != 0) {
       Peer peer = peers[connection.peer];
       if (peer.connection == connection) {
@@ -666,11 +666,11 @@ public final class ChannelLinks implements AutoCloseable {
     broken.clear();
   }
 
-  private void dropLateStrangers() {
+  private void dropLateHandshakes() {
     lock.lock();
     try {
       long now = System.nanoTime();
-      for (LinkConnection stranger : new ArrayList<>(strangers)) {
+      for (LinkConnection stranger : new ArrayList<>(pending)) {
         if (stranger.deadlineNanos - now <= 0) {
           drop(stranger);
         }

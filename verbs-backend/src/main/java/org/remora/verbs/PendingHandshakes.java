@@ -14,30 +14,30 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <T> the type of a connection
  */
-final class Strangers<T> {
+final class PendingHandshakes<T> {
   private final int max;
 
   /** The connections with their origins, oldest first. */
   private final Map<T, Object> origins = new LinkedHashMap<>();
 
   /** Creates an empty set for at most {@code max} connections. */
-  Strangers(int max) {
+  PendingHandshakes(int max) {
     this.max = max;
   }
 
   /** Adds an unauthenticated connection. Returns the one that was evicted for it, or null. */
-  @Nullable T admit(T stranger, Object origin) {
+  @Nullable T admit(T connection, Object origin) {
     T leaving = origins.size() < max ? null : oldestOfTheMost();
     if (leaving != null) {
       origins.remove(leaving);
     }
-    origins.put(stranger, origin);
+    origins.put(connection, origin);
     return leaving;
   }
 
   /** Removes a connection; returns whether it was in the set. */
-  boolean remove(T stranger) {
-    return origins.remove(stranger) != null;
+  boolean remove(T connection) {
+    return origins.remove(connection) != null;
   }
 
   int size() {
