@@ -9,29 +9,22 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.channels.ConnectionPendingException;
 import java.nio.channels.NoConnectionPendingException;
 import java.nio.channels.NotYetConnectedException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.verbs.channel.PooledBuffer.Place;
+import org.remora.verbs.channel.frame.ChannelFrame;
+import org.remora.verbs.channel.frame.Credits;
 
 /**
- * Implements {@link RdmaChannel} for every transport: it performs the handshake, splits messages
- * into frames, and closes the connection. {@link Credits} decides what may be sent; {@link Inbound}
- * assembles messages from frames.
+ * Implements {@link RdmaChannel} for every transport: it connects, holds the buffers, and closes
+ * the connection. {@link Outbound} splits messages into frames, {@link Credits} decides what may be
+ * sent, and {@link Inbound} assembles messages from frames.
  */
 final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
-  /** Send buffers reserved for control frames: one for END or CLOSE, and one for CREDIT. */
-  private static final int CONTROL_SENDS = 2;
-
-  private static final int MAGIC = 0x524d4348;
-  private static final int VERSION = 1;
-  private static final int HELLO_BYTES = 16;
-
   private enum State {
     FRESH,
     CONNECTING,
@@ -52,6 +45,7 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
   private final KeyCore key;
   private final Credits credits = new Credits();
   private final Inbound inbound;
+  private final Outbound outbound;
 
   /** The server channel that admitted this connection; null at the end that connected. */
   private final @Nullable ServerCore server;
@@ -74,25 +68,12 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
   private boolean helloReceived;
   private @Nullable Ending ending;
 
-  // Sending.
-
-  private final Deque<PooledBuffer> idle = new ArrayDeque<>();
-  private int peerMessageBytesMax;
-  private int partBytesMax;
-
-  /** The bytes still missing of an unfinished message. */
-  private int restBytes;
-
-  private boolean outputShut;
-  private boolean helloDue;
-  private boolean endDue;
-  private boolean closeDue;
-
   ChannelCore(SelectorCore selector, @Nullable ServerCore server) {
     this.selector = selector;
     this.server = server;
     options = selector.options();
     inbound = new Inbound(this, options.messageBytesMax());
+    outbound = new Outbound(this, options, credits, selector.frame);
     state = server == null ? State.FRESH : State.CONNECTING;
     key = new KeyCore(selector, this, this::readiness);
     if (server == null) {
@@ -100,30 +81,12 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
     }
   }
 
-  /**
-   * The fewest buffers that a channel starts with: all for sending and for control frames, and one
-   * to receive a DATA frame.
-   */
-  static int buffersMin(int sendBuffers) {
-    return Credits.SET_ASIDE + 1 + CONTROL_SENDS + sendBuffers;
-  }
-
-  /** The most frames of one channel that are being sent at once. */
-  static int sendsMax(ChannelOptions options) {
-    return options.sendBuffers() + CONTROL_SENDS;
-  }
-
-  /** The most receive buffers of one channel that are posted at once. */
-  static int receivesMax(ChannelOptions options) {
-    return options.receiveBuffers() + Credits.SET_ASIDE;
-  }
-
   private int readiness() {
     return switch (state) {
       case GREETED, FAILED -> server == null ? OP_CONNECT : 0;
       case CONNECTED ->
           (inbound.hasMessage() || visibleEnding() != null ? OP_READ : 0)
-              | (!outputShut && (isDead() || maySendData()) ? OP_WRITE : 0);
+              | (!outbound.isShut() && (isDead() || outbound.maySendData()) ? OP_WRITE : 0);
       default -> 0;
     };
   }
@@ -132,12 +95,8 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
   private static final int OP_WRITE = RdmaSelectionKey.OP_WRITE;
   private static final int OP_CONNECT = RdmaSelectionKey.OP_CONNECT;
 
-  private boolean maySendData() {
-    return credits.maySendData() && idle.size() > CONTROL_SENDS;
-  }
-
   /** Whether the connection has ended: nothing can be sent, and nothing arrives. */
-  private boolean isDead() {
+  boolean isDead() {
     return ending != null && ending.cause() != Ending.Cause.FINISHED;
   }
 
@@ -190,7 +149,7 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
         if (state != State.CONNECTING || peer == null) {
           return true;
         }
-        if (selector.pool.available() < buffersMin(options.sendBuffers())) {
+        if (selector.pool.available() < ChannelOptions.buffersMin(options.sendBuffers())) {
           return false;
         }
         begin(selector.fabric.connect(this, peer));
@@ -221,8 +180,8 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
   private void begin(ChannelWire newWire) throws IOException {
     wire = newWire;
     selector.wired(this);
-    for (int i = 0; i < sendsMax(options); i++) {
-      idle.add(take(Place.IDLE));
+    for (int i = 0; i < options.sendsMax(); i++) {
+      outbound.add(take(Place.IDLE));
     }
     for (int i = 0; i < Credits.SET_ASIDE; i++) {
       postFresh();
@@ -264,7 +223,7 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
   void wireConnected() {
     if (state == State.CONNECTING) {
       state = State.GREETING;
-      helloDue = true;
+      outbound.hello();
       sendControls();
     }
   }
@@ -378,26 +337,16 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
   }
 
   private @Nullable String hello(ChannelFrame frame, ByteBuffer data) {
-    int at = ChannelFrame.HEADER_BYTES;
-    if (frame.length != HELLO_BYTES || data.getInt(at) != MAGIC) {
-      return "the peer's first frame is not a HELLO of this protocol";
+    String problem = outbound.greeted(frame, data);
+    if (problem != null) {
+      return problem;
     }
-    if (data.getInt(at + 4) != VERSION) {
-      return "the peer uses unsupported version " + data.getInt(at + 4) + " of the protocol";
-    }
-    int peerBufferBytes = data.getInt(at + 8);
-    peerMessageBytesMax = data.getInt(at + 12);
-    // Checked before the header is subtracted, which would overflow for the lowest numbers.
-    if (peerBufferBytes < ChannelFrame.HEADER_BYTES + HELLO_BYTES || peerMessageBytesMax < 0) {
-      return "the peer's HELLO has an invalid buffer size or message limit";
-    }
-    partBytesMax = Math.min(peerBufferBytes, options.bufferBytes()) - ChannelFrame.HEADER_BYTES;
     helloReceived = true;
     if (state == State.GREETING) {
       state = State.GREETED;
       deadlineSet = false;
       if (server != null) {
-        helloDue = true;
+        outbound.hello();
         server.greeted(this);
       }
     }
@@ -481,49 +430,9 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
     selector.lock.lock();
     try {
       requireOutput();
-      int length = message.remaining();
-      boolean begun = restBytes > 0;
-      if (begun && length != restBytes) {
-        throw new IllegalArgumentException(
-            "a partly written message must be continued with its remaining "
-                + restBytes
-                + " bytes, but the buffer has "
-                + length);
-      }
-      if (length > peerMessageBytesMax && !begun) {
-        throw new IllegalArgumentException(
-            "a message of "
-                + length
-                + " bytes is too long; the peer accepts at most "
-                + peerMessageBytesMax);
-      }
-      boolean first = !begun;
-      while (maySendData()) {
-        int bytes = Math.min(message.remaining(), partBytesMax);
-        PooledBuffer buffer = idle.remove();
-        ByteBuffer part = message.slice(message.position(), bytes);
-        buffer.data.clear().position(ChannelFrame.HEADER_BYTES);
-        buffer.data.put(part);
-        message.position(message.position() + bytes);
-        boolean last = !message.hasRemaining();
-        restBytes = message.remaining();
-        transmit(
-            buffer,
-            ChannelFrame.DATA,
-            (first ? ChannelFrame.FIRST : 0) | (last ? ChannelFrame.LAST : 0),
-            bytes,
-            first ? length : 0);
-        first = false;
-        if (last) {
-          selector.update(key);
-          return true;
-        }
-        if (isDead()) {
-          break; // The wire broke in the meantime.
-        }
-      }
+      boolean whole = outbound.write(message);
       selector.update(key);
-      return false;
+      return whole;
     } finally {
       selector.lock.unlock();
     }
@@ -534,18 +443,11 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
     selector.lock.lock();
     try {
       requireConnected();
-      if (outputShut) {
+      if (outbound.isShut()) {
         return;
       }
       requireOutput();
-      if (restBytes > 0) {
-        throw new IllegalStateException(
-            "cannot shut down the output: "
-                + restBytes
-                + " bytes of the last message have not been written yet");
-      }
-      outputShut = true;
-      endDue = true;
+      outbound.shut();
       sendControls();
       selector.update(key);
     } finally {
@@ -558,46 +460,25 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
     if (isDead() || wire == null || state == State.CONNECTING || state == State.FAILED) {
       return;
     }
-    if (helloDue && !idle.isEmpty()) {
-      helloDue = false;
-      PooledBuffer buffer = idle.remove();
-      buffer
-          .data
-          .clear()
-          .position(ChannelFrame.HEADER_BYTES)
-          .putInt(MAGIC)
-          .putInt(VERSION)
-          .putInt(options.bufferBytes())
-          .putInt(options.messageBytesMax());
-      transmit(buffer, ChannelFrame.HELLO, 0, HELLO_BYTES, 0);
-    }
-    if (helloDue || !helloReceived) {
+    if (!outbound.sendHello() || !helloReceived) {
       return;
     }
-    if (endDue && !idle.isEmpty()) {
-      endDue = false;
-      transmit(idle.remove(), ChannelFrame.END, 0, 0, 0);
-    }
-    if (closeDue && !endDue && !idle.isEmpty()) {
-      closeDue = false;
-      transmit(idle.remove(), ChannelFrame.CLOSE, 0, 0, 0);
-    }
-    boolean due = credits.isCreditDue(options.receiveBuffers());
-    if (due && ending == null && state != State.LINGERING && !idle.isEmpty()) {
-      transmit(idle.remove(), ChannelFrame.CREDIT, 0, 0, 0);
+    outbound.sendEndings();
+    if (ending == null && state != State.LINGERING) {
+      outbound.sendCredit();
     }
   }
 
-  private void transmit(PooledBuffer buffer, int kind, int flags, int bytes, int messageLength) {
-    credits.encode(selector.frame, buffer.data, kind, flags, bytes, messageLength);
+  /** Lends the wire a buffer with a frame of {@code bytes} bytes. */
+  void send(PooledBuffer buffer, int bytes) {
     buffer.place = Place.WIRE;
-    Objects.requireNonNull(wire).send(buffer, ChannelFrame.HEADER_BYTES + bytes);
+    Objects.requireNonNull(wire).send(buffer, bytes);
   }
 
   /** Called when a frame has left its buffer. The peer has it or never will. */
   void sent(PooledBuffer buffer) {
     buffer.place = Place.IDLE;
-    idle.add(buffer);
+    outbound.add(buffer);
     if (!isDead()) {
       sendControls();
       selector.update(key);
@@ -614,7 +495,9 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
         return;
       }
       boolean goodbye =
-          (state == State.CONNECTED || state == State.GREETED) && !isDead() && restBytes == 0;
+          (state == State.CONNECTED || state == State.GREETED)
+              && !isDead()
+              && !outbound.isInMessage();
       key.cancel();
       selector.sated(this);
       inbound.clear();
@@ -623,7 +506,7 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
       }
       if (goodbye) {
         state = State.LINGERING;
-        closeDue = true;
+        outbound.close();
         setDeadline(options.lingerMillis());
         sendControls();
       } else {
@@ -700,7 +583,7 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
   void gone() {
     wire = null;
     selector.unwired(this);
-    idle.clear();
+    outbound.clear();
     giveBack();
   }
 
@@ -727,7 +610,7 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
 
   private void requireOutput() throws IOException {
     requireConnected();
-    if (outputShut) {
+    if (outbound.isShut()) {
       throw new ClosedChannelException();
     }
     if (isDead()) {
@@ -769,7 +652,7 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
   public int messageBytesMax() {
     selector.lock.lock();
     try {
-      return peerMessageBytesMax;
+      return outbound.messageBytesMax();
     } finally {
       selector.lock.unlock();
     }

@@ -1,5 +1,8 @@
 package org.remora.verbs.channel;
 
+import java.util.function.Consumer;
+import org.remora.verbs.channel.frame.Credits;
+
 /**
  * The limits of an {@link RdmaSelector} and the message channels that it serves. A message is sent
  * as one or more frames, and each frame takes one buffer. A channel holds at most {@code
@@ -48,7 +51,7 @@ public record ChannelOptions(
     check(receiveBuffers >= 1 && receiveBuffers <= 4096, "receiveBuffers", receiveBuffers);
     check(sendBuffers >= 1 && sendBuffers <= 4096, "sendBuffers", sendBuffers);
     check(
-        poolBuffers >= ChannelCore.buffersMin(sendBuffers)
+        poolBuffers >= buffersMin(sendBuffers)
             && poolBuffers <= 1 << 24
             && (long) poolBuffers * bufferBytes <= POOL_BYTES_MAX,
         "poolBuffers",
@@ -65,68 +68,80 @@ public record ChannelOptions(
     }
   }
 
+  /**
+   * The fewest buffers that a channel starts with: all for sending and for control frames, and one
+   * to receive a DATA frame.
+   */
+  static int buffersMin(int sendBuffers) {
+    return Credits.SET_ASIDE + 1 + Outbound.CONTROL_SENDS + sendBuffers;
+  }
+
+  /** The most frames of one channel that are being sent at once. */
+  int sendsMax() {
+    return sendBuffers + Outbound.CONTROL_SENDS;
+  }
+
+  /** The most receive buffers of one channel that are posted at once. */
+  int receivesMax() {
+    return receiveBuffers + Credits.SET_ASIDE;
+  }
+
   /** These options with other buffer sizes and counts. */
   public ChannelOptions withBuffers(int newBufferBytes, int newReceive, int newSend) {
-    return new ChannelOptions(
-        newBufferBytes,
-        newReceive,
-        newSend,
-        poolBuffers,
-        messageBytesMax,
-        backlog,
-        greetingMillis,
-        lingerMillis);
+    return with(
+        copy -> {
+          copy.bufferBytes = newBufferBytes;
+          copy.receiveBuffers = newReceive;
+          copy.sendBuffers = newSend;
+        });
   }
 
   /** These options with another pool size. */
   public ChannelOptions withPoolBuffers(int newPoolBuffers) {
-    return new ChannelOptions(
-        bufferBytes,
-        receiveBuffers,
-        sendBuffers,
-        newPoolBuffers,
-        messageBytesMax,
-        backlog,
-        greetingMillis,
-        lingerMillis);
+    return with(copy -> copy.poolBuffers = newPoolBuffers);
   }
 
   /** These options with another limit on the length of messages. */
   public ChannelOptions withMessageBytesMax(int newMessageBytesMax) {
-    return new ChannelOptions(
-        bufferBytes,
-        receiveBuffers,
-        sendBuffers,
-        poolBuffers,
-        newMessageBytesMax,
-        backlog,
-        greetingMillis,
-        lingerMillis);
+    return with(copy -> copy.messageBytesMax = newMessageBytesMax);
   }
 
   /** These options with another backlog. */
   public ChannelOptions withBacklog(int newBacklog) {
-    return new ChannelOptions(
-        bufferBytes,
-        receiveBuffers,
-        sendBuffers,
-        poolBuffers,
-        messageBytesMax,
-        newBacklog,
-        greetingMillis,
-        lingerMillis);
+    return with(copy -> copy.backlog = newBacklog);
   }
 
   /** These options with other time limits. */
   public ChannelOptions withTimes(int newGreetingMillis, int newLingerMillis) {
+    return with(
+        copy -> {
+          copy.greetingMillis = newGreetingMillis;
+          copy.lingerMillis = newLingerMillis;
+        });
+  }
+
+  private ChannelOptions with(Consumer<Copy> change) {
+    Copy copy = new Copy();
+    change.accept(copy);
     return new ChannelOptions(
-        bufferBytes,
-        receiveBuffers,
-        sendBuffers,
-        poolBuffers,
-        messageBytesMax,
-        backlog,
-        newGreetingMillis,
-        newLingerMillis);
+        copy.bufferBytes,
+        copy.receiveBuffers,
+        copy.sendBuffers,
+        copy.poolBuffers,
+        copy.messageBytesMax,
+        copy.backlog,
+        copy.greetingMillis,
+        copy.lingerMillis);
+  }
+
+  private final class Copy {
+    int bufferBytes = bufferBytes();
+    int receiveBuffers = receiveBuffers();
+    int sendBuffers = sendBuffers();
+    int poolBuffers = poolBuffers();
+    int messageBytesMax = messageBytesMax();
+    int backlog = backlog();
+    int greetingMillis = greetingMillis();
+    int lingerMillis = lingerMillis();
   }
 }

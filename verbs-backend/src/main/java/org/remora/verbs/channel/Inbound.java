@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.remora.verbs.channel.frame.ChannelFrame;
 
 /**
  * Assembles messages from the DATA frames of one channel. A message that fits into one frame stays

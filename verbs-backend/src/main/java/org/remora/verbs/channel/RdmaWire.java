@@ -53,12 +53,7 @@ final class RdmaWire implements ChannelWire {
   void prepare() throws IOException {
     ChannelOptions options = fabric.selector.options();
     QueuePair made =
-        QueuePair.create(
-            fabric.domain,
-            fabric.queue,
-            ChannelCore.sendsMax(options),
-            ChannelCore.receivesMax(options),
-            0);
+        QueuePair.create(fabric.domain, fabric.queue, options.sendsMax(), options.receivesMax(), 0);
     pair = made;
     fabric.connections.prepare(id, made, Access.NONE);
   }
@@ -110,12 +105,7 @@ final class RdmaWire implements ChannelWire {
     }
     pair =
         QueuePair.ofConnection(
-            id,
-            fabric.domain,
-            fabric.queue,
-            ChannelCore.sendsMax(options),
-            ChannelCore.receivesMax(options),
-            0);
+            id, fabric.domain, fabric.queue, options.sendsMax(), options.receivesMax(), 0);
     for (PooledBuffer buffer = early.poll(); buffer != null; buffer = early.poll()) {
       post(buffer);
     }

@@ -13,6 +13,7 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import org.remora.verbs.channel.frame.ChannelFrame;
 
 /**
  * Implements {@link RdmaSelector}, a selector like that of Java NIO, for both RDMA and TCP. The

@@ -87,7 +87,7 @@ final class ServerCore implements RdmaServerChannel, SelectorCore.Starving {
       paused = true;
       return null;
     }
-    if (selector.pool.available() < ChannelCore.buffersMin(selector.options().sendBuffers())) {
+    if (selector.pool.available() < ChannelOptions.buffersMin(selector.options().sendBuffers())) {
       paused = true;
       selector.starves(this);
       return null;

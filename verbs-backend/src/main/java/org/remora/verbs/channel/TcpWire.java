@@ -10,6 +10,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.verbs.channel.frame.ChannelFrame;
 
 /**
  * Carries the frames of one {@link RdmaChannel} back to back in a TCP stream, for programs that

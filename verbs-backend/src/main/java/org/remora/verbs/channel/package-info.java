@@ -21,6 +21,11 @@
  *
  * <p>Selectors, keys and channels are safe for use by several threads. One lock per selector guards
  * its state; no thread holds it while waiting.
+ *
+ * <p>Inside, start with {@code ChannelCore} and {@code SelectorCore}. They use a network through
+ * {@code Fabric} and {@code ChannelWire}, which exist for RDMA and for TCP. The subpackage {@code
+ * frame} has the protocol. {@link org.remora.verbs.channel.ChannelLinks} builds the links between
+ * processes on channels.
  */
 @NullMarked
 package org.remora.verbs.channel;

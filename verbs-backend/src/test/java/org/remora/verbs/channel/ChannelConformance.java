@@ -18,6 +18,7 @@ import java.nio.channels.NotYetConnectedException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.remora.verbs.channel.frame.ChannelFrame;
 
 /**
  * Tests that channels must pass over every transport: messages, credits, memory use and closing.
@@ -370,7 +371,7 @@ public abstract class ChannelConformance extends ChannelKit {
   /** The pool of a selector bounds its channels: too many wait, and none fails. */
   @Test
   public final void connectionsWaitForBuffers() throws IOException {
-    ChannelOptions tight = SMALL.withPoolBuffers(2 * ChannelCore.buffersMin(3) + 4);
+    ChannelOptions tight = SMALL.withPoolBuffers(2 * ChannelOptions.buffersMin(3) + 4);
     RdmaSelector here = selector(SMALL);
     RdmaSelector there = selector(tight);
     RdmaServerChannel server = server(there);
@@ -402,7 +403,7 @@ public abstract class ChannelConformance extends ChannelKit {
   /** So does a client's: connect waits for the buffers of a channel that closes. */
   @Test
   public final void aClientWaitsForBuffers() throws IOException {
-    RdmaSelector here = selector(SMALL.withPoolBuffers(ChannelCore.buffersMin(3) + 1));
+    RdmaSelector here = selector(SMALL.withPoolBuffers(ChannelOptions.buffersMin(3) + 1));
     RdmaSelector there = selector(SMALL);
     RdmaServerChannel server = server(there);
     Pair first = connect(here, server);

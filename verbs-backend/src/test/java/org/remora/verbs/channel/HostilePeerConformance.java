@@ -15,6 +15,7 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.remora.verbs.channel.HostileFabric.Mischief;
+import org.remora.verbs.channel.frame.ChannelFrame;
 
 /**
  * Tests channels against a peer that violates the protocol, over every transport. The channel must

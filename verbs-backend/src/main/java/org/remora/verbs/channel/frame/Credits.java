@@ -1,4 +1,4 @@
-package org.remora.verbs.channel;
+package org.remora.verbs.channel.frame;
 
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -32,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  * If B does send, its DATA frame carries the acknowledgement that A waits for. In no case do both
  * ends wait for each other.
  */
-final class Credits {
+public final class Credits {
   /** Buffers posted beyond the grant, for HELLO, END, CLOSE and two CREDIT frames. */
-  static final int SET_ASIDE = 5;
+  public static final int SET_ASIDE = 5;
 
   private static final int UNTOLD_MAX = 2;
 
@@ -58,8 +58,11 @@ final class Credits {
   private int creditsAcknowledged;
   private int peerGrant;
 
+  /** Creates the counts of a new channel, in which neither end has credit. */
+  public Credits() {}
+
   /** Counts a received frame of any kind; returns the problem with it, or null. */
-  @Nullable String arrived(ChannelFrame frame) {
+  public @Nullable String arrived(ChannelFrame frame) {
     if (frame.sequence != framesReceived) {
       return "the peer sent frame " + frame.sequence + " in place of " + framesReceived;
     }
@@ -77,7 +80,7 @@ final class Credits {
   }
 
   /** Counts a received DATA frame; returns the problem with it, or null. */
-  @Nullable String dataArrived() {
+  public @Nullable String dataArrived() {
     if (granted - dataReceived <= 0) {
       return "the peer sent a DATA frame without having flow-control credit for it";
     }
@@ -89,7 +92,7 @@ final class Credits {
    * Counts a received CREDIT frame, whose buffer is posted again; returns the problem with it, or
    * null.
    */
-  @Nullable String creditArrived() {
+  public @Nullable String creditArrived() {
     creditsReceived++;
     return creditsReceived - creditsTold > UNTOLD_MAX
         ? "the peer sent too many CREDIT frames"
@@ -97,24 +100,24 @@ final class Credits {
   }
 
   /** Called when a buffer was posted for one more DATA frame. */
-  void posted() {
+  public void posted() {
     grantable++;
   }
 
   /** Whether the peer has granted another DATA frame. */
-  boolean maySendData() {
+  public boolean maySendData() {
     return peerGrant - dataSent > 0;
   }
 
   /** Whether a CREDIT frame is due and allowed. */
-  boolean isCreditDue(int receiveBuffers) {
+  public boolean isCreditDue(int receiveBuffers) {
     return grantable > 0
         && (granted == dataReceived || 2 * grantable >= receiveBuffers)
         && creditsSent - creditsAcknowledged < UNTOLD_MAX;
   }
 
   /** Writes the header of a frame that is sent now, which grants all buffers posted so far. */
-  void encode(
+  public void encode(
       ChannelFrame frame, ByteBuffer data, int kind, int flags, int bytes, int messageLength) {
     dataSent += kind == ChannelFrame.DATA ? 1 : 0;
     creditsSent += kind == ChannelFrame.CREDIT ? 1 : 0;

@@ -1,4 +1,4 @@
-package org.remora.verbs.channel;
+package org.remora.verbs.channel.frame;
 
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
@@ -30,51 +30,69 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@code crc32c} covers everything but itself.
  * </ul>
  */
-final class ChannelFrame {
-  static final int HEADER_BYTES = 32;
+public final class ChannelFrame {
+  /** The offset of the bytes that a frame carries. */
+  public static final int HEADER_BYTES = 32;
 
   /** The first frame of each direction, with the protocol version and the limits of its sender. */
-  static final int HELLO = 1;
+  public static final int HELLO = 1;
 
   /** A message or a part of one. */
-  static final int DATA = 2;
+  public static final int DATA = 2;
 
   /** A grant and nothing else. */
-  static final int CREDIT = 3;
+  public static final int CREDIT = 3;
 
   /** No more DATA frames follow. */
-  static final int END = 4;
+  public static final int END = 4;
 
   /** The channel is closed: its sender sends nothing more and reads nothing more. */
-  static final int CLOSE = 5;
+  public static final int CLOSE = 5;
 
   /** This DATA frame begins a message. */
-  static final int FIRST = 1;
+  public static final int FIRST = 1;
 
   /** This DATA frame ends a message. */
-  static final int LAST = 2;
+  public static final int LAST = 2;
 
   private static final int LENGTH_AT = 8;
   private static final int CHECKSUM_AT = 28;
 
   // The fields of the last decoded frame.
-  int kind;
-  int flags;
-  int sequence;
-  int length;
-  int messageLength;
-  int grant;
-  int controls;
+
+  /** One of {@link #HELLO} to {@link #CLOSE}. */
+  public int kind;
+
+  /** {@link #FIRST}, {@link #LAST}, both or neither. */
+  public int flags;
+
+  /** How many frames its sender has sent before it. */
+  public int sequence;
+
+  /** The number of bytes after the header. */
+  public int length;
+
+  /** The length of the whole message in its first frame; otherwise 0. */
+  public int messageLength;
+
+  /** How many DATA frames its receiver may send, counted from the start. */
+  public int grant;
+
+  /** How many CREDIT frames its sender has received. */
+  public int controls;
 
   private final CRC32C crc = new CRC32C();
 
+  /** Creates a codec for one thread at a time. It can be reused for any number of frames. */
+  public ChannelFrame() {}
+
   /** The length of the frame whose header starts at 0. Garbage can give any number. */
-  static long frameBytes(ByteBuffer data) {
+  public static long frameBytes(ByteBuffer data) {
     return HEADER_BYTES + Integer.toUnsignedLong(data.getInt(LENGTH_AT));
   }
 
   /** Writes the header in front of the bytes that are already there, with a checksum over both. */
-  void encode(
+  public void encode(
       ByteBuffer data,
       int frameKind,
       int frameFlags,
@@ -100,7 +118,7 @@ final class ChannelFrame {
    *
    * @return the problem with the frame, or null
    */
-  @Nullable String decode(ByteBuffer data, int bytes) {
+  public @Nullable String decode(ByteBuffer data, int bytes) {
     if (bytes < HEADER_BYTES) {
       return "a frame of " + bytes + " bytes is shorter than a header";
     }
