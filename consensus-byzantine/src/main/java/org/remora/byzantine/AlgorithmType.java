@@ -1,6 +1,7 @@
 package org.remora.byzantine;
 
 import java.util.List;
+import org.remora.byzantine.common.ByzantineRules;
 import org.remora.crash.Bounds;
 import org.remora.crash.Omega;
 import org.remora.memory.ProcessContext;
@@ -12,9 +13,9 @@ import org.remora.memory.ProcessContext;
  *
  * @param bounds the faults that the algorithm tolerates
  * @param fast whether the algorithm can decide in two message delays. If so, it runs the fast-path
- *     protocol {@link CheapQuorum}, and needs shared registers for that protocol
+ *     protocol {@code CheapQuorum}, and needs shared registers for that protocol
  * @param decidesAlways whether all correct processes eventually decide. If so, the algorithm sends
- *     its messages by reliable broadcast ({@link Broadcast}), and needs shared registers for that
+ *     its messages by reliable broadcast ({@code Broadcast}), and needs shared registers for that
  *     broadcast
  * @param prefersPriority whether each input has a priority, and the decision is one of the f + 1
  *     inputs of highest priority. Here f is the number of Byzantine processes to tolerate
@@ -31,7 +32,7 @@ record AlgorithmType(
     List<Mutation> mutations) {
   /** A constructor of the algorithm. */
   interface Maker {
-    Part create(
+    Participant create(
         ProcessContext process, Omega omega, ByzantineInstance instance, ByzantineRules rules);
   }
 }

@@ -6,6 +6,15 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.broadcast.Broadcast;
+import org.remora.byzantine.broadcast.HistoryMessage;
+import org.remora.byzantine.broadcast.TrustedLinks;
+import org.remora.byzantine.cheapquorum.CheapQuorum;
+import org.remora.byzantine.common.ByzantineRules;
+import org.remora.byzantine.common.Context;
+import org.remora.byzantine.common.Sizes;
+import org.remora.byzantine.paxos.LocalEvent;
+import org.remora.byzantine.paxos.PreferentialProtocol;
 import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
@@ -40,7 +49,7 @@ public final class BareParts {
 
   /** The number of copies that the broadcast waits for: n − f. */
   public static int quorum(ByzantineInstance instance) {
-    return instance.quorum();
+    return Sizes.quorum(instance);
   }
 
   /**
@@ -59,14 +68,10 @@ public final class BareParts {
       int briefLooks,
       Value own,
       Consumer<Value> delivered) {
-    Findings findings = new Findings();
+    Context context = context(process, instance, mutation);
     Broadcast broadcast =
         new Broadcast(
-            process,
-            instance,
-            signatures(process, instance, mutation),
-            findings,
-            rules(mutation),
+            context,
             (sender, k, message) -> {
               if (sender == 1) {
                 delivered.accept(message);
@@ -80,7 +85,7 @@ public final class BareParts {
     if (!own.isBottom()) {
       broadcast.send(own);
     }
-    return findings::list;
+    return context.findings()::list;
   }
 
   /**
@@ -96,11 +101,7 @@ public final class BareParts {
       Consumer<Value> received) {
     listen(
         new TrustedLinks(
-            process,
-            instance,
-            signatures(process, instance, mutation),
-            new Findings(),
-            rules(mutation),
+            context(process, instance, mutation),
             replayed -> {
               Links links = replayed.links(1, Value::toString);
               links.onReceive(
@@ -156,11 +157,7 @@ public final class BareParts {
     List<TrustedLinks> links = new ArrayList<>();
     links.add(
         new TrustedLinks(
-            process,
-            instance,
-            signatures(process, instance, mutation),
-            new Findings(),
-            rules,
+            context(process, instance, mutation),
             replayed ->
                 new PreferentialProtocol(
                     replayed,
@@ -212,16 +209,11 @@ public final class BareParts {
       @Nullable Mutation mutation,
       Value input,
       CheapQuorumListener listener) {
-    ByzantineRules rules = rules(mutation);
-    Signatures signatures = signatures(process, instance, mutation);
-    PriorityRule priorities = CheapQuorum.priorities(instance, signatures, rules);
+    Context context = context(process, instance, mutation);
+    PriorityRule priorities = CheapQuorum.priorities(context);
     CheapQuorum quorum =
         new CheapQuorum(
-            process,
-            instance,
-            signatures,
-            new Findings(),
-            rules,
+            context,
             new CheapQuorum.Listener() {
               @Override
               public void decided(Value value) {
@@ -247,10 +239,9 @@ public final class BareParts {
     return mutation == null ? ByzantineRules.KEPT : mutation.rules();
   }
 
-  private static Signatures signatures(
+  private static Context context(
       ProcessContext process, ByzantineInstance instance, @Nullable Mutation mutation) {
-    return new Signatures(
-        process.self(), process.signer(), instance.number(), domain(instance), rules(mutation));
+    return Participant.context(process, instance, domain(instance), rules(mutation));
   }
 
   /** The domain without a group name. */

@@ -1,11 +1,13 @@
 package org.remora.byzantine;
 
+import org.remora.byzantine.broadcast.HistoryMessage;
+import org.remora.byzantine.common.Sizes;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 
 /**
- * The layout of the shared registers that the reliable broadcast ({@link Broadcast}) uses. Each of
+ * The layout of the shared registers that the reliable broadcast ({@code Broadcast}) uses. Each of
  * the n processes has a region that only this process writes and all processes read. At most f
  * processes are Byzantine.
  *
@@ -43,7 +45,7 @@ public final class BroadcastRegisters {
         instance.broadcastRegion(owner),
         "broadcast" + owner,
         Math.multiplyExact(PER_BROADCAST * n, instance.broadcastsMax()),
-        Math.max(Signed.bytes(bytes), Certificate.bytes(bytes, n)),
+        Math.max(Sizes.signedBytes(bytes), Sizes.certificateBytes(bytes, n)),
         Permission.soleWriter(owner, n),
         LegalChange.NEVER);
   }

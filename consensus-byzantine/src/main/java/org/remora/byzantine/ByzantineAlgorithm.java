@@ -2,6 +2,7 @@ package org.remora.byzantine;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.remora.byzantine.common.ByzantineRules;
 import org.remora.crash.Bounds;
 import org.remora.crash.Omega;
 import org.remora.memory.Machine;
@@ -20,10 +21,10 @@ import org.remora.memory.Value;
  * ProcessContext#earlierRuns} says whether a process has restarted:
  *
  * <ul>
- *   <li>{@code NONE}: this is the first run of the process, and it takes part at once.
- *   <li>{@code SOME}: the process has restarted, and takes part in no instance.
+ *   <li>{@code NONE}: this is the first run of the process, and it takes participant at once.
+ *   <li>{@code SOME}: the process has restarted, and takes participant in no instance.
  *   <li>{@code UNKNOWN}, the default when processes run in separate JVMs: the process first reads
- *       its own registers, which takes one round trip, and takes part if they are empty. A
+ *       its own registers, which takes one round trip, and takes participant if they are empty. A
  *       restarted process can therefore join new instances, but stays out of an instance in which
  *       it finds its own earlier writes. A process that decided before the restart always finds its
  *       writes. An undecided process can miss its first write in the instance, if that write
@@ -150,10 +151,10 @@ public enum ByzantineAlgorithm {
         instance,
         new ByzantineRules() {
           @Override
-          void checkBound(ByzantineInstance unchecked) {}
+          public void checkBound(ByzantineInstance unchecked) {}
 
           @Override
-          Deviation deviation() {
+          public Deviation deviation() {
             return deviation;
           }
         });
@@ -169,13 +170,13 @@ public enum ByzantineAlgorithm {
    */
   public List<ByzantineConsensus> install(
       Machine machine, List<? extends Omega> omegas, ByzantineInstance instance) {
-    instance.checkBound();
+    ByzantineRules.KEPT.checkBound(instance);
     regions(instance).forEach(machine::defineEverywhere);
-    List<ByzantineConsensus> parts = new ArrayList<>();
+    List<ByzantineConsensus> participants = new ArrayList<>();
     for (int p = 1; p <= machine.processes(); p++) {
-      parts.add(join(machine.process(p), omegas.get(p - 1), instance));
+      participants.add(join(machine.process(p), omegas.get(p - 1), instance));
     }
-    return parts;
+    return participants;
   }
 
   private ByzantineConsensus join(
@@ -188,8 +189,8 @@ public enum ByzantineAlgorithm {
               + " processes, but the group has "
               + process.processes());
     }
-    Part part = type.maker().create(process, omega, instance, rules);
-    process.execute(part::begin);
-    return part;
+    Participant participant = type.maker().create(process, omega, instance, rules);
+    process.execute(participant::begin);
+    return participant;
   }
 }

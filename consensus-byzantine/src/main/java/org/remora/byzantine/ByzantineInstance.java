@@ -112,28 +112,6 @@ public record ByzantineInstance(
         number, processes, faults, valueBytes, broadcastsMax, timing, name);
   }
 
-  /**
-   * Checks that n processes tolerate f faults.
-   *
-   * @throws IllegalArgumentException unless n ≥ 2·f + 1
-   */
-  void checkBound() {
-    if (processes < 2 * faults + 1) {
-      throw new IllegalArgumentException(
-          "tolerating f = "
-              + faults
-              + " Byzantine processes needs at least "
-              + (2 * faults + 1)
-              + " processes (2f + 1), but the group has only "
-              + processes);
-    }
-  }
-
-  /** The number of processes that are certain to answer: n − f. */
-  int quorum() {
-    return processes - faults;
-  }
-
   /** The id of the leader's region in Cheap Quorum. */
   int leaderRegion() {
     return region(0);
@@ -166,25 +144,7 @@ public record ByzantineInstance(
     }
     Value name = Value.of(algorithm.getBytes(StandardCharsets.US_ASCII));
     return Statement.digest(
-        new ValueWriter(
-                ValueWriter.sizeOf(group) + ValueWriter.sizeOf(run) + ValueWriter.sizeOf(name))
-            .putValue(group)
-            .putValue(run)
-            .putValue(name)
-            .toValue());
-  }
-
-  /**
-   * The parameters of the inner Paxos. Its number is always 1, because its channels belong to this
-   * instance's own trusted links.
-   */
-  Instance paxos() {
-    return new Instance(1, valueBytes, timing.paxos());
-  }
-
-  /** An upper bound, in bytes, on a value together with the signatures over it and a header. */
-  int carrierBytes() {
-    return 64 + valueBytes + Certificate.bytes(valueBytes, processes);
+        new ValueWriter().putValue(group).putValue(run).putValue(name).toValue());
   }
 
   /**

@@ -1,7 +1,5 @@
 package org.remora.byzantine;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -13,7 +11,7 @@ import org.remora.memory.ValueWriter;
 
 /**
  * Content that several processes have signed, with their signatures. Each signature covers a {@link
- * Statement} that contains the content's hash. In {@link Broadcast} a certificate proves that a
+ * Statement} that contains the content's hash. In {@code Broadcast} a certificate proves that a
  * message may be delivered. In Cheap Quorum, the fast path of Byzantine agreement, it proves that
  * all processes signed the same value. Its validity depends only on the signatures, not on the
  * process that presents it. The encoding is canonical: processes in increasing order, each once.
@@ -24,11 +22,6 @@ import org.remora.memory.ValueWriter;
 public record Certificate(Value content, SortedMap<Integer, Value> signatures) {
   /** The largest accepted size of a signature, above the 64 bytes of Ed25519. */
   public static final int SIGNATURE_BYTES_MAX = 72;
-
-  /** The largest size of a certificate of {@code processes} processes, in bytes. */
-  static int bytes(int contentBytes, int processes) {
-    return 2 * Integer.BYTES + contentBytes + processes * (2 * Integer.BYTES + SIGNATURE_BYTES_MAX);
-  }
 
   /** Encodes the certificate for a register. */
   public Value encode() {
@@ -73,13 +66,5 @@ public record Certificate(Value content, SortedMap<Integer, Value> signatures) {
     } catch (MalformedValueException garbage) {
       return null;
     }
-  }
-
-  /** This certificate with the first {@code count} signatures only. */
-  Certificate cutTo(int count) {
-    SortedMap<Integer, Value> first = new TreeMap<>();
-    List<Map.Entry<Integer, Value>> all = new ArrayList<>(signatures.entrySet());
-    all.subList(0, Math.min(count, all.size())).forEach(e -> first.put(e.getKey(), e.getValue()));
-    return new Certificate(content, first);
   }
 }

@@ -1,11 +1,12 @@
 package org.remora.byzantine;
 
+import org.remora.byzantine.common.Sizes;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 
 /**
- * The register layout of {@link CheapQuorum}. Each process p has a region, and the leader has an
+ * The register layout of {@code CheapQuorum}. Each process p has a region, and the leader has an
  * additional region. The columns are region, register number, register name and content.
  *
  * <pre>
@@ -43,7 +44,7 @@ public final class CheapQuorumRegisters {
         instance.leaderRegion(),
         "leader",
         1,
-        Signed.bytes(instance.valueBytes()),
+        Sizes.signedBytes(instance.valueBytes()),
         Permission.soleWriter(LEADER, n),
         new LegalChange.RevokeOnly(n));
   }
@@ -56,8 +57,8 @@ public final class CheapQuorumRegisters {
         "quorum" + owner,
         REGISTERS,
         Math.max(
-            Signed.bytes(Signed.bytes(instance.valueBytes())),
-            Certificate.bytes(instance.valueBytes(), n)),
+            Sizes.signedBytes(Sizes.signedBytes(instance.valueBytes())),
+            Sizes.certificateBytes(instance.valueBytes(), n)),
         Permission.soleWriter(owner, n),
         LegalChange.NEVER);
   }

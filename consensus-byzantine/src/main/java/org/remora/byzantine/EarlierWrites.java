@@ -3,6 +3,7 @@ package org.remora.byzantine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.remora.byzantine.common.ByzantineRules;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 

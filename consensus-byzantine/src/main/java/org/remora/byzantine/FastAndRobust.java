@@ -2,6 +2,10 @@ package org.remora.byzantine;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.broadcast.TrustedLinks;
+import org.remora.byzantine.cheapquorum.CheapQuorum;
+import org.remora.byzantine.common.ByzantineRules;
+import org.remora.byzantine.paxos.LocalEvent;
 import org.remora.crash.Bounds;
 import org.remora.crash.Omega;
 import org.remora.memory.ProcessContext;
@@ -44,7 +48,7 @@ import org.remora.memory.Value;
  *
  * <p>This class can also run Cheap Quorum alone, without Preferential Paxos.
  */
-final class FastAndRobust extends Part implements CheapQuorum.Listener {
+final class FastAndRobust extends Participant implements CheapQuorum.Listener {
   /** The fast path alone: it decides or aborts, whatever the other processes do. */
   static final AlgorithmType CHEAP_QUORUM =
       new AlgorithmType(
@@ -101,7 +105,7 @@ final class FastAndRobust extends Part implements CheapQuorum.Listener {
         instance,
         rules);
     this.hasBackup = hasBackup;
-    cheapQuorum = new CheapQuorum(process, instance, signatures, findings, rules, this);
+    cheapQuorum = new CheapQuorum(context, this);
   }
 
   @Override
@@ -135,10 +139,9 @@ final class FastAndRobust extends Part implements CheapQuorum.Listener {
 
   @Override
   public void aborted(@Nullable Abort with) {
-    abort = rules.deviation().claim(with);
+    abort = context.rules().deviation().claim(with);
     if (hasBackup) {
-      backup =
-          link(PreferentialPaxos.maker(this, CheapQuorum.priorities(instance, signatures, rules)));
+      backup = link(PreferentialPaxos.maker(this, CheapQuorum.priorities(context)));
       join();
     } else {
       fail(new AbortedException(panic == null ? PanicReason.OTHERS_PANIC : panic, with));

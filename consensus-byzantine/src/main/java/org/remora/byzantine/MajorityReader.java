@@ -2,9 +2,9 @@ package org.remora.byzantine;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.common.ByzantineRules;
 import org.remora.memory.Clock;
 import org.remora.memory.Lane;
 import org.remora.memory.Memory;
@@ -97,17 +97,6 @@ public final class MajorityReader {
     Read read = new Read(first, count, completion);
     newest = read;
     lanes.forEach(read::ask);
-  }
-
-  /** The only value in a register; ⊥ if there is none, or more than one. */
-  static Value only(List<Value> distinct) {
-    return distinct.size() == 1 ? distinct.get(0) : Value.BOTTOM;
-  }
-
-  /** The values of one register in a row; empty if the row was not read. */
-  static List<Value> cell(Map<Integer, List<List<Value>>> rows, int row, int register) {
-    List<List<Value>> found = rows.get(row);
-    return found == null ? List.of() : found.get(register);
   }
 
   /** Cancels the read in progress: it never completes. */

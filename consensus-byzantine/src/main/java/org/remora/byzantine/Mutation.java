@@ -1,5 +1,7 @@
 package org.remora.byzantine;
 
+import org.remora.byzantine.common.ByzantineRules;
+
 /**
  * A deliberately wrong variant of the Byzantine algorithms, with one rule broken. Only for testing
  * checkers: a checker that does not notice a mutation is itself broken.
@@ -9,7 +11,7 @@ public enum Mutation {
   PANIC_WITHOUT_REVOKING(
       new ByzantineRules() {
         @Override
-        boolean revokes() {
+        public boolean revokes() {
           return false;
         }
       }),
@@ -17,7 +19,7 @@ public enum Mutation {
   READ_BEFORE_REVOKING(
       new ByzantineRules() {
         @Override
-        boolean revokesBeforeReading() {
+        public boolean revokesBeforeReading() {
           return false;
         }
       }),
@@ -25,7 +27,7 @@ public enum Mutation {
   COUNT_REFUSALS(
       new ByzantineRules() {
         @Override
-        boolean countsRefusals() {
+        public boolean countsRefusals() {
           return true;
         }
       }),
@@ -33,7 +35,7 @@ public enum Mutation {
   COPY_AFTER_LOOKING(
       new ByzantineRules() {
         @Override
-        boolean copiesBeforeLooking() {
+        public boolean copiesBeforeLooking() {
           return false;
         }
       }),
@@ -41,7 +43,7 @@ public enum Mutation {
   UNANIMITY_OF_ALL_BUT_ONE(
       new ByzantineRules() {
         @Override
-        int unanimity(int processes) {
+        public int unanimity(int processes) {
           return processes - 1;
         }
       }),
@@ -49,7 +51,7 @@ public enum Mutation {
   BELIEVE_PRIORITY(
       new ByzantineRules() {
         @Override
-        boolean believesPriority() {
+        public boolean believesPriority() {
           return true;
         }
       }),
@@ -57,7 +59,7 @@ public enum Mutation {
   DELIVER_WITHOUT_L2(
       new ByzantineRules() {
         @Override
-        boolean deliversWithL2() {
+        public boolean deliversWithL2() {
           return false;
         }
       }),
@@ -65,7 +67,7 @@ public enum Mutation {
   HISTORY_UNCHECKED(
       new ByzantineRules() {
         @Override
-        boolean checksHistory() {
+        public boolean checksHistory() {
           return false;
         }
       }),
@@ -73,7 +75,7 @@ public enum Mutation {
   SIGN_WITHOUT_DOMAIN(
       new ByzantineRules() {
         @Override
-        boolean namesWhatItSigns() {
+        public boolean namesWhatItSigns() {
           return false;
         }
       }),
@@ -81,7 +83,7 @@ public enum Mutation {
   SIGN_WITHOUT_RUN(
       new ByzantineRules() {
         @Override
-        boolean namesItsRun() {
+        public boolean namesItsRun() {
           return false;
         }
       }),
@@ -89,7 +91,7 @@ public enum Mutation {
   COMPARE_SIGNATURES(
       new ByzantineRules() {
         @Override
-        boolean same(Signed one, Signed other) {
+        public boolean same(Signed one, Signed other) {
           return one.equals(other);
         }
       }),
@@ -97,7 +99,7 @@ public enum Mutation {
   STOP_SERVING(
       new ByzantineRules() {
         @Override
-        boolean keepsServing() {
+        public boolean keepsServing() {
           return false;
         }
       }),
@@ -105,10 +107,10 @@ public enum Mutation {
   TOO_FEW_PROCESSES(
       new ByzantineRules() {
         @Override
-        void checkBound(ByzantineInstance instance) {}
+        public void checkBound(ByzantineInstance instance) {}
 
         @Override
-        boolean acceptsMinority() {
+        public boolean acceptsMinority() {
           return true;
         }
       }),
@@ -116,7 +118,7 @@ public enum Mutation {
   JOIN_AGAIN(
       new ByzantineRules() {
         @Override
-        boolean abstainsAfterRestart() {
+        public boolean abstainsAfterRestart() {
           return false;
         }
       });

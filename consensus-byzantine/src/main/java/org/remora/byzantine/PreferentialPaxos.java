@@ -2,6 +2,12 @@ package org.remora.byzantine;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.broadcast.Protocol;
+import org.remora.byzantine.broadcast.TrustedLinks;
+import org.remora.byzantine.common.ByzantineRules;
+import org.remora.byzantine.common.Context;
+import org.remora.byzantine.paxos.LocalEvent;
+import org.remora.byzantine.paxos.PreferentialProtocol;
 import org.remora.crash.Bounds;
 import org.remora.crash.Omega;
 import org.remora.memory.ProcessContext;
@@ -13,7 +19,7 @@ import org.remora.memory.Value;
  * proposals of highest priority, where f is the number of Byzantine processes to tolerate. {@link
  * PreferentialProtocol} has the algorithm.
  */
-final class PreferentialPaxos extends Part {
+final class PreferentialPaxos extends Participant {
   /** Believes the priorities that processes claim. */
   static final AlgorithmType TYPE =
       new AlgorithmType(
@@ -54,17 +60,21 @@ final class PreferentialPaxos extends Part {
     links = link(maker(this, priorities));
   }
 
-  /** Makes the protocol that {@code part} runs for itself, and replays for every other process. */
-  static Protocol.Maker maker(Part part, PriorityRule priorities) {
+  /**
+   * Makes the protocol that {@code participant} runs for itself, and replays for every other
+   * process.
+   */
+  static Protocol.Maker maker(Participant participant, PriorityRule priorities) {
+    Context context = participant.context;
     return replayed ->
         new PreferentialProtocol(
             replayed,
-            part.instance,
+            context.instance(),
             priorities,
-            part.rules,
+            context.rules(),
             adopted -> {},
-            value -> part.backupDecided(replayed.self(), value),
-            liar -> part.findings.record(liar, Finding.Guilt.FALSE_PRIORITY, 0));
+            value -> participant.backupDecided(replayed.self(), value),
+            liar -> context.findings().record(liar, Finding.Guilt.FALSE_PRIORITY, 0));
   }
 
   @Override

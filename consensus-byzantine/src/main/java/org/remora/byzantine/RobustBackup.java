@@ -2,6 +2,10 @@ package org.remora.byzantine;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.broadcast.TrustedLinks;
+import org.remora.byzantine.common.ByzantineRules;
+import org.remora.byzantine.paxos.LocalEvent;
+import org.remora.byzantine.paxos.PaxosProtocol;
 import org.remora.crash.Bounds;
 import org.remora.crash.Omega;
 import org.remora.memory.ProcessContext;
@@ -13,7 +17,7 @@ import org.remora.memory.Value;
  * receivers on these links reject every message that Paxos would not have sent. So a Byzantine
  * process can do no more harm than a crashed one, and Paxos tolerates crashes of a minority.
  */
-final class RobustBackup extends Part {
+final class RobustBackup extends Participant {
   /** Has no fast path. */
   static final AlgorithmType TYPE =
       new AlgorithmType(
@@ -48,7 +52,10 @@ final class RobustBackup extends Part {
         link(
             replayed ->
                 new PaxosProtocol(
-                    replayed, instance, rules, value -> backupDecided(replayed.self(), value)));
+                    replayed,
+                    context.instance(),
+                    context.rules(),
+                    value -> backupDecided(replayed.self(), value)));
   }
 
   @Override

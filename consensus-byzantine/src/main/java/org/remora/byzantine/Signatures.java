@@ -2,6 +2,7 @@ package org.remora.byzantine;
 
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.remora.byzantine.common.ByzantineRules;
 import org.remora.memory.Forgettable;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;

@@ -9,18 +9,13 @@ import org.remora.memory.ValueWriter;
 /**
  * A piece of content with one signature. The signature covers a {@link Statement}, which holds the
  * content's hash and the context of the signature, such as the number of the consensus instance.
- * The reliable broadcast ({@link Broadcast}) and the fast path of agreement ({@link CheapQuorum})
+ * The reliable broadcast ({@code Broadcast}) and the fast path of agreement ({@code CheapQuorum})
  * write this record to shared registers.
  *
  * @param content the content
  * @param signature the signature
  */
 public record Signed(Value content, Value signature) {
-  /** The largest size of a register, in bytes, for content of up to {@code contentBytes} bytes. */
-  static int bytes(int contentBytes) {
-    return 2 * Integer.BYTES + contentBytes + Certificate.SIGNATURE_BYTES_MAX;
-  }
-
   /** Encodes the content and the signature for a register. */
   public Value encode() {
     return new ValueWriter(ValueWriter.sizeOf(content) + ValueWriter.sizeOf(signature))

@@ -1,4 +1,4 @@
-package org.remora.byzantine;
+package org.remora.byzantine.broadcast;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -1,9 +1,13 @@
-package org.remora.byzantine;
+package org.remora.byzantine.paxos;
 
 import static org.remora.crash.Mutation.DECIDE_ON_MINORITY;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.remora.byzantine.ByzantineInstance;
+import org.remora.byzantine.broadcast.Protocol;
+import org.remora.byzantine.broadcast.ReplayedProcess;
+import org.remora.byzantine.common.ByzantineRules;
 import org.remora.crash.Consensus;
 import org.remora.crash.CrashAlgorithm;
 import org.remora.crash.Instance;
@@ -14,7 +18,7 @@ import org.remora.memory.Value;
  * Through that interface, the algorithm Robust Backup [ABGMZ19, section 4.1] runs Paxos unchanged
  * and makes it tolerate Byzantine faults: processes replay and check each other's steps.
  */
-final class PaxosProtocol implements Protocol {
+public final class PaxosProtocol implements Protocol {
   private final ByzantineInstance instance;
   private final RecordedOmega omega = new RecordedOmega();
   private final Consensus paxos;
@@ -22,14 +26,16 @@ final class PaxosProtocol implements Protocol {
   private boolean wanted;
   private boolean proposed;
 
-  PaxosProtocol(
+  /** Starts Paxos on a replayed process. {@code decided} gets the decision. */
+  public PaxosProtocol(
       ReplayedProcess process,
       ByzantineInstance instance,
       ByzantineRules rules,
       Consumer<Value> decided) {
     this.instance = instance;
     this.decided = decided;
-    Instance inner = instance.paxos();
+    // The number is always 1, because the channels belong to this instance's own trusted links.
+    Instance inner = new Instance(1, instance.valueBytes(), instance.timing().paxos());
     paxos =
         rules.acceptsMinority()
             ? CrashAlgorithm.PAXOS.join(process, omega, inner, DECIDE_ON_MINORITY)

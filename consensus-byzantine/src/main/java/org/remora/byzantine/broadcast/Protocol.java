@@ -1,4 +1,4 @@
-package org.remora.byzantine;
+package org.remora.byzantine.broadcast;
 
 import org.remora.memory.Value;
 
@@ -8,7 +8,7 @@ import org.remora.memory.Value;
  * other inputs, such as the application's proposal, through {@link #local}. Those inputs are called
  * local events.
  */
-interface Protocol {
+public interface Protocol {
   /**
    * Handles a local event. A Byzantine process may choose any bytes for it.
    *

@@ -1,4 +1,4 @@
-package org.remora.byzantine;
+package org.remora.byzantine.broadcast;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ import org.remora.memory.Value;
  * harmless if the algorithm uses them only to choose timeouts. The expiry of a timeout is an event
  * too: p measures the real time, and the others replay the event. Used on the event loop only.
  */
-final class ReplayedProcess implements ProcessContext {
+public final class ReplayedProcess implements ProcessContext {
   private final int self;
   private final int processes;
   private final Queue<Runnable> tasks = new ArrayDeque<>();
@@ -47,7 +47,7 @@ final class ReplayedProcess implements ProcessContext {
   }
 
   /** Runs all waiting tasks. Every event ends with this. */
-  void settle() {
+  public void settle() {
     for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
       task.run();
     }

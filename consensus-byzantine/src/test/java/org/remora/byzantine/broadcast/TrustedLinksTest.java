@@ -1,10 +1,13 @@
-package org.remora.byzantine;
+package org.remora.byzantine.broadcast;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.remora.byzantine.BroadcastRegisters;
+import org.remora.byzantine.ByzantineInstance;
+import org.remora.byzantine.Contexts;
 import org.remora.memory.Costs;
 import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
@@ -26,14 +29,9 @@ class TrustedLinksTest {
     List<Long> delays = new ArrayList<>();
     for (int p = 1; p <= 3; p++) {
       ProcessContext process = world.process(p);
-      ByzantineRules rules = ByzantineRules.KEPT;
       TrustedLinks links =
           new TrustedLinks(
-              process,
-              instance,
-              new Signatures(p, process.signer(), 1, Value.EMPTY, rules),
-              new Findings(),
-              rules,
+              Contexts.of(process, instance, null),
               replayed ->
                   new PingPong(
                       replayed,

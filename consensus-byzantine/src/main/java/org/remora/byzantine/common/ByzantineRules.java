@@ -1,25 +1,42 @@
-package org.remora.byzantine;
+package org.remora.byzantine.common;
+
+import org.remora.byzantine.ByzantineInstance;
+import org.remora.byzantine.Deviation;
+import org.remora.byzantine.Mutation;
+import org.remora.byzantine.Signed;
 
 /**
  * The safety rules of the Byzantine algorithms, each with the reason why it must hold. One further
  * rule is needed for termination ({@link #keepsServing}). A {@link Mutation} breaks exactly one
  * rule, and the checkers must detect the resulting violation.
  */
-class ByzantineRules {
+public class ByzantineRules {
   /** All rules kept. */
-  static final ByzantineRules KEPT = new ByzantineRules();
+  public static final ByzantineRules KEPT = new ByzantineRules();
 
   /** The deviation from the algorithm, if the process is Byzantine. */
-  Deviation deviation() {
+  public Deviation deviation() {
     return Deviation.NONE;
   }
 
   /**
    * Checks that n ≥ 2·f + 1. Otherwise two sets of n − f processes may have no process in common,
    * let alone a correct one.
+   *
+   * @throws IllegalArgumentException if there are fewer processes
    */
-  void checkBound(ByzantineInstance instance) {
-    instance.checkBound();
+  public void checkBound(ByzantineInstance instance) {
+    int processes = instance.processes();
+    int faults = instance.faults();
+    if (processes < 2 * faults + 1) {
+      throw new IllegalArgumentException(
+          "tolerating f = "
+              + faults
+              + " Byzantine processes needs at least "
+              + (2 * faults + 1)
+              + " processes (2f + 1), but the group has only "
+              + processes);
+    }
   }
 
   /**
@@ -27,12 +44,12 @@ class ByzantineRules {
    * could sign a second value in the same place. As the leader of Cheap Quorum it would also decide
    * that value.
    */
-  boolean abstainsAfterRestart() {
+  public boolean abstainsAfterRestart() {
     return true;
   }
 
   /** Whether the inner Paxos may proceed with n − f processes that are no majority. */
-  boolean acceptsMinority() {
+  public boolean acceptsMinority() {
     return false;
   }
 
@@ -40,7 +57,7 @@ class ByzantineRules {
    * Whether signatures cover the protocol, instance, register and round. Otherwise an adversary
    * could reuse a correct process's signature in another place.
    */
-  boolean namesWhatItSigns() {
+  public boolean namesWhatItSigns() {
     return true;
   }
 
@@ -49,7 +66,7 @@ class ByzantineRules {
    * earlier run with the same keys and instance number, on memories that are gone, would be valid
    * again.
    */
-  boolean namesItsRun() {
+  public boolean namesItsRun() {
     return true;
   }
 
@@ -59,7 +76,7 @@ class ByzantineRules {
    * before they read, one sees the other's copy. If both read first, neither does, and both make an
    * L1.
    */
-  boolean copiesBeforeLooking() {
+  public boolean copiesBeforeLooking() {
     return true;
   }
 
@@ -67,7 +84,7 @@ class ByzantineRules {
    * Whether a process delivers a broadcast only after all processes can read its L2. A process that
    * delivers earlier may be the only one that ever does.
    */
-  boolean deliversWithL2() {
+  public boolean deliversWithL2() {
     return true;
   }
 
@@ -75,7 +92,7 @@ class ByzantineRules {
    * Whether two signed contents are the same. The signatures do not matter: a signer can make two
    * different ones over the same content, and that is no equivocation.
    */
-  boolean same(Signed one, Signed other) {
+  public boolean same(Signed one, Signed other) {
     return one.content().equals(other.content());
   }
 
@@ -83,12 +100,12 @@ class ByzantineRules {
    * Whether a message is accepted only if the sender's protocol, replayed on the reported history,
    * sends it. This check limits a Byzantine sender to crashing.
    */
-  boolean checksHistory() {
+  public boolean checksHistory() {
     return true;
   }
 
   /** Whether priorities are accepted without evidence. */
-  boolean believesPriority() {
+  public boolean believesPriority() {
     return false;
   }
 
@@ -96,7 +113,7 @@ class ByzantineRules {
    * Whether a process in panic revokes the leader's permission to write. Otherwise the leader may
    * write, and decide, after all processes have read.
    */
-  boolean revokes() {
+  public boolean revokes() {
     return true;
   }
 
@@ -104,7 +121,7 @@ class ByzantineRules {
    * Whether a process in panic revokes before it reads the leader's value. Otherwise the leader may
    * write between the read and the revocation.
    */
-  boolean revokesBeforeReading() {
+  public boolean revokesBeforeReading() {
     return true;
   }
 
@@ -113,7 +130,7 @@ class ByzantineRules {
    * revocation may still accept the leader's writes, and one that refused the read may hold the
    * leader's value. With such a memory in its majority, the process can miss the leader's decision.
    */
-  boolean countsRefusals() {
+  public boolean countsRefusals() {
     return false;
   }
 
@@ -122,7 +139,7 @@ class ByzantineRules {
    * this value and no other, so no other value has a proof. And when one process decides, every
    * correct process has the proof.
    */
-  int unanimity(int processes) {
+  public int unanimity(int processes) {
     return processes;
   }
 
@@ -130,7 +147,7 @@ class ByzantineRules {
    * Whether a process that decided in Cheap Quorum keeps polling for panics. Otherwise the others
    * may wait for its input forever.
    */
-  boolean keepsServing() {
+  public boolean keepsServing() {
     return true;
   }
 }

@@ -1,6 +1,8 @@
-package org.remora.byzantine;
+package org.remora.byzantine.paxos;
 
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.ByzantineInstance;
+import org.remora.byzantine.common.Sizes;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -9,9 +11,9 @@ import org.remora.memory.ValueWriter;
 /**
  * A local input to a protocol, as opposed to a received message. Examples are the application's
  * call to propose a value, and a change of leader. Paxos and Preferential Paxos use these events
- * when they run over {@link TrustedLinks}.
+ * when they run over {@code TrustedLinks}.
  */
-sealed interface LocalEvent {
+public sealed interface LocalEvent {
   /** Ω names a leader; 0 for none. */
   record Leader(int leader) implements LocalEvent {}
 
@@ -23,13 +25,9 @@ sealed interface LocalEvent {
    * that priority.
    */
   record Input(Value value, int priority, Value evidence) implements LocalEvent {
-    Value encodeFields() {
-      return new ValueWriter(
-              ValueWriter.sizeOf(value) + Integer.BYTES + ValueWriter.sizeOf(evidence))
-          .putValue(value)
-          .putInt(priority)
-          .putValue(evidence)
-          .toValue();
+    /** The input as a message to the other processes, without the tag of the event. */
+    public Value encodeFields() {
+      return new ValueWriter().putValue(value).putInt(priority).putValue(evidence).toValue();
     }
 
     /** Decodes an input; null if it is invalid or too large. */
@@ -41,7 +39,8 @@ sealed interface LocalEvent {
       return value.isBottom()
               || value.length() > instance.valueBytes()
               || evidence.isBottom()
-              || evidence.length() > Certificate.bytes(instance.valueBytes(), instance.processes())
+              || evidence.length()
+                  > Sizes.certificateBytes(instance.valueBytes(), instance.processes())
               || priority < 0
           ? null
           : new Input(value, priority, evidence);
@@ -51,13 +50,12 @@ sealed interface LocalEvent {
   /** Encodes the event. */
   default Value encode() {
     if (this instanceof Leader named) {
-      return new ValueWriter(1 + Integer.BYTES).putByte(1).putInt(named.leader()).toValue();
+      return new ValueWriter().putByte(1).putInt(named.leader()).toValue();
     }
     if (this instanceof Input input) {
-      Value fields = input.encodeFields();
-      return new ValueWriter(1 + fields.length()).putByte(2).putBytes(fields).toValue();
+      return new ValueWriter().putByte(2).putBytes(input.encodeFields()).toValue();
     }
-    return new ValueWriter(1).putByte(3).toValue();
+    return new ValueWriter().putByte(3).toValue();
   }
 
   /** Decodes an event; null if the bytes are malformed. Any input is safe. */

@@ -1,11 +1,11 @@
-package org.remora.byzantine;
+package org.remora.byzantine.paxos;
 
 import java.util.ArrayList;
 import java.util.List;
 import org.remora.crash.Omega;
 
 /**
- * The leader detector (Ω) for a {@link ReplayedProcess}. Other processes check such a process by
+ * The leader detector (Ω) for a {@code ReplayedProcess}. Other processes check such a process by
  * replaying it: they run its algorithm again on the events that it has recorded. Each change of
  * leader is recorded as an event, so every replay sees the same changes. A Byzantine process may
  * invent leader changes. That cannot violate safety, because safety never depends on Ω. Even at a

@@ -1,10 +1,27 @@
-package org.remora.byzantine;
+package org.remora.byzantine.cheapquorum;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Abort;
+import org.remora.byzantine.ByzantineInstance;
+import org.remora.byzantine.Certificate;
+import org.remora.byzantine.CheapQuorumRegisters;
+import org.remora.byzantine.Finding;
+import org.remora.byzantine.Findings;
+import org.remora.byzantine.MajorityReader;
+import org.remora.byzantine.PanicReason;
+import org.remora.byzantine.PriorityRule;
+import org.remora.byzantine.Signatures;
+import org.remora.byzantine.Signed;
+import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.ByzantineRules;
+import org.remora.byzantine.common.Context;
+import org.remora.byzantine.common.PollTimer;
+import org.remora.byzantine.common.Readings;
+import org.remora.byzantine.common.Sizes;
 import org.remora.memory.Clock;
 import org.remora.memory.Lane;
 import org.remora.memory.Outcome;
@@ -65,7 +82,7 @@ import org.remora.memory.WriteOnceRegisters;
  *
  * <p>Used on the event loop only.
  */
-final class CheapQuorum {
+public final class CheapQuorum {
   private static final Value PANIC = Value.of(new byte[] {1});
 
   private final ProcessContext process;
@@ -81,7 +98,7 @@ final class CheapQuorum {
   private final Region own;
   private final MajorityReader leaderReader;
   private final List<MajorityReader> readers = new ArrayList<>();
-  private final Pace pace;
+  private final PollTimer pollTimer;
 
   /** The registers read by the current poll, by process; row 0 is the leader's region. */
   private final SortedMap<Integer, List<List<Value>>> rows = new TreeMap<>();
@@ -106,7 +123,7 @@ final class CheapQuorum {
   private @Nullable Certificate proof;
 
   /** Receives the outcome. */
-  interface Listener {
+  public interface Listener {
     /** The process has decided; at most once. */
     void decided(Value value);
 
@@ -130,36 +147,31 @@ final class CheapQuorum {
     DONE
   }
 
-  CheapQuorum(
-      ProcessContext process,
-      ByzantineInstance instance,
-      Signatures signatures,
-      Findings findings,
-      ByzantineRules rules,
-      Listener listener) {
-    this.process = process;
-    this.instance = instance;
-    this.signatures = signatures;
-    this.findings = findings;
-    this.rules = rules;
+  /** Creates the participant, which does nothing before {@link #start}. */
+  public CheapQuorum(Context context, Listener listener) {
+    process = context.process();
+    instance = context.instance();
+    signatures = context.signatures();
+    findings = context.findings();
+    rules = context.rules();
     this.listener = listener;
     self = process.self();
     n = instance.processes();
     registers = new WriteOnceRegisters(process);
     leaderRegion = CheapQuorumRegisters.leaderRegion(instance);
     own = CheapQuorumRegisters.region(instance, self);
-    leaderReader = new MajorityReader(process, leaderRegion, instance.timing(), rules);
+    leaderReader = context.readers().apply(leaderRegion);
     for (int p = 1; p <= n; p++) {
-      readers.add(
-          new MajorityReader(
-              process, CheapQuorumRegisters.region(instance, p), instance.timing(), rules));
+      readers.add(context.readers().apply(CheapQuorumRegisters.region(instance, p)));
     }
-    pace = new Pace(process.clock(), instance.timing(), this::look);
+    pollTimer = new PollTimer(process.clock(), instance.timing(), this::look);
   }
 
   /** The rule that checks the evidence for the priority of an abort value. */
-  static PriorityRule priorities(
-      ByzantineInstance instance, Signatures signatures, ByzantineRules rules) {
+  public static PriorityRule priorities(Context context) {
+    ByzantineInstance instance = context.instance();
+    Signatures signatures = context.signatures();
+    ByzantineRules rules = context.rules();
     return (value, priority, evidence) ->
         switch (priority) {
           case Abort.UNANIMOUS -> {
@@ -198,15 +210,15 @@ final class CheapQuorum {
   }
 
   /** Starts polling, and so takes part as a follower. */
-  void start() {
-    pace.start();
+  public void start() {
+    pollTimer.start();
   }
 
   /** Stops taking part, for good. */
-  void stop() {
+  public void stop() {
     stopped = true;
     registers.stop();
-    pace.stop();
+    pollTimer.stop();
     lookNoMore();
     calm();
   }
@@ -222,7 +234,7 @@ final class CheapQuorum {
    *
    * @param value its input; ⊥ for none
    */
-  void want(Value value) {
+  public void want(Value value) {
     if (input.isBottom()) {
       input = value;
     }
@@ -236,11 +248,11 @@ final class CheapQuorum {
     if (self == CheapQuorumRegisters.LEADER && !leading && !input.isBottom()) {
       lead();
     }
-    pace.quicken();
+    pollTimer.quicken();
   }
 
   /** The input of this process; ⊥ if it has none yet. */
-  Value input() {
+  public Value input() {
     return input;
   }
 
@@ -311,7 +323,7 @@ final class CheapQuorum {
 
   private void become(Step next) {
     step = next;
-    pace.quicken();
+    pollTimer.quicken();
     await();
   }
 
@@ -352,13 +364,13 @@ final class CheapQuorum {
 
   private void judge() {
     for (int p = 1; p <= n; p++) {
-      if (p != self && !MajorityReader.cell(rows, p, CheapQuorumRegisters.PANIC).isEmpty()) {
+      if (p != self && !Readings.cell(rows, p, CheapQuorumRegisters.PANIC).isEmpty()) {
         panic(PanicReason.OTHERS_PANIC);
         return;
       }
     }
     switch (step) {
-      case AWAIT_VALUE -> copy(MajorityReader.cell(rows, 0, CheapQuorumRegisters.LEADER_VALUE));
+      case AWAIT_VALUE -> copy(Readings.cell(rows, 0, CheapQuorumRegisters.LEADER_VALUE));
       case AWAIT_COPIES -> prove();
       case AWAIT_PROOFS -> unite();
       case WRITE_COPY, WRITE_PROOF, DONE -> {}
@@ -424,8 +436,7 @@ final class CheapQuorum {
     }
     SortedMap<Integer, Value> signers = new TreeMap<>();
     for (int q = 1; q <= n; q++) {
-      Value register =
-          MajorityReader.only(MajorityReader.cell(rows, q, CheapQuorumRegisters.VALUE));
+      Value register = Readings.only(Readings.cell(rows, q, CheapQuorumRegisters.VALUE));
       Signed copied = register.isBottom() ? null : decodeCopy(register);
       if (copied == null) {
         continue;
@@ -476,7 +487,7 @@ final class CheapQuorum {
   }
 
   private @Nullable Signed decodeCopy(Value register) {
-    return Signed.decode(register, Signed.bytes(instance.valueBytes()));
+    return Signed.decode(register, Sizes.signedBytes(instance.valueBytes()));
   }
 
   private void unite() {
@@ -486,7 +497,7 @@ final class CheapQuorum {
     }
     int proofs = 0;
     for (int q = 1; q <= n; q++) {
-      for (Value register : MajorityReader.cell(rows, q, CheapQuorumRegisters.PROOF)) {
+      for (Value register : Readings.cell(rows, q, CheapQuorumRegisters.PROOF)) {
         Certificate shown = Certificate.decode(register, instance.valueBytes(), n);
         if (shown != null
             && shown.content().equals(mine.content())
@@ -509,7 +520,7 @@ final class CheapQuorum {
     }
     panicked = true;
     calm();
-    pace.stop();
+    pollTimer.stop();
     lookNoMore();
     listener.panicked(reason);
     writeOwn(CheapQuorumRegisters.PANIC, PANIC, () -> {});
@@ -608,7 +619,7 @@ final class CheapQuorum {
   }
 
   /** An abort with the process's own input, which needs no evidence. */
-  static Abort bare(Value input) {
+  public static Abort bare(Value input) {
     return new Abort(input, Abort.BARE, Value.EMPTY);
   }
 }

@@ -4,11 +4,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.broadcast.Protocol;
+import org.remora.byzantine.broadcast.TrustedLinks;
+import org.remora.byzantine.common.ByzantineRules;
+import org.remora.byzantine.common.Context;
+import org.remora.byzantine.paxos.LocalEvent;
 import org.remora.crash.Omega;
 import org.remora.memory.Calls;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.ProcessContext;
-import org.remora.memory.Signer;
 import org.remora.memory.Value;
 
 /**
@@ -17,12 +21,10 @@ import org.remora.memory.Value;
  * and {@code close}, and holds the future that returns the decision. It also builds the {@link
  * Report}, which says how the process decided and which other processes it found to be Byzantine.
  */
-abstract class Part implements ByzantineConsensus {
-  final ProcessContext process;
-  final ByzantineInstance instance;
-  final ByzantineRules rules;
-  final Signatures signatures;
-  final Findings findings = new Findings();
+abstract class Participant implements ByzantineConsensus {
+  final Context context;
+  private final ProcessContext process;
+  private final ByzantineInstance instance;
   private final ByzantineAlgorithm algorithm;
   private final Omega omega;
   private final Calls calls;
@@ -35,7 +37,7 @@ abstract class Part implements ByzantineConsensus {
   private boolean begun;
   private boolean closed;
 
-  Part(
+  Participant(
       ByzantineAlgorithm algorithm,
       ProcessContext process,
       Omega omega,
@@ -45,11 +47,7 @@ abstract class Part implements ByzantineConsensus {
     this.process = process;
     this.omega = omega;
     this.instance = instance;
-    this.rules = rules;
-    Signer signer = process.signer();
-    signatures =
-        new Signatures(
-            process.self(), signer, instance.number(), algorithm.domain(instance, signer), rules);
+    context = context(process, instance, algorithm.domain(instance, process.signer()), rules);
     calls =
         new Calls(
             process,
@@ -60,12 +58,25 @@ abstract class Part implements ByzantineConsensus {
                     why));
   }
 
+  /** The context of a process that signs with this domain. It has no findings yet. */
+  static Context context(
+      ProcessContext process, ByzantineInstance instance, Value domain, ByzantineRules rules) {
+    return new Context(
+        process,
+        instance,
+        rules,
+        new Signatures(process.self(), process.signer(), instance.number(), domain, rules),
+        new Findings(),
+        region -> new MajorityReader(process, region, instance.timing(), rules));
+  }
+
   /** Starts the participant; on the event loop. */
   final void begin() {
     if (closed) {
       return;
     }
-    EarlierRuns earlier = rules.abstainsAfterRestart() ? process.earlierRuns() : EarlierRuns.NONE;
+    EarlierRuns earlier =
+        context.rules().abstainsAfterRestart() ? process.earlierRuns() : EarlierRuns.NONE;
     if (earlier == EarlierRuns.UNKNOWN) {
       search = new EarlierWrites(algorithm, process, instance, this::begin);
     } else {
@@ -158,7 +169,7 @@ abstract class Part implements ByzantineConsensus {
                         null,
                         Value.BOTTOM,
                         backupDecision,
-                        findings.list(),
+                        context.findings().list(),
                         links != null && links.exhausted()))));
   }
 
@@ -188,7 +199,7 @@ abstract class Part implements ByzantineConsensus {
 
   /** Starts a protocol over trusted links, and passes it every change of Ω's leader. */
   final TrustedLinks link(Protocol.Maker maker) {
-    TrustedLinks made = new TrustedLinks(process, instance, signatures, findings, rules, maker);
+    TrustedLinks made = new TrustedLinks(context, maker);
     links = made;
     made.start();
     name(made);

@@ -1,6 +1,7 @@
-package org.remora.byzantine;
+package org.remora.byzantine.common;
 
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.ByzantineInstance;
 import org.remora.memory.Clock;
 
 /**
@@ -8,7 +9,7 @@ import org.remora.memory.Clock;
  * wait is shortest after a poll has found something new. It then doubles every few polls, up to a
  * maximum.
  */
-final class Pace {
+public final class PollTimer {
   private static final int LOOKS_PER_WAIT = 8;
 
   private final Clock clock;
@@ -19,7 +20,8 @@ final class Pace {
   private boolean stopped;
   private Clock.@Nullable Timer timer;
 
-  Pace(Clock clock, ByzantineInstance.Timing timing, Runnable look) {
+  /** A timer that runs {@code look} for each poll. */
+  public PollTimer(Clock clock, ByzantineInstance.Timing timing, Runnable look) {
     this.clock = clock;
     this.timing = timing;
     this.look = look;
@@ -27,7 +29,7 @@ final class Pace {
   }
 
   /** Something new was found: go back to the shortest interval. */
-  void quicken() {
+  public void quicken() {
     waitNanos = timing.lookNanos();
     looks = 0;
     Clock.Timer pending = timer;
@@ -38,11 +40,12 @@ final class Pace {
   }
 
   /** Polls now, and then repeatedly. */
-  void start() {
+  public void start() {
     tick();
   }
 
-  void stop() {
+  /** Stops polling, for good. */
+  public void stop() {
     stopped = true;
     if (timer != null) {
       timer.cancel();

@@ -1,8 +1,11 @@
-package org.remora.byzantine;
+package org.remora.byzantine.broadcast;
 
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.ByzantineInstance;
+import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.Sizes;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -23,7 +26,7 @@ import org.remora.memory.ValueWriter;
  * @param events the events, in order
  * @param outputs the messages of the protocol, in order
  */
-record HistoryMessage(List<Event> events, List<Output> outputs) {
+public record HistoryMessage(List<Event> events, List<Output> outputs) {
   /** The largest number of events in one message. */
   static final int EVENTS_MAX = 32;
 
@@ -37,7 +40,7 @@ record HistoryMessage(List<Event> events, List<Output> outputs) {
   private static final int OUTPUT_HEADER_BYTES = 3 * Integer.BYTES;
 
   /** An event at a process. */
-  sealed interface Event {
+  public sealed interface Event {
     /**
      * The process received all outputs for it in the {@code k}-th message of {@code sender}.
      *
@@ -77,7 +80,7 @@ record HistoryMessage(List<Event> events, List<Output> outputs) {
    * @param channel the channel
    * @param payload the message
    */
-  record Output(int to, int channel, Value payload) {
+  public record Output(int to, int channel, Value payload) {
     /** Whether {@code process} is a receiver. */
     boolean isFor(int process) {
       return to == 0 || to == process;
@@ -89,15 +92,15 @@ record HistoryMessage(List<Event> events, List<Output> outputs) {
   }
 
   /** The largest size of a message, in bytes. */
-  static int bytes(ByzantineInstance instance) {
+  public static int bytes(ByzantineInstance instance) {
     return eventBytes(instance)
         + 2 * Integer.BYTES
-        + LARGE_OUTPUTS * (OUTPUT_HEADER_BYTES + instance.carrierBytes());
+        + LARGE_OUTPUTS * (OUTPUT_HEADER_BYTES + Sizes.carrierBytes(instance));
   }
 
   /** The largest size of the events of one message, in bytes. */
   static int eventBytes(ByzantineInstance instance) {
-    return SMALL_EVENTS_BYTES + 1 + Integer.BYTES + instance.carrierBytes();
+    return SMALL_EVENTS_BYTES + 1 + Integer.BYTES + Sizes.carrierBytes(instance);
   }
 
   /**
@@ -122,18 +125,9 @@ record HistoryMessage(List<Event> events, List<Output> outputs) {
     return events.stream().mapToInt(Event::bytes).sum();
   }
 
-  Value encode() {
-    int length = 2 * Integer.BYTES + bytesOf(events);
-    for (Event event : events) {
-      if (event instanceof Event.Expired) {
-        // The encoding is shorter than {@code bytes()} says.
-        length -= Integer.BYTES + Statement.DIGEST_BYTES;
-      }
-    }
-    for (Output output : outputs) {
-      length += output.bytes();
-    }
-    ValueWriter writer = new ValueWriter(length).putInt(events.size());
+  /** The bytes to broadcast. */
+  public Value encode() {
+    ValueWriter writer = new ValueWriter().putInt(events.size());
     for (Event event : events) {
       if (event instanceof Event.Received received) {
         writer.putByte(1).putInt(received.sender).putInt(received.k).putBytes(received.digest);

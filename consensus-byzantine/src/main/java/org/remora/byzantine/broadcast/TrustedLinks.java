@@ -1,12 +1,18 @@
-package org.remora.byzantine;
+package org.remora.byzantine.broadcast;
 
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import org.remora.byzantine.HistoryMessage.Event;
-import org.remora.byzantine.HistoryMessage.Output;
+import org.remora.byzantine.ByzantineInstance;
+import org.remora.byzantine.Finding;
+import org.remora.byzantine.Findings;
+import org.remora.byzantine.Statement;
+import org.remora.byzantine.broadcast.HistoryMessage.Event;
+import org.remora.byzantine.broadcast.HistoryMessage.Output;
+import org.remora.byzantine.common.ByzantineRules;
+import org.remora.byzantine.common.Context;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
@@ -47,7 +53,7 @@ import org.remora.memory.Value;
  *
  * <p>Used on the event loop only.
  */
-final class TrustedLinks {
+public final class TrustedLinks {
   private final ProcessContext process;
   private final ByzantineInstance instance;
   private final Findings findings;
@@ -70,18 +76,13 @@ final class TrustedLinks {
 
   private record Waiting(int k, Value digest, HistoryMessage message) {}
 
-  TrustedLinks(
-      ProcessContext process,
-      ByzantineInstance instance,
-      Signatures signatures,
-      Findings findings,
-      ByzantineRules rules,
-      Protocol.Maker maker) {
-    this.process = process;
-    this.instance = instance;
-    this.findings = findings;
-    this.rules = rules;
-    broadcast = new Broadcast(process, instance, signatures, findings, rules, this::delivered);
+  /** Creates one copy of the protocol for each process, this one included. */
+  public TrustedLinks(Context context, Protocol.Maker maker) {
+    process = context.process();
+    instance = context.instance();
+    findings = context.findings();
+    rules = context.rules();
+    broadcast = new Broadcast(context, this::delivered);
     accepted = new int[instance.processes() + 1];
     guilty = new boolean[instance.processes() + 1];
     for (int q = 1; q <= instance.processes(); q++) {
@@ -90,7 +91,7 @@ final class TrustedLinks {
   }
 
   /** Starts sending and receiving. */
-  void start() {
+  public void start() {
     broadcast.start();
     happened();
   }
@@ -99,23 +100,23 @@ final class TrustedLinks {
    * Stops reading the messages of a sender. For model checkers, which can only explore small
    * systems.
    */
-  void ignore(int sender) {
+  public void ignore(int sender) {
     broadcast.ignore(sender);
   }
 
   /** Stops sending and receiving, for good. */
-  void stop() {
+  public void stop() {
     stopped = true;
     broadcast.stop();
   }
 
   /** Whether this process has run out of the messages that the instance allows. */
-  boolean exhausted() {
+  public boolean exhausted() {
     return exhausted;
   }
 
   /** Passes a local event to this process's protocol, and records it. */
-  void local(Value what) {
+  public void local(Value what) {
     if (!own().local(what)) {
       throw new IllegalArgumentException(
           "internal error: this process passed an invalid or repeated event, such as a second"

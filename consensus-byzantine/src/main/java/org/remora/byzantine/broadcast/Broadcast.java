@@ -1,4 +1,4 @@
-package org.remora.byzantine;
+package org.remora.byzantine.broadcast;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -8,6 +8,20 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.BroadcastRegisters;
+import org.remora.byzantine.ByzantineInstance;
+import org.remora.byzantine.Certificate;
+import org.remora.byzantine.Finding;
+import org.remora.byzantine.Findings;
+import org.remora.byzantine.MajorityReader;
+import org.remora.byzantine.Signatures;
+import org.remora.byzantine.Signed;
+import org.remora.byzantine.Statement;
+import org.remora.byzantine.common.ByzantineRules;
+import org.remora.byzantine.common.Context;
+import org.remora.byzantine.common.PollTimer;
+import org.remora.byzantine.common.Readings;
+import org.remora.byzantine.common.Sizes;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
@@ -61,7 +75,7 @@ import org.remora.memory.WriteOnceRegisters;
  * not read before that call, so at most one message per sender is stored. Used on the event loop
  * only.
  */
-final class Broadcast {
+public final class Broadcast {
   /**
    * The number of polls of a sender's own region before each poll of all regions, while the sender
    * has no new message.
@@ -78,12 +92,12 @@ final class Broadcast {
   private final Region own;
   private final int messageBytes;
   private final List<Sender> senders = new ArrayList<>();
-  private final Pace pace;
+  private final PollTimer pollTimer;
   private final int briefLooks;
   private int sent;
 
   /** Receives the delivered messages. */
-  interface Receiver {
+  public interface Receiver {
     /**
      * Delivers the {@code k}-th message of {@code sender}. The next one comes after {@link
      * #release}.
@@ -91,57 +105,46 @@ final class Broadcast {
     void delivered(int sender, int k, Value message);
   }
 
-  Broadcast(
-      ProcessContext process,
-      ByzantineInstance instance,
-      Signatures signatures,
-      Findings findings,
-      ByzantineRules rules,
-      Receiver receiver) {
-    this(process, instance, signatures, findings, rules, receiver, BRIEF_LOOKS);
+  Broadcast(Context context, Receiver receiver) {
+    this(context, receiver, BRIEF_LOOKS);
   }
 
   /** With a given number of polls of a sender's own region before each poll of all regions. */
-  Broadcast(
-      ProcessContext process,
-      ByzantineInstance instance,
-      Signatures signatures,
-      Findings findings,
-      ByzantineRules rules,
-      Receiver receiver,
-      int briefLooks) {
+  public Broadcast(Context context, Receiver receiver, int briefLooks) {
+    ProcessContext process = context.process();
     this.briefLooks = briefLooks;
     self = process.self();
-    this.instance = instance;
-    this.signatures = signatures;
-    this.findings = findings;
-    this.rules = rules;
+    instance = context.instance();
+    signatures = context.signatures();
+    findings = context.findings();
+    rules = context.rules();
     this.receiver = receiver;
     registers = new WriteOnceRegisters(process);
     own = BroadcastRegisters.region(instance, self);
     messageBytes = HistoryMessage.bytes(instance);
     for (int q = 1; q <= instance.processes(); q++) {
-      senders.add(new Sender(process, q));
+      senders.add(new Sender(context, q));
     }
-    pace = new Pace(process.clock(), instance.timing(), () -> senders.forEach(Sender::look));
+    pollTimer =
+        new PollTimer(process.clock(), instance.timing(), () -> senders.forEach(Sender::look));
   }
 
   /** Starts polling for messages. */
-  void start() {
-    pace.start();
+  public void start() {
+    pollTimer.start();
   }
 
   /** Stops polling, for good. */
   void stop() {
     registers.stop();
-    pace.stop();
+    pollTimer.stop();
     senders.forEach(sender -> sender.stopped = true);
   }
 
   /**
    * Broadcasts the next message. Returns false, and sends nothing, if the instance allows no more.
    */
-  boolean send(Value message) {
+  public boolean send(Value message) {
     if (sent == instance.broadcastsMax()) {
       return false;
     }
@@ -152,7 +155,7 @@ final class Broadcast {
         BroadcastRegisters.register(instance, self, k) + BroadcastRegisters.VALUE,
         new Signed(message, signature).encode(),
         () -> senders.get(self - 1).originalWritten(k));
-    pace.quicken();
+    pollTimer.quicken();
     return true;
   }
 
@@ -170,7 +173,7 @@ final class Broadcast {
   }
 
   /** Stops reading the messages of a sender. */
-  void ignore(int sender) {
+  public void ignore(int sender) {
     senders.get(sender - 1).stopped = true;
   }
 
@@ -206,12 +209,10 @@ final class Broadcast {
     private boolean certified;
     private boolean stopped;
 
-    Sender(ProcessContext process, int number) {
+    Sender(Context context, int number) {
       this.number = number;
       for (int i = 1; i <= instance.processes(); i++) {
-        readers.add(
-            new MajorityReader(
-                process, BroadcastRegisters.region(instance, i), instance.timing(), rules));
+        readers.add(context.readers().apply(BroadcastRegisters.region(instance, i)));
       }
     }
 
@@ -303,7 +304,7 @@ final class Broadcast {
        */
       List<Signed> values(int region) {
         List<Signed> valid = new ArrayList<>(1);
-        for (Value register : MajorityReader.cell(rows, region, BroadcastRegisters.VALUE)) {
+        for (Value register : Readings.cell(rows, region, BroadcastRegisters.VALUE)) {
           Signed signed = Signed.decode(register, messageBytes);
           if (signed != null
               && signatures.verify(
@@ -354,7 +355,7 @@ final class Broadcast {
 
     private boolean isValid(Certificate proof) {
       // Exactly n − f signatures, so that all proofs have the same length.
-      return proof.signatures().size() == instance.quorum()
+      return proof.signatures().size() == Sizes.quorum(instance)
           && proof.signatures().entrySet().stream()
               .allMatch(s -> signsL1(s.getKey(), proof.content(), s.getValue()));
     }
@@ -421,7 +422,7 @@ final class Broadcast {
         }
         copies += holds ? 1 : 0;
       }
-      if (copies >= instance.quorum()) {
+      if (copies >= Sizes.quorum(instance)) {
         writeL1(mine);
       }
     }
@@ -450,14 +451,18 @@ final class Broadcast {
       }
       SortedMap<Integer, Value> makers = new TreeMap<>();
       for (int i = 1; i <= instance.processes(); i++) {
-        for (Value signature : MajorityReader.cell(look.rows, i, BroadcastRegisters.L1)) {
+        for (Value signature : Readings.cell(look.rows, i, BroadcastRegisters.L1)) {
           if (signsL1(i, mine.content(), signature)) {
             makers.putIfAbsent(i, signature);
           }
         }
       }
-      if (makers.size() >= instance.quorum()) {
-        certify(new Certificate(mine.content(), makers).cutTo(instance.quorum()));
+      if (makers.size() >= Sizes.quorum(instance)) {
+        // A valid L2 has exactly n − f signatures.
+        while (makers.size() > Sizes.quorum(instance)) {
+          makers.remove(makers.lastKey());
+        }
+        certify(new Certificate(mine.content(), makers));
       }
     }
 
@@ -470,7 +475,7 @@ final class Broadcast {
     private void deliver(Value message) {
       if (stage != Stage.DELIVERED) {
         stage = Stage.DELIVERED;
-        pace.quicken();
+        pollTimer.quicken();
         receiver.delivered(number, k, message);
       }
     }

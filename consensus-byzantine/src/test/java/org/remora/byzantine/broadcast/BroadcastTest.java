@@ -1,4 +1,4 @@
-package org.remora.byzantine;
+package org.remora.byzantine.broadcast;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,7 +11,17 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.remora.byzantine.BroadcastRegisters;
+import org.remora.byzantine.ByzantineInstance;
+import org.remora.byzantine.Certificate;
+import org.remora.byzantine.Contexts;
+import org.remora.byzantine.Finding;
+import org.remora.byzantine.Findings;
+import org.remora.byzantine.Mutation;
+import org.remora.byzantine.Signed;
+import org.remora.byzantine.Statement;
 import org.remora.byzantine.adversary.TamperedProcess;
+import org.remora.byzantine.common.Context;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
@@ -34,6 +44,7 @@ import org.remora.testing.Worlds;
  * safety rules, one at a time, and expect a violation.
  */
 class BroadcastTest {
+  private static final Mutation NO_MUTATION = null;
   private static final int SCHEDULES = 500;
   private static final int SCHEDULES_MAX = 30_000;
   private static final int MESSAGES = 3;
@@ -60,12 +71,12 @@ class BroadcastTest {
 
   @Test
   void anEquivocatorPartsNobody() {
-    Trials.of(1, SCHEDULES).check(trial(ByzantineRules.KEPT, EQUIVOCATES));
+    Trials.of(1, SCHEDULES).check(trial(NO_MUTATION, EQUIVOCATES));
   }
 
   @Test
   void oneThatReplaysWhatOthersSignedPartsNobody() {
-    Trials.of(1, SCHEDULES).check(trial(ByzantineRules.KEPT, REPLAYS));
+    Trials.of(1, SCHEDULES).check(trial(NO_MUTATION, REPLAYS));
   }
 
   @Tag("campaign")
@@ -73,8 +84,8 @@ class BroadcastTest {
   void nobodyIsPartedInManySchedules() {
     Trials trials =
         Trials.of(SCHEDULES + 1, Integer.getInteger("remora.campaign.schedules", 9_500));
-    trials.check(trial(ByzantineRules.KEPT, EQUIVOCATES));
-    trials.check(trial(ByzantineRules.KEPT, REPLAYS));
+    trials.check(trial(NO_MUTATION, EQUIVOCATES));
+    trials.check(trial(NO_MUTATION, REPLAYS));
   }
 
   @Test
@@ -98,7 +109,7 @@ class BroadcastTest {
         holds("delivery of A1", all -> Value.of("A1").equals(all.delivered.get(2).get(key(1, 1))));
     Trials.of(1, 200)
         .check(
-            trial(ByzantineRules.KEPT, SIGNS_TWICE)
+            trial(NO_MUTATION, SIGNS_TWICE)
                 .require(CONSISTENCY, TOTALITY, DELIVERY, NO_FINDINGS, heard));
   }
 
@@ -109,7 +120,7 @@ class BroadcastTest {
 
   @Test
   void aMessageTakesOneSignatureAndOneMoreAtEachProcess() {
-    Senders senders = new Senders(ByzantineRules.KEPT, 1);
+    Senders senders = new Senders(NO_MUTATION, 1);
     Run run =
         Trial.of(() -> senders).run(Plan.of(3, 3, 0).withByzantine(1, attack("quiet", all -> {})));
     assertThat(run.thrown()).isNull();
@@ -118,8 +129,8 @@ class BroadcastTest {
     assertThat(run.world().costs().signatures()).isEqualTo(2 + 2 * 2);
   }
 
-  private static Trial trial(ByzantineRules rules, Behaviour attack) {
-    return Trial.of(() -> new Senders(rules, MESSAGES))
+  private static Trial trial(Mutation mutation, Behaviour attack) {
+    return Trial.of(() -> new Senders(mutation, MESSAGES))
         .worlds(
             WORLDS
                 .byzantine(Worlds.none(), List.of(EQUIVOCATES, REPLAYS, SIGNS_TWICE))
@@ -129,7 +140,7 @@ class BroadcastTest {
   }
 
   private static void isFound(Mutation mutation, Behaviour attack, Requirement broken) {
-    assertThat(trial(mutation.rules(), attack).require(broken).find(1, SCHEDULES_MAX))
+    assertThat(trial(mutation, attack).require(broken).find(1, SCHEDULES_MAX))
         .map(Counterexample::requirement)
         .contains(broken.name());
   }
@@ -164,12 +175,12 @@ class BroadcastTest {
     private final ByzantineInstance instance =
         new ByzantineInstance(1, 3, 1, 64, 16, ByzantineInstance.Timing.DEFAULT);
     private final int messages;
-    private final ByzantineRules rules;
+    private final Mutation mutation;
     private ProcessContext liar;
 
-    Senders(ByzantineRules rules, int messages) {
+    Senders(Mutation mutation, int messages) {
       this.messages = messages;
-      this.rules = rules;
+      this.mutation = mutation;
     }
 
     @Override
@@ -185,18 +196,14 @@ class BroadcastTest {
     }
 
     private void join(ProcessContext process) {
-      Findings found = new Findings();
+      Context context = Contexts.of(process, instance, mutation);
       Map<Long, Value> log = new TreeMap<>();
       delivered.put(process.self(), log);
-      findings.put(process.self(), found);
+      findings.put(process.self(), context.findings());
       Broadcast[] made = new Broadcast[1];
       made[0] =
           new Broadcast(
-              process,
-              instance,
-              new Signatures(process.self(), process.signer(), 1, Value.EMPTY, rules),
-              found,
-              rules,
+              context,
               (sender, k, message) -> {
                 log.put(key(sender, k), message);
                 made[0].release(sender);
@@ -292,7 +299,7 @@ class BroadcastTest {
 
     private Value sign(Statement.Kind kind, int k, Value message) {
       // With the rule broken, the bare message is what everybody signs.
-      return new Signatures(1, liar.signer(), 1, Value.EMPTY, rules).sign(kind, 1, k, message);
+      return Contexts.of(liar, instance, mutation).signatures().sign(kind, 1, k, message);
     }
 
     List<Finding> findings() {

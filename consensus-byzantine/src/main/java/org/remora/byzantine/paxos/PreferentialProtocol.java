@@ -1,7 +1,13 @@
-package org.remora.byzantine;
+package org.remora.byzantine.paxos;
 
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.ByzantineInstance;
+import org.remora.byzantine.PriorityRule;
+import org.remora.byzantine.broadcast.Protocol;
+import org.remora.byzantine.broadcast.ReplayedProcess;
+import org.remora.byzantine.common.ByzantineRules;
+import org.remora.byzantine.common.Sizes;
 import org.remora.memory.Links;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessSet;
@@ -12,7 +18,7 @@ import org.remora.memory.ValueReader;
  * Preferential Paxos [ABGMZ19, section 4.2]: Paxos that prefers inputs of high priority. Each input
  * comes with evidence for its priority, such as signatures.
  *
- * <p>Below, T-send and T-receive mean send and receive over {@link TrustedLinks}. On these links
+ * <p>Below, T-send and T-receive mean send and receive over {@code TrustedLinks}. On these links
  * each sender attaches its history: the messages that it has received, and the other events that
  * drove its steps. Receivers replay that history to check that the sender follows the algorithm.
  *
@@ -29,9 +35,9 @@ import org.remora.memory.ValueReader;
  * Inputs with invalid evidence do not count; the n − f inputs of the correct processes always
  * arrive.
  */
-final class PreferentialProtocol implements Protocol {
+public final class PreferentialProtocol implements Protocol {
   /** The channel of the inputs; Paxos uses two others. */
-  static final int CHANNEL = 1;
+  public static final int CHANNEL = 1;
 
   private final ByzantineInstance instance;
   private final PriorityRule priorities;
@@ -45,7 +51,11 @@ final class PreferentialProtocol implements Protocol {
   private int inputs;
   private boolean proposed;
 
-  PreferentialProtocol(
+  /**
+   * Starts the protocol on a replayed process. The callbacks get the adopted input, the decision,
+   * and each process that claims a priority without valid evidence.
+   */
+  public PreferentialProtocol(
       ReplayedProcess process,
       ByzantineInstance instance,
       PriorityRule priorities,
@@ -80,7 +90,7 @@ final class PreferentialProtocol implements Protocol {
 
   private void received(int from, Value message) {
     // Count each process once.
-    if (heard.contains(from) || inputs == instance.quorum()) {
+    if (heard.contains(from) || inputs == Sizes.quorum(instance)) {
       return;
     }
     heard = heard.union(ProcessSet.of(from));
@@ -95,7 +105,7 @@ final class PreferentialProtocol implements Protocol {
     if (best == null || input.priority() > best.priority()) {
       best = input;
     }
-    if (inputs == instance.quorum()) {
+    if (inputs == Sizes.quorum(instance)) {
       adopted.accept(best.value());
       paxos.propose(best.value());
     }
