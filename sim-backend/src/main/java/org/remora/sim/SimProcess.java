@@ -83,19 +83,19 @@ public final class SimProcess implements ProcessContext {
 
   @Override
   public Memory memory(int number) {
-    return memories.computeIfAbsent(number, n -> wayTo(world.memory(n)));
+    return memories.computeIfAbsent(number, n -> clientOf(world.memory(n)));
   }
 
   @Override
   public Memory memory(int number, long incarnation) {
-    return wayTo(world.memory(number, incarnation));
+    return clientOf(world.memory(number, incarnation));
   }
 
-  private Memory wayTo(SimMemory memory) {
-    Memory way = new SimMemoryWay(this, memory);
+  private Memory clientOf(SimMemory memory) {
+    Memory client = new SimMemoryClient(this, memory);
     return world.settings().tearing == SimWorld.Tearing.FRAMED
-        ? new FramedMemory(way, FRAME_ATTEMPTS_MAX)
-        : way;
+        ? new FramedMemory(client, FRAME_ATTEMPTS_MAX)
+        : client;
   }
 
   @Override

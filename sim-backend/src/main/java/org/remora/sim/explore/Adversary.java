@@ -10,6 +10,7 @@ import java.util.TreeSet;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.sim.explore.event.MemoryOperation;
 
 /**
  * The Byzantine processes in a system that the model checker ({@link Explorer}) explores, and their

@@ -12,6 +12,9 @@ import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.remora.sim.explore.event.Events;
+import org.remora.sim.explore.event.InFlight;
+import org.remora.sim.explore.event.MemoryOperation;
 
 /**
  * Lists the orders in which messages and answers from memories can arrive at one process, for the
@@ -52,7 +55,7 @@ final class Arrivals {
   /**
    * Prepares the computation for a process.
    *
-   * @param offers pairs of numbers, as in {@link Deliveries}
+   * @param offers pairs of numbers, as in {@code DeliveryCache}
    */
   Arrivals(World world, int[] state, int process, int[] offers) {
     this.world = world;

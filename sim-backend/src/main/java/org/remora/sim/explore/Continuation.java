@@ -6,6 +6,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.remora.sim.explore.event.InFlight;
+import org.remora.sim.explore.table.Fingerprints;
 
 /**
  * Checks liveness properties for the explorer (the model checker) by continuing an execution under

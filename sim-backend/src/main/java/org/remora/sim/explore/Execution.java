@@ -8,6 +8,11 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.sim.explore.event.Events;
+import org.remora.sim.explore.event.InFlight;
+import org.remora.sim.explore.event.MemoryOperation;
+import org.remora.sim.explore.table.Budget;
+import org.remora.sim.explore.table.Fingerprints;
 
 /**
  * Runs a given sequence of events in the explorer (the model checker), for example to replay or

@@ -7,6 +7,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
+import org.remora.sim.explore.event.InFlight;
+import org.remora.sim.explore.event.Runs;
+import org.remora.sim.explore.event.Traits;
+import org.remora.sim.explore.table.Interner;
 
 /**
  * A model checker that explores every execution of a small system of processes and memories (a

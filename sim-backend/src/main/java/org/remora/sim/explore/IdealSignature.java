@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.sim.explore.table.HeapDigest;
 
 /**
  * The signatures that the explorer (the model checker) uses. A signature is computed from the

@@ -3,6 +3,9 @@ package org.remora.sim.explore;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.remora.sim.explore.event.Events;
+import org.remora.sim.explore.event.InFlight;
+import org.remora.sim.explore.event.Traits;
 
 /**
  * A partial-order reduction: it lets the explorer (the model checker) skip orders of events that
@@ -92,7 +95,7 @@ import java.util.List;
  * {@link PastAnswers} remembers the results that the read would have had at earlier times. {@link
  * MajorityReads} leaves out most of the orders in which the answers to such reads can arrive.
  *
- * <p>If a process ignores the result of a read ({@link Heedless}), the search need not try that
+ * <p>If a process ignores the result of a read ({@link IgnoredReads}), the search need not try that
  * read's effect ahead of other events.
  *
  * <p>The possible deliveries depend only on the state of the process and on the answers and
@@ -173,7 +176,7 @@ final class LazyOrders {
           && other != number
           && !world.traits.areIndependent(number, other)) {
         boolean reads = Traits.isReadRequest(traits);
-        if (!reads || !isHeedless(state, other, Traits.process(traits))) {
+        if (!reads || !isIgnored(state, other, Traits.process(traits))) {
           conflicts = true;
           if (reads && !world.bounds.readsMajorities()) {
             before = append(before, other);
@@ -201,9 +204,9 @@ final class LazyOrders {
    * without a bound: these poll and leave reads behind. For others the test costs more than it
    * saves.
    */
-  private boolean isHeedless(int[] state, int number, int process) {
+  private boolean isIgnored(int[] state, int number, int process) {
     return world.bounds.expiriesMax()[process - 1] == Integer.MAX_VALUE
-        && world.heedless.is(process, world.node(state, process), number);
+        && world.ignoredReads.is(process, world.node(state, process), number);
   }
 
   private void early(

@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.remora.sim.explore.event.InFlight;
+import org.remora.sim.explore.event.MemoryOperation;
 
 /**
  * Reduces the work of the explorer (the model checker) when a process reads from a majority of the

@@ -16,6 +16,12 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
+import org.remora.sim.explore.event.InFlight;
+import org.remora.sim.explore.event.MemoryOperation;
+import org.remora.sim.explore.event.Runs;
+import org.remora.sim.explore.event.Traits;
+import org.remora.sim.explore.table.Interner;
+import org.remora.sim.explore.table.Memo;
 
 /**
  * Models a memory as an automaton for the explorer (the model checker). A state is the memory's

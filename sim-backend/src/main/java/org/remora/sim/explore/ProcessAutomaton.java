@@ -11,6 +11,12 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.sim.explore.event.InFlight;
+import org.remora.sim.explore.event.Runs;
+import org.remora.sim.explore.table.DeliveryCache;
+import org.remora.sim.explore.table.HeapDigest;
+import org.remora.sim.explore.table.Interner;
+import org.remora.sim.explore.table.Memo;
 
 /**
  * Models a process as an automaton for the explorer (the model checker). In each state, an input
@@ -127,7 +133,7 @@ final class ProcessAutomaton {
    * @param steps the steps computed so far, by input
    * @param deliveries the possible deliveries, by everything that can arrive
    * @param reads the results of majority reads, by the possible answers
-   * @param heedless by read, whether the process ignores its result
+   * @param ignoredReads by read, whether the process ignores its result
    */
   record Node(
       int id,
@@ -140,9 +146,9 @@ final class ProcessAutomaton {
       boolean crashed,
       int run,
       Memo<Step> steps,
-      Deliveries<LazyOrders.Delivery[]> deliveries,
-      Deliveries<List<MajorityReads.Outcome>> reads,
-      Memo<Heedless.Verdict> heedless) {
+      DeliveryCache<LazyOrders.Delivery[]> deliveries,
+      DeliveryCache<List<MajorityReads.Outcome>> reads,
+      Memo<IgnoredReads.Verdict> ignoredReads) {
     Node(
         int id,
         Link link,
@@ -164,8 +170,8 @@ final class ProcessAutomaton {
           crashed,
           run,
           new Memo<>(),
-          new Deliveries<>(),
-          new Deliveries<>(),
+          new DeliveryCache<>(),
+          new DeliveryCache<>(),
           new Memo<>());
     }
 

@@ -24,6 +24,10 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.sim.explore.event.InFlight;
+import org.remora.sim.explore.event.MemoryOperation;
+import org.remora.sim.explore.event.Runs;
+import org.remora.sim.explore.table.HeapDigest;
 
 /**
  * The {@link ProcessContext} on which the explorer (the model checker) runs a program. It passes
@@ -37,7 +41,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
   private final int self;
 
   private final int processes;
-  private final List<Way> ways = new ArrayList<>();
+  private final List<MemoryClient> clients = new ArrayList<>();
   private final TreeMap<Integer, Channel> channels = new TreeMap<>();
   private final TreeMap<Integer, Function<Value, String>> notations = new TreeMap<>();
   private final List<@Nullable Alarm> alarms = new ArrayList<>();
@@ -85,7 +89,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
     this.self = self;
     this.processes = processes;
     for (int memory = 1; memory <= memories; memory++) {
-      ways.add(new Way(memory));
+      clients.add(new MemoryClient(memory));
     }
   }
 
@@ -112,7 +116,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
     run++;
     decisions = 0;
     earlier = decisionsMax > 1 ? decision : null;
-    ways.forEach(way -> way.completions.clear());
+    clients.forEach(client -> client.completions.clear());
     reads.clear();
     channels.clear();
     tasks.clear();
@@ -128,7 +132,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
     }
     reads.remove(answer.request());
     Consumer<MemoryOperation.Result> completion =
-        ways.get(answer.memory() - 1).take(answer.operation(), answer.slot());
+        clients.get(answer.memory() - 1).take(answer.operation(), answer.slot());
     completion.accept(answer.result());
     runTasks();
   }
@@ -205,8 +209,8 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
    */
   List<@Nullable Object> roots() {
     List<@Nullable Object> roots = new ArrayList<>();
-    for (Way way : ways) {
-      roots.add(way.byKey());
+    for (MemoryClient client : clients) {
+      roots.add(client.byKey());
     }
     for (Channel channel : channels.values()) {
       roots.add(channel.number);
@@ -226,7 +230,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
     }
     if (runs.newer() > 0) {
       roots.add(knowsNewerRun);
-      ways.forEach(way -> roots.add(way.connected));
+      clients.forEach(client -> roots.add(client.connected));
     }
     return roots;
   }
@@ -269,12 +273,12 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
 
   @Override
   public int memories() {
-    return ways.size();
+    return clients.size();
   }
 
   @Override
   public Memory memory(int number) {
-    return ways.get(number - 1);
+    return clients.get(number - 1);
   }
 
   @Override
@@ -421,7 +425,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
     }
   }
 
-  private final class Way implements Memory, HeapDigest.Fixture {
+  private final class MemoryClient implements Memory, HeapDigest.Fixture {
     private final int number;
 
     /** The completions of the operations in flight; those of equal operations by slot. */
@@ -432,7 +436,7 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
 
     private boolean connected = !runs.fences(self);
 
-    Way(int number) {
+    MemoryClient(int number) {
       this.number = number;
     }
 

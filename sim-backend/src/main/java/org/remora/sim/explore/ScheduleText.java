@@ -6,6 +6,8 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.remora.sim.explore.event.Events;
+import org.remora.sim.explore.event.InFlight;
 
 /**
  * Converts the events of the explorer (the model checker) to and from text. Each event is one token
@@ -157,7 +159,7 @@ final class ScheduleText {
     for (int number : world.allInFlight(state)) {
       InFlight other = world.inFlight.get(number);
       if (other.getClass() == moving.getClass()
-          && way(other).equals(way(moving))
+          && endpoints(other).equals(endpoints(moving))
           && name(other).compareTo(name) < 0) {
         rank++;
       }
@@ -165,7 +167,7 @@ final class ScheduleText {
     return rank;
   }
 
-  private static List<Integer> way(InFlight moving) {
+  private static List<Integer> endpoints(InFlight moving) {
     if (moving instanceof InFlight.Request request) {
       return List.of(request.process(), request.memory());
     }

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.sim.explore.table.Budget;
+import org.remora.sim.explore.table.Fingerprints;
 
 /**
  * The search behind {@link Explorer}: visits all states of the explored system depth first, on

@@ -7,6 +7,10 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.remora.memory.Outcome;
 import org.remora.memory.Value;
+import org.remora.sim.explore.event.InFlight;
+import org.remora.sim.explore.event.MemoryOperation;
+import org.remora.sim.explore.table.HeapDigest;
+import org.remora.sim.explore.table.Interner;
 
 /**
  * Reduces the work of the explorer (the model checker) by completing a read at once when the

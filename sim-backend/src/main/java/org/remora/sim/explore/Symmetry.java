@@ -5,6 +5,10 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.IntStream;
+import org.remora.sim.explore.event.InFlight;
+import org.remora.sim.explore.table.Fingerprints;
+import org.remora.sim.explore.table.Memo;
+import org.remora.sim.explore.table.RowTable;
 
 /**
  * Reduces the work of the explorer (the model checker) if all memories play the same role.
@@ -43,13 +47,13 @@ final class Symmetry {
    * By number in flight: the summand of its image in a fingerprint, for each renumbering. The next
    * two fields are the same for nodes and contents.
    */
-  private final Rows ofInFlight = new Rows();
+  private final RowTable ofInFlight = new RowTable();
 
   /** By process and number of the node. */
-  private final List<Rows> ofNodes = new ArrayList<>();
+  private final List<RowTable> ofNodes = new ArrayList<>();
 
   /** By memory and number of the content. */
-  private final List<Rows> ofContents = new ArrayList<>();
+  private final List<RowTable> ofContents = new ArrayList<>();
 
   Symmetry(World world, boolean trivial) {
     this.world = world;
@@ -69,10 +73,10 @@ final class Symmetry {
       nodeImages.add(ofProcesses);
     }
     for (int p = 1; p <= world.processes; p++) {
-      ofNodes.add(new Rows());
+      ofNodes.add(new RowTable());
     }
     for (int m = 1; m <= world.memories; m++) {
-      ofContents.add(new Rows());
+      ofContents.add(new RowTable());
     }
   }
 

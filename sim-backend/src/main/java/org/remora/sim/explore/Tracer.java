@@ -13,6 +13,9 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.sim.TraceEvent;
+import org.remora.sim.explore.event.InFlight;
+import org.remora.sim.explore.event.MemoryOperation;
+import org.remora.sim.explore.event.Runs;
 
 /**
  * Records an execution that the explorer (the model checker) has found, as a list of {@link
@@ -146,8 +149,8 @@ final class Tracer {
     }
   }
 
-  private Deque<Flight> flights(Object way) {
-    return flights.computeIfAbsent(way, w -> new ArrayDeque<>());
+  private Deque<Flight> flights(Object endpoints) {
+    return flights.computeIfAbsent(endpoints, w -> new ArrayDeque<>());
   }
 
   private void add(

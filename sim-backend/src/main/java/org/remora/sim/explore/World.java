@@ -9,6 +9,13 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.sim.explore.event.Events;
+import org.remora.sim.explore.event.InFlight;
+import org.remora.sim.explore.event.MemoryOperation;
+import org.remora.sim.explore.event.Runs;
+import org.remora.sim.explore.event.Traits;
+import org.remora.sim.explore.table.Interner;
+import org.remora.sim.explore.table.Memo;
 
 /**
  * The states of the system (the world) that the model checker explores, and the transitions between
@@ -122,7 +129,7 @@ final class World {
   final Properties properties;
   final Adversary adversary;
 
-  final Heedless heedless;
+  final IgnoredReads ignoredReads;
 
   /** Whether something was left out because it exceeds the bound on events. */
   volatile boolean cut;
@@ -165,7 +172,7 @@ final class World {
     this.adversary = adversary;
     head = processes + memories + 2;
     restarts = runs.newer() > 0 || Arrays.stream(automata).anyMatch(ProcessAutomaton::restarts);
-    heedless = new Heedless(this);
+    ignoredReads = new IgnoredReads(this);
     pastAnswers = new PastAnswers(this);
   }
 
@@ -180,7 +187,7 @@ final class World {
 
   /** Checks the assumptions that the exploration made about the processes. */
   void check() {
-    heedless.check();
+    ignoredReads.check();
   }
 
   /** The request with which the adversary changes a permission at a memory. */

@@ -11,6 +11,8 @@ import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.sim.explore.table.Budget;
+import org.remora.sim.explore.table.Fingerprints;
 
 /** An exploration stays within its memory limit, and its report is complete. */
 class BudgetTest {

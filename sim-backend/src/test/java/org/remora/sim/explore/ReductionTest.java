@@ -27,6 +27,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.sim.explore.event.InFlight;
 
 /**
  * For random small programs, the explorer finds exactly the decisions that a naive search finds.

@@ -1,4 +1,4 @@
-package org.remora.sim.explore;
+package org.remora.sim.explore.table;
 
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>One object of this class is one cache, and each local state of a process has two. The first
  * holds the orders in which answers and messages can arrive, each with the process state that it
- * leads to (see {@link Arrivals}). The second holds the possible results of a read that waits for
+ * leads to (see {@code Arrivals}). The second holds the possible results of a read that waits for
  * the answers of a majority of the memories.
  *
  * <p>Each cache is a map. Its key lists the items in flight that the cached result depends on, as
@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Thread-safe. Look-ups take no lock.
  */
-final class Deliveries<T> {
+public final class DeliveryCache<T> {
   private volatile AtomicReferenceArray<@Nullable Entry<T>> table = new AtomicReferenceArray<>(4);
   private int size;
 
@@ -47,7 +47,7 @@ final class Deliveries<T> {
   }
 
   /** The result for the first {@code length} numbers of {@code row}; null if it is not known. */
-  @Nullable T find(int[] row, int length) {
+  public @Nullable T find(int[] row, int length) {
     AtomicReferenceArray<@Nullable Entry<T>> entries = table;
     int hash = hash(row, length);
     int last = entries.length() - 1;
@@ -62,7 +62,8 @@ final class Deliveries<T> {
     }
   }
 
-  synchronized void put(int[] pairs, T all) {
+  /** Stores the result for a key, unless the key already has one. */
+  public synchronized void put(int[] pairs, T all) {
     if (find(pairs, pairs.length) != null) {
       return; // two workers computed it at the same time
     }

@@ -13,7 +13,7 @@ import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 
 /** The client through which a simulated process accesses one simulated memory. */
-final class SimMemoryWay implements Memory {
+final class SimMemoryClient implements Memory {
   private final SimProcess process;
   private final SimMemory memory;
   private final SimWorld world;
@@ -21,11 +21,11 @@ final class SimMemoryWay implements Memory {
   /** The epoch that operations carry, or {@link RegionTable#UNTAGGED}. */
   private final long epoch;
 
-  SimMemoryWay(SimProcess process, SimMemory memory) {
+  SimMemoryClient(SimProcess process, SimMemory memory) {
     this(process, memory, RegionTable.UNTAGGED);
   }
 
-  private SimMemoryWay(SimProcess process, SimMemory memory, long epoch) {
+  private SimMemoryClient(SimProcess process, SimMemory memory, long epoch) {
     this.process = process;
     this.memory = memory;
     this.epoch = epoch;
@@ -46,7 +46,7 @@ final class SimMemoryWay implements Memory {
   public @Nullable Memory successor() {
     SimMemory next = memory.next;
     return next != null && memory.isReplacedFor(process.self())
-        ? new SimMemoryWay(process, next, epoch)
+        ? new SimMemoryClient(process, next, epoch)
         : null;
   }
 
@@ -105,7 +105,7 @@ final class SimMemoryWay implements Memory {
 
   @Override
   public Memory at(long tag) {
-    return new SimMemoryWay(process, memory, tag);
+    return new SimMemoryClient(process, memory, tag);
   }
 
   @Override

@@ -1,4 +1,4 @@
-package org.remora.sim.explore;
+package org.remora.sim.explore.table;
 
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntFunction;
@@ -10,19 +10,20 @@ import org.jspecify.annotations.Nullable;
  * again, and computes the result if it is still absent. A thread that finds an entry also sees
  * everything that was done before the entry was added.
  */
-final class Memo<T> {
+public final class Memo<T> {
   private volatile AtomicReferenceArray<@Nullable Entry<T>> table = new AtomicReferenceArray<>(4);
   private int size;
 
   private record Entry<T>(int key, T value) {}
 
-  T get(int key, IntFunction<T> compute) {
+  /** The value for {@code key}, computed if it is absent. */
+  public T get(int key, IntFunction<T> compute) {
     T known = find(key);
     return known != null ? known : add(key, compute);
   }
 
   /** The value for {@code key}; null if it has not been computed. */
-  @Nullable T find(int key) {
+  public @Nullable T find(int key) {
     AtomicReferenceArray<@Nullable Entry<T>> entries = table;
     int last = entries.length() - 1;
     for (int slot = start(key) & last; ; slot = (slot + 1) & last) {
@@ -37,7 +38,7 @@ final class Memo<T> {
   }
 
   /** The arguments with a computed value. */
-  synchronized int[] keys() {
+  public synchronized int[] keys() {
     int[] known = new int[size];
     int found = 0;
     for (int i = 0; i < table.length(); i++) {

@@ -1,4 +1,4 @@
-package org.remora.sim.explore;
+package org.remora.sim.explore.table;
 
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -57,10 +57,10 @@ import org.remora.memory.Value;
  * <p>Fields with the annotation {@link Forgettable} are left out, because the behaviour of their
  * object does not depend on them.
  *
- * <p>The dependent actions of a {@link CompletableFuture} (its callbacks) are left out, too. {@link
+ * <p>The dependent actions of a {@link CompletableFuture} (its callbacks) are left out, too. {@code
  * Program} forbids adding them after a process has started, so they are always the same.
  */
-final class HeapDigest {
+public final class HeapDigest {
   private static final ClassValue<Field[]> FIELDS =
       new ClassValue<>() {
         @Override
@@ -83,12 +83,13 @@ final class HeapDigest {
   private HeapDigest() {}
 
   /** An object that exists once in every run of a process. It is compared by its name. */
-  interface Fixture {
+  public interface Fixture {
+    /** A name that is the same in every run, and that no other fixture has. */
     String identity();
   }
 
   /** The digest; empty if something is opaque. */
-  static Optional<String> of(List<? extends @Nullable Object> roots) {
+  public static Optional<String> of(List<? extends @Nullable Object> roots) {
     HeapDigest digest = new HeapDigest();
     try {
       for (Object root : roots) {

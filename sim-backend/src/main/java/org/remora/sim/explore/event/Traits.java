@@ -1,6 +1,7 @@
-package org.remora.sim.explore;
+package org.remora.sim.explore.event;
 
 import java.util.concurrent.atomic.AtomicLongArray;
+import org.remora.sim.explore.table.Interner;
 
 /**
  * Caches the attributes of the requests, answers and messages that are in flight in the explorer
@@ -8,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * a {@code long}. They depend only on the item's id, so two threads that compute them at the same
  * time get the same result.
  */
-final class Traits {
+public final class Traits {
   private static final int KNOWN = 1;
   private static final int REQUEST = 2;
   private static final int READ = 4;
@@ -31,33 +32,36 @@ final class Traits {
   private final Interner<Integer> regions = new Interner<>();
   private volatile AtomicLongArray byNumber = new AtomicLongArray(64);
 
-  Traits(Interner<InFlight> inFlight, Runs runs) {
+  /** An empty cache for the items that {@code inFlight} numbers. */
+  public Traits(Interner<InFlight> inFlight, Runs runs) {
     this.runs = runs;
     this.inFlight = inFlight;
   }
 
   /** The traits of a number in flight. */
-  long of(int number) {
+  public long of(int number) {
     AtomicLongArray known = byNumber;
     long traits = number < known.length() ? known.get(number) : 0;
     return traits != 0 ? traits : compute(number);
   }
 
-  static boolean isRequest(long traits) {
+  /** Whether the item is a request, and not an answer or a message. */
+  public static boolean isRequest(long traits) {
     return (traits & REQUEST) != 0;
   }
 
-  static boolean isReadRequest(long traits) {
+  /** Whether the item is a request that only reads. */
+  public static boolean isReadRequest(long traits) {
     return (traits & (REQUEST | READ)) == (REQUEST | READ);
   }
 
   /** The process that submitted a request, or at which an answer or message arrives. */
-  static int process(long traits) {
+  public static int process(long traits) {
     return (int) (traits >> PROCESS_SHIFT) & PLACE;
   }
 
   /** The memory of a request or answer; 0 for a message. */
-  static int memory(long traits) {
+  public static int memory(long traits) {
     return (int) (traits >> MEMORY_SHIFT) & PLACE;
   }
 
@@ -73,7 +77,7 @@ final class Traits {
    *
    * <p>A greeting commutes with all requests except those of the run that it fences.
    */
-  boolean areIndependent(int one, int other) {
+  public boolean areIndependent(int one, int other) {
     long first = of(one);
     long second = of(other);
     if (first >> Integer.SIZE == GREETING || second >> Integer.SIZE == GREETING) {

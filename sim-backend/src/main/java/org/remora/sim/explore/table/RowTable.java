@@ -1,22 +1,23 @@
-package org.remora.sim.explore;
+package org.remora.sim.explore.table;
 
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A growing table of {@code long[]} rows, indexed from 0. The model checker's symmetry reduction
- * ({@link Symmetry}) caches its results here. Thread-safe; look-ups take no lock.
+ * ({@code Symmetry}) caches its results here. Thread-safe; look-ups take no lock.
  */
-final class Rows {
+public final class RowTable {
   private volatile AtomicReferenceArray<long @Nullable []> rows = new AtomicReferenceArray<>(64);
 
   /** The row at an index; null if there is none yet. Callers must not change it. */
-  long @Nullable [] get(int number) {
+  public long @Nullable [] get(int number) {
     AtomicReferenceArray<long @Nullable []> all = rows;
     return number < all.length() ? all.get(number) : null;
   }
 
-  synchronized long[] put(int number, long[] row) {
+  /** Stores a row at an index, and returns that row. */
+  public synchronized long[] put(int number, long[] row) {
     AtomicReferenceArray<long @Nullable []> all = rows;
     if (number >= all.length()) {
       AtomicReferenceArray<long @Nullable []> more =

@@ -1,4 +1,4 @@
-package org.remora.sim.explore;
+package org.remora.sim.explore.table;
 
 import java.util.Arrays;
 import java.util.HashMap;
@@ -8,11 +8,12 @@ import java.util.Map;
  * Numbers objects from 0, so that the explorer (the model checker) can store a number in place of
  * an object. Equal objects get the same number. Thread-safe.
  */
-final class Interner<T> {
+public final class Interner<T> {
   private final Map<T, Integer> numbers = new HashMap<>();
   private volatile Object[] objects = new Object[64];
 
-  synchronized int number(T object) {
+  /** The number of an object. A new object gets the next free number. */
+  public synchronized int number(T object) {
     Integer known = numbers.get(object);
     if (known != null) {
       return known;
@@ -31,11 +32,12 @@ final class Interner<T> {
    * from a thread that published it safely.
    */
   @SuppressWarnings("unchecked") // only number() stores
-  T get(int number) {
+  public T get(int number) {
     return (T) objects[number];
   }
 
-  synchronized int size() {
+  /** The number of distinct objects so far. */
+  public synchronized int size() {
     return numbers.size();
   }
 }

@@ -1,4 +1,4 @@
-package org.remora.sim.explore;
+package org.remora.sim.explore.table;
 
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -6,17 +6,18 @@ import java.util.concurrent.atomic.AtomicLong;
  * Counts the bytes of heap that a search of the explorer (the model checker) uses, and checks them
  * against a limit. Thread-safe.
  */
-final class Budget {
+public final class Budget {
   private final long max;
   private final AtomicLong taken = new AtomicLong();
   private final AtomicLong most = new AtomicLong();
 
-  Budget(long max) {
+  /** A budget of {@code max} bytes, none of them taken. */
+  public Budget(long max) {
     this.max = max;
   }
 
   /** Reserves bytes. Returns false, and reserves none, if that would exceed the budget. */
-  boolean take(long bytes) {
+  public boolean take(long bytes) {
     if (count(bytes)) {
       return true;
     }
@@ -28,7 +29,7 @@ final class Budget {
    * Counts bytes that are already in use, or released if negative. Returns whether the total is
    * within the budget.
    */
-  boolean count(long bytes) {
+  public boolean count(long bytes) {
     long now = taken.addAndGet(bytes);
     if (now > max) {
       return false;
@@ -38,7 +39,7 @@ final class Budget {
   }
 
   /** The largest total so far that was within the budget. */
-  long most() {
+  public long most() {
     return most.get();
   }
 }

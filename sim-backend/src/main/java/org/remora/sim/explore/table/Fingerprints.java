@@ -1,4 +1,4 @@
-package org.remora.sim.explore;
+package org.remora.sim.explore.table;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Thread-safe: the table is split into parts by the first bits of the fingerprint, and each part
  * has its own lock.
  */
-final class Fingerprints {
+public final class Fingerprints {
   private static final VarHandle SLOT = MethodHandles.arrayElementVarHandle(long[].class);
   private static final int PARTS_BITS = 8;
   private static final int PARTS = 1 << PARTS_BITS;
@@ -29,7 +29,7 @@ final class Fingerprints {
    * @param budget the budget for its memory
    * @param withDepths whether to store the smallest depth at which each state was seen
    */
-  Fingerprints(Budget budget, boolean withDepths) {
+  public Fingerprints(Budget budget, boolean withDepths) {
     this.budget = budget;
     this.withDepths = withDepths;
     for (int i = 0; i < PARTS; i++) {
@@ -40,12 +40,14 @@ final class Fingerprints {
   }
 
   /** The result of an addition. */
-  enum Added {
+  public enum Added {
+    /** Not seen before. */
     NEW,
     /**
      * Seen before, but only at a greater depth. States cut off there may be within the bound now.
      */
     NEARER,
+    /** Seen before; if depths are stored, at this depth or a smaller one. */
     SEEN,
     /** The memory budget is used up. */
     FULL
@@ -55,7 +57,7 @@ final class Fingerprints {
    * The fingerprint of a state. The order of its first {@code head} numbers matters, that of the
    * others does not.
    */
-  static long of(int[] state, int head) {
+  public static long of(int[] state, int head) {
     long hash = state.length;
     for (int i = 0; i < head; i++) {
       hash = mix(hash + state[i]);
@@ -68,7 +70,7 @@ final class Fingerprints {
   }
 
   /** The finaliser of SplitMix64. */
-  static long mix(long number) {
+  public static long mix(long number) {
     long mixed = (number ^ number >>> 30) * 0xBF58476D1CE4E5B9L;
     mixed = (mixed ^ mixed >>> 27) * 0x94D049BB133111EBL;
     return mixed ^ mixed >>> 31;
@@ -79,7 +81,7 @@ final class Fingerprints {
    * until it holds one fingerprint for good. So a fingerprint that is found has been added. One
    * that is missed is looked up again by {@link #add}.
    */
-  boolean has(long fingerprint) {
+  public boolean has(long fingerprint) {
     long[] slots = part(fingerprint).slots;
     int slot = first(fingerprint, slots.length);
     for (int i = 0; i < slots.length; i++) {
@@ -101,7 +103,8 @@ final class Fingerprints {
     return (int) (((fingerprint & 0xFFFFFFFFL) * slots) >>> Integer.SIZE);
   }
 
-  Added add(long fingerprint, int depth) {
+  /** Adds a state that was reached at this depth, unless the budget is used up. */
+  public Added add(long fingerprint, int depth) {
     Part part = part(fingerprint);
     synchronized (part) {
       return part.add(fingerprint, depth);
@@ -109,7 +112,7 @@ final class Fingerprints {
   }
 
   /** The size of the table in bytes. */
-  long bytes() {
+  public long bytes() {
     return bytes.get();
   }
 

@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.remora.sim.explore.event.InFlight;
 
 /**
  * Reduces the work of the explorer (the model checker) by detecting pending reads whose result the
@@ -24,7 +25,7 @@ import java.util.Set;
  * that the exploration recorded. The read must be ignored in every local state on these paths,
  * until its answer arrives.
  */
-final class Heedless {
+final class IgnoredReads {
   private final World world;
 
   /** By read: the known answers, and the number of contents that they come from. */
@@ -32,7 +33,7 @@ final class Heedless {
 
   private final Set<Assumption> assumed = new HashSet<>();
 
-  Heedless(World world) {
+  IgnoredReads(World world) {
     this.world = world;
   }
 
@@ -45,7 +46,7 @@ final class Heedless {
 
   /** Whether a process ignores the result of one of its reads. */
   boolean is(int process, ProcessAutomaton.Node node, int read) {
-    return node.heedless().get(read, r -> test(process, node, r)).holds;
+    return node.ignoredReads().get(read, r -> test(process, node, r)).holds;
   }
 
   /** The result of a test. */

@@ -1,4 +1,4 @@
-package org.remora.sim.explore;
+package org.remora.sim.explore.event;
 
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -11,7 +11,7 @@ import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 
 /** An operation on a memory, as an immutable value for the explorer (the model checker). */
-sealed interface MemoryOperation {
+public sealed interface MemoryOperation {
   /** The id of its region. */
   int region();
 
@@ -30,7 +30,7 @@ sealed interface MemoryOperation {
    */
   record Result(Outcome outcome, List<Value> values, long word) {
     /** A text that identifies it among others and defines their order. */
-    String key() {
+    public String key() {
       StringBuilder key = new StringBuilder(outcome.name());
       for (Value value : values) {
         key.append(value.isBottom() ? " -" : " " + HexFormat.of().formatHex(value.toBytes()));

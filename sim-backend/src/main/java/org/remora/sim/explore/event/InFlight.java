@@ -1,4 +1,4 @@
-package org.remora.sim.explore;
+package org.remora.sim.explore.event;
 
 import java.util.List;
 import org.remora.memory.Value;
@@ -7,7 +7,7 @@ import org.remora.memory.Value;
  * A request, answer or message in flight in the explorer (the model checker). Equal objects are
  * interchangeable.
  */
-sealed interface InFlight {
+public sealed interface InFlight {
   /** The offset between the slots of a process's successive runs. */
   int SLOTS_PER_RUN = 256;
 
@@ -18,7 +18,7 @@ sealed interface InFlight {
    * @param memory the memory that it goes to
    * @param slot distinguishes equal operations of the process in flight at this memory
    * @param operation the operation
-   * @param past for a read, other results that it may have had before now; see {@link PastAnswers}
+   * @param past for a read, other results that it may have had before now; see {@code PastAnswers}
    */
   record Request(
       int process,
@@ -27,21 +27,23 @@ sealed interface InFlight {
       MemoryOperation operation,
       List<MemoryOperation.Result> past)
       implements InFlight {
-    Request(int process, int memory, int slot, MemoryOperation operation) {
+    /** A request without earlier results. */
+    public Request(int process, int memory, int slot, MemoryOperation operation) {
       this(process, memory, slot, operation, List.of());
     }
 
     /** The request as it was submitted. */
-    Request submitted() {
+    public Request submitted() {
       return past.isEmpty() ? this : new Request(process, memory, slot, operation);
     }
 
     /** The run of the process that submitted it, from 0. */
-    int run() {
+    public int run() {
       return slot / SLOTS_PER_RUN;
     }
 
-    Answer answer(MemoryOperation.Result result) {
+    /** The answer that carries this result back to the process. */
+    public Answer answer(MemoryOperation.Result result) {
       return new Answer(process, memory, slot, operation, result);
     }
   }
@@ -59,12 +61,12 @@ sealed interface InFlight {
       int process, int memory, int slot, MemoryOperation operation, MemoryOperation.Result result)
       implements InFlight {
     /** The run of the process that it is for, from 0. */
-    int run() {
+    public int run() {
       return slot / SLOTS_PER_RUN;
     }
 
     /** The request that it answers. */
-    Request request() {
+    public Request request() {
       return new Request(process, memory, slot, operation);
     }
   }
