@@ -7,8 +7,7 @@ import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * The batches of earlier views that the leader of a new view must propose again. A view is a period
- * with one leader, and a batch is a group of requests.
+ * The batches of earlier views that the leader of a new view must propose again.
  *
  * @param view the new view
  * @param stable the index of the stable checkpoint before these batches

@@ -46,9 +46,7 @@ public record Hybster(ByzantineLog log) {
    */
   public Hybster {
     ViewProtocol.checkNewView(
-        HybsterAgreement.quorum(log),
-        HybsterAgreement.changeBytesMax(log),
-        "Reduce entryBytes or entriesMax");
+        HybsterAgreement.quorum(log), ViewChanges.bytesMax(log), "Reduce entryBytes or entriesMax");
   }
 
   /**

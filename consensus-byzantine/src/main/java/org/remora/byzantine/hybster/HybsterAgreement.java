@@ -1,10 +1,10 @@
 package org.remora.byzantine.hybster;
 
+import static org.remora.byzantine.hybster.Certifier.at;
+
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -15,8 +15,10 @@ import org.remora.byzantine.hybster.HybsterViewChange.Content;
 import org.remora.byzantine.hybster.HybsterViewChange.Link;
 import org.remora.byzantine.hybster.HybsterViewChange.Prepared;
 import org.remora.byzantine.hybster.HybsterViewChange.Purpose;
+import org.remora.byzantine.hybster.Slot.Vote;
 import org.remora.byzantine.hybster.TrustedCounter.Certified;
 import org.remora.byzantine.hybster.TrustedCounter.Position;
+import org.remora.byzantine.hybster.ViewChanges.Change;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ReplicatedApplication;
 import org.remora.byzantine.replica.Packet;
@@ -34,11 +36,10 @@ import org.remora.memory.ValueWriter;
  * {@link TrustedCounter} has certified: each certificate names the counter's previous value, so a
  * gap shows.
  *
- * <p>A view is a period with one leader. Below, v is the current view, w is the new view, and k is
- * the index of a batch of requests, from 1. The initial batches of a view are those carried over
- * from earlier views. "Certified at (v, s)" means that the sender's counter certifies the message
- * with the value (v, s), a view and a step within it. Steps 0 and 1 are reserved for the view
- * change.
+ * <p>Below, v is the current view, w is the new view, and k is the index of a batch of requests,
+ * from 1. The initial batches of a view are those carried over from earlier views. "Certified at
+ * (v, s)" means that the sender's counter certifies the message with the value (v, s), a view and a
+ * step within it. Steps 0 and 1 are reserved for the view change.
  *
  * <pre>
  * ordering:
@@ -84,19 +85,11 @@ final class HybsterAgreement extends ViewProtocol {
    */
   private static final int COMMITTED = 7;
 
-  /** Upper bound for a batch's certificate and its lengths in a view change. */
-  private static final int BATCH_BYTES = 128;
-
-  /**
-   * Upper bound for all that a view change contains besides batches. Most of it is for the
-   * certificates of view changes: a replica can leave 1,000 views in a row that never begin.
-   */
-  private static final int CHANGE_BYTES = 1 << 18;
-
   /** The most batches with which a replica answers one {@link #WANT}. */
   private static final int ANSWERS_MAX = 64;
 
-  private final TrustedCounter counter;
+  private final Certifier certifier;
+  private final ViewChanges changes;
   private final HybsterRules rules;
 
   /** By index, after the stable checkpoint. */
@@ -120,9 +113,6 @@ final class HybsterAgreement extends ViewProtocol {
    */
   private @Nullable Value content;
 
-  /** The certificates that the counter has made since then. */
-  private final List<Link> chain = new ArrayList<>();
-
   /** The last view change of this replica; null if there was none. */
   private @Nullable Packet ownChange;
 
@@ -135,62 +125,8 @@ final class HybsterAgreement extends ViewProtocol {
   /** By process, its JOIN for the highest view. */
   private final Map<Integer, Link> joins = new TreeMap<>();
 
-  /** By process, its view change for the highest view. */
-  private final TreeMap<Integer, Change> changes = new TreeMap<>();
-
   /** The last view that this replica has announced as its leader. */
   private long announced;
-
-  /** This replica's state for the batch at one index. */
-  private static final class Slot {
-    /** The view of {@link #prepared}; −1 if there is none. */
-    long view = -1;
-
-    @Nullable Prepared prepared;
-    Value digest = Value.EMPTY;
-    boolean isCommitted;
-
-    /** By process, the votes that have committed the batch, besides the leader's. */
-    SortedMap<Integer, Certified> committed = new TreeMap<>();
-
-    /** The highest later view in which a batch was proposed here; −1 if there is none. */
-    long earlyView = -1;
-
-    @Nullable Prepared early;
-
-    /** By process, its vote in the highest view. */
-    final Map<Integer, Vote> votes = new LinkedHashMap<>();
-
-    void prepare(long itsView, Prepared batch) {
-      view = itsView;
-      prepared = batch;
-      digest = Statement.digest(batch.batch());
-      isCommitted = false;
-    }
-  }
-
-  private record Vote(long view, Value digest, Certified certified) {}
-
-  /**
-   * A checked view change.
-   *
-   * @param stable the index of the stable checkpoint in it
-   */
-  private record Change(long view, Value encoded, Content content, Value checkpoint, long stable) {
-    /** The index of the last batch that it shows. */
-    long last() {
-      return content.prepared().isEmpty()
-          ? Math.max(stable, content.basis().last())
-          : content.prepared().lastKey();
-    }
-
-    /** The batch at an index after the stable checkpoint, up to the last. */
-    Value batch(long index) {
-      return index <= content.basis().last()
-          ? content.basis().batch(index)
-          : Objects.requireNonNull(content.prepared().get(index)).batch();
-    }
-  }
 
   HybsterAgreement(
       ByzantineLog log,
@@ -199,21 +135,14 @@ final class HybsterAgreement extends ViewProtocol {
       TrustedCounter counter,
       HybsterRules rules) {
     super(log, process, machine, quorum(log), CHANNEL);
-    this.counter = counter;
     this.rules = rules;
+    certifier = new Certifier(counter);
+    changes = new ViewChanges(log, quorum, this::leader, certifier, execution, application, rules);
   }
 
   /** How many processes commit a batch. */
   static int quorum(ByzantineLog log) {
     return log.processes() / 2 + 1;
-  }
-
-  /**
-   * The size of the largest view change of a correct process: the view may have begun with a window
-   * of batches, and ordered another one since. Negative if it does not fit in a long.
-   */
-  static long changeBytesMax(ByzantineLog log) {
-    return 2L * log.entriesMax() * ((long) log.entryBytes() + BATCH_BYTES) + CHANGE_BYTES;
   }
 
   @Override
@@ -234,23 +163,6 @@ final class HybsterAgreement extends ViewProtocol {
     }
   }
 
-  // Certificates.
-
-  private Certified certify(Position position, Purpose purpose, Value digest) {
-    return counter.certify(position, purpose.message(digest));
-  }
-
-  private boolean isCertified(
-      int process, Certified certified, Position position, Purpose purpose, Value digest) {
-    return certified.position().equals(position)
-        && counter.verify(process, certified, purpose.message(digest));
-  }
-
-  /** The value with which the batch at an index is certified. */
-  private static Position at(long view, long index) {
-    return new Position(view, index + 1);
-  }
-
   // Order.
 
   private Slot slot(long index) {
@@ -259,7 +171,7 @@ final class HybsterAgreement extends ViewProtocol {
 
   @Override
   protected void propose() {
-    Position last = counter.position();
+    Position last = certifier.position();
     if (!isActive || leader(view) != self || last.view() != view) {
       return;
     }
@@ -278,7 +190,7 @@ final class HybsterAgreement extends ViewProtocol {
 
   private void propose(Value batch) {
     long index = next++;
-    Certified certified = certify(at(view, index), Purpose.ORDER, Statement.digest(batch));
+    Certified certified = certifier.order(view, index, Statement.digest(batch));
     broadcast(new Packet(PREPARE, view, index, batch, certified.encode()));
     if (isNear(index)) {
       // At once: a view change must show everything that was certified.
@@ -297,7 +209,7 @@ final class HybsterAgreement extends ViewProtocol {
     Certified certified = Certified.decode(packet.signature());
     // The counter certifies one batch for each view and index, so all processes see the same.
     if ((isEarly ? slot.earlyView : slot.view) >= packet.view()
-        || !isCertified(
+        || !certifier.isCertified(
             leader(packet.view()),
             certified,
             at(packet.view(), index),
@@ -348,8 +260,8 @@ final class HybsterAgreement extends ViewProtocol {
       }
       ordered = index;
       // After a restart the counter may be further than this replica remembers.
-      if (leader(view) != self && counter.position().compareTo(at(view, index)) < 0) {
-        Certified certified = certify(at(view, index), Purpose.ORDER, slot.digest);
+      if (leader(view) != self && certifier.canCertify(at(view, index))) {
+        Certified certified = certifier.order(view, index, slot.digest);
         slot.votes.put(self, new Vote(view, slot.digest, certified));
         broadcast(new Packet(COMMIT, view, index, slot.digest, certified.encode()));
       }
@@ -364,13 +276,13 @@ final class HybsterAgreement extends ViewProtocol {
     }
     Slot known = slots.get(packet.index());
     Vote last = known == null ? null : known.votes.get(from);
-    if ((last != null && last.view >= packet.view())
+    if ((last != null && last.view() >= packet.view())
         || (known != null && known.isCommitted && known.view == packet.view())) {
       return; // Not needed, so the counter need not check it.
     }
     // Only a certified vote counts: its sender can never leave this batch out of a view change.
     Certified certified = Certified.decode(packet.signature());
-    if (!isCertified(
+    if (!certifier.isCertified(
         from, certified, at(packet.view(), packet.index()), Purpose.ORDER, packet.body())) {
       guilty(from);
       return;
@@ -387,13 +299,7 @@ final class HybsterAgreement extends ViewProtocol {
     if (slot.view != view || slot.isCommitted) {
       return;
     }
-    SortedMap<Integer, Certified> alike = new TreeMap<>();
-    slot.votes.forEach(
-        (from, vote) -> {
-          if (vote.view == view && vote.digest.equals(slot.digest)) {
-            alike.put(from, vote.certified);
-          }
-        });
+    SortedMap<Integer, Certified> alike = slot.matchingVotes();
     // A quorum, with the leader. Every later view begins with view changes of a quorum, one of
     // them from a process that has certified this batch and must show it.
     if (1 + alike.size() >= quorum || !rules.awaitsCommits()) {
@@ -494,13 +400,13 @@ final class HybsterAgreement extends ViewProtocol {
     Position position = at(packet.view(), packet.index());
     int leader = leader(packet.view());
     Certified leaders = Certified.decode(packet.signature());
-    if (!isCertified(leader, leaders, position, Purpose.ORDER, digest)) {
+    if (!certifier.isCertified(leader, leaders, position, Purpose.ORDER, digest)) {
       return;
     }
     Set<Integer> certifiers = new TreeSet<>(List.of(leader));
     while (!reader.isAtEnd()) {
       int process = reader.takeInt();
-      if (isCertified(
+      if (certifier.isCertified(
           process, Certified.decode(reader.takeValue()), position, Purpose.ORDER, digest)) {
         certifiers.add(process);
       }
@@ -517,29 +423,26 @@ final class HybsterAgreement extends ViewProtocol {
   public void changeView(long wanted) {
     // The counter may be further than this replica remembers.
     long to =
-        counter.position().compareTo(new Position(wanted, 0)) < 0
-            ? wanted
-            : counter.position().view() + 1;
+        certifier.canCertify(new Position(wanted, 0)) ? wanted : certifier.position().view() + 1;
     if (wanted <= view || end() != null || (isActive && hidesBatches())) {
       return;
     }
     if (!isActive) {
       // A Byzantine process may have sent its view change to this process alone. Then the others
       // do not follow, and this one would be ahead of them for ever.
-      changes.forEach(
-          (from, change) -> {
-            if (from != self && change.view >= view) {
-              broadcast(new Packet(VIEW_CHANGE, change.view, from, change.encoded));
-            }
-          });
+      for (Map.Entry<Integer, Change> each : changes.atLeast(view).entrySet()) {
+        Change change = each.getValue();
+        if (each.getKey() != self) {
+          broadcast(new Packet(VIEW_CHANGE, change.view(), each.getKey(), change.encoded()));
+        }
+      }
     }
     Value shown = leave();
     Value digest = Statement.digest(shown);
     // From here on the counter certifies nothing in lower views.
-    chain.add(new Link(Purpose.LEAVE, digest, certify(new Position(to, 0), Purpose.LEAVE, digest)));
+    certifier.extendChain(new Position(to, 0), Purpose.LEAVE, digest);
     Packet change =
-        new Packet(
-            VIEW_CHANGE, to, self, new HybsterViewChange(shown, List.copyOf(chain)).encode());
+        new Packet(VIEW_CHANGE, to, self, new HybsterViewChange(shown, certifier.chain()).encode());
     ownChange = change;
     joining = null;
     left(to);
@@ -552,7 +455,7 @@ final class HybsterAgreement extends ViewProtocol {
    * stays until it has these batches, or a stable checkpoint covers them.
    */
   private boolean hidesBatches() {
-    Position last = counter.position();
+    Position last = certifier.position();
     return rules.mustShowAll()
         && (last.view() != basis.view() || last.step() - 1 > Math.max(ordered, basis.last()));
   }
@@ -576,112 +479,21 @@ final class HybsterAgreement extends ViewProtocol {
     return shown;
   }
 
-  /** Checks a view change; null if no correct process could have sent it. */
-  private @Nullable Change checked(int process, long to, Value encoded) {
-    // The leader of a view sends a quorum of them in one message, and links refuse large ones.
-    if (encoded.length() > changeBytesMax(log)) {
-      return null;
-    }
-    HybsterViewChange change = HybsterViewChange.decode(encoded);
-    Content shown = change == null ? null : Content.decode(change.content());
-    Value checkpoint = shown == null ? null : execution.proven(shown.proof());
-    if (change == null || shown == null || checkpoint == null || process < 1) {
-      return null;
-    }
-    long stable = ReplicatedApplication.indexOf(checkpoint);
-    Change result = new Change(to, encoded, shown, checkpoint, stable);
-    return hasBegun(shown) && isShown(shown, stable) && isWhole(process, change, result)
-        ? result
-        : null;
-  }
-
-  /** Whether a quorum has certified what the view has begun with. */
-  private boolean hasBegun(Content shown) {
-    Basis began = shown.basis();
-    if (began.view() == 0) {
-      return began.equals(Basis.FIRST);
-    }
-    Value digest = began.digest();
-    return shown.joined().size() >= quorum
-        && shown.joined().entrySet().stream()
-            .allMatch(
-                each ->
-                    isCertified(
-                        each.getKey(),
-                        each.getValue(),
-                        new Position(began.view(), 1),
-                        Purpose.JOIN,
-                        digest));
-  }
-
-  /** Whether the leader of that view has proposed the batches after the basis, without a gap. */
-  private boolean isShown(Content shown, long stable) {
-    if (stable < shown.basis().stable()) {
-      return false; // It has seen that checkpoint when the view began.
-    }
-    long began = shown.basis().view();
-    long index = Math.max(stable, shown.basis().last());
-    for (Map.Entry<Long, Prepared> each : shown.prepared().entrySet()) {
-      Value batch = each.getValue().batch();
-      index++;
-      if (each.getKey() != index
-          || index > stable + log.entriesMax()
-          || !isCertified(
-              leader(began),
-              each.getValue().certified(),
-              at(began, index),
-              Purpose.ORDER,
-              Statement.digest(batch))
-          || !application.isValid(batch)) {
-        return false;
-      }
-    }
-    return true;
-  }
-
-  /** Whether the sender's counter has certified nothing that the view change does not show. */
-  private boolean isWhole(int process, HybsterViewChange change, Change result) {
-    Position before = change.chain().get(0).certified().previous();
-    if (before.view() != result.content.basis().view()
-        || (before.step() - 1 > Math.max(result.stable, result.last()) && rules.mustShowAll())) {
-      return false;
-    }
-    for (Link link : change.chain()) {
-      // The position determines the purpose. So a vote for a batch cannot pass as a step between
-      // views.
-      Position position = link.certified().position();
-      boolean isStep = position.step() == (link.purpose() == Purpose.LEAVE ? 0 : 1);
-      if (!link.certified().previous().equals(before)
-          || link.purpose() == Purpose.ORDER
-          || !isStep
-          || !counter.verify(process, link.certified(), link.purpose().message(link.digest()))) {
-        return false;
-      }
-      before = position;
-    }
-    Link last = change.chain().get(change.chain().size() - 1);
-    return before.equals(new Position(result.view, 0))
-        && last.digest().equals(Statement.digest(change.content()));
-  }
-
   private void changed(Packet packet) {
-    int from = (int) Math.min(packet.index(), Integer.MAX_VALUE);
-    Change before = changes.get(from);
-    if (from < 1 || from > log.processes() || (before != null && before.view >= packet.view())) {
+    if (!changes.add(packet)) {
       return;
     }
-    Change change = checked(from, packet.view(), packet.body());
-    if (change == null) {
-      return; // Maybe from a process that has restarted, and cannot show what it has certified.
-    }
-    changes.put(from, change);
     // One of f + 1 processes is correct, and has a reason. Fewer could be Byzantine.
     List<Long> higher =
-        changes.values().stream().map(Change::view).filter(v -> v > view).sorted().toList();
+        changes.atLeast(view).values().stream()
+            .map(Change::view)
+            .filter(v -> v > view)
+            .sorted()
+            .toList();
     if (higher.size() > log.faults()) {
       changeView(higher.get(0));
     }
-    if (changes.values().stream().filter(each -> each.view >= view).count() >= quorum) {
+    if (changes.atLeast(view).size() >= quorum) {
       expectView();
     }
     announce();
@@ -694,45 +506,23 @@ final class HybsterAgreement extends ViewProtocol {
     }
     TreeMap<Integer, Value> shown = new TreeMap<>();
     List<Change> current = new ArrayList<>();
-    changes.forEach(
-        (from, change) -> {
-          if (change.view == view && shown.size() < quorum) {
-            shown.put(from, change.encoded);
-            current.add(change);
-          }
-        });
+    changes
+        .atLeast(view)
+        .forEach(
+            (from, change) -> {
+              if (change.view() == view && shown.size() < quorum) {
+                shown.put(from, change.encoded());
+                current.add(change);
+              }
+            });
     Position position = new Position(view, 1);
-    if (current.size() >= quorum && counter.position().compareTo(position) < 0) {
+    if (current.size() >= quorum && certifier.canCertify(position)) {
       announced = view;
-      Value digest = basis(view, current).digest();
-      Certified certified = certify(position, Purpose.JOIN, digest);
-      chain.add(new Link(Purpose.JOIN, digest, certified));
+      Value digest = changes.basis(view, current).digest();
+      Certified certified = certifier.extendChain(position, Purpose.JOIN, digest);
       broadcast(
           new Packet(NEW_VIEW, view, 0, HybsterViewChange.encodeAll(shown), certified.encode()));
     }
-  }
-
-  /**
-   * Computes what a view begins with: the batches of the highest view that anybody shows. It has
-   * begun with all that was committed before, and its leader's counter has certified the rest in
-   * one order. So of two processes that show that view one shows a prefix of the other.
-   */
-  private Basis basis(long ofView, List<Change> all) {
-    long stable = all.stream().mapToLong(Change::stable).max().orElse(0);
-    Change best = all.get(0);
-    for (Change each : all) {
-      long one = each.content.basis().view();
-      long other = best.content.basis().view();
-      boolean isHigher = rules.prefersHigherViews() ? one > other : one < other;
-      if (isHigher || (one == other && each.last() > best.last())) {
-        best = each;
-      }
-    }
-    List<Value> batches = new ArrayList<>();
-    for (long index = stable + 1; index <= best.last(); index++) {
-      batches.add(best.batch(index));
-    }
-    return new Basis(ofView, stable, batches);
   }
 
   /** The leader of a view shows with what it begins. Any process may pass on this message. */
@@ -741,36 +531,25 @@ final class HybsterAgreement extends ViewProtocol {
     if (itsView < Math.max(1, view) || (itsView == view && (isActive || joining != null))) {
       return;
     }
-    SortedMap<Integer, Value> shown = HybsterViewChange.decodeAll(packet.body(), log.processes());
-    List<Change> all = new ArrayList<>();
-    if (shown != null) {
-      shown.forEach(
-          (from, encoded) -> {
-            Change change = checked(from, itsView, encoded);
-            if (change != null) {
-              all.add(change);
-            }
-          });
-    }
-    if (shown == null || all.size() < Math.max(quorum, shown.size())) {
+    List<Change> all = changes.shownIn(packet);
+    if (all == null) {
       return;
     }
-    Basis found = basis(itsView, all);
+    Basis found = changes.basis(itsView, all);
     Position position = new Position(itsView, 1);
     Value digest = found.digest();
     Certified leaders = Certified.decode(packet.signature());
     // Otherwise another process could show other view changes, and split those that join.
-    if (!isCertified(leader(itsView), leaders, position, Purpose.JOIN, digest)) {
+    if (!certifier.isCertified(leader(itsView), leaders, position, Purpose.JOIN, digest)) {
       return;
     }
     joins.put(leader(itsView), new Link(Purpose.JOIN, digest, leaders));
     for (Change change : all) {
-      execution.adopt(change.checkpoint, change.content.proof());
+      execution.adopt(change.checkpoint(), change.content().proof());
     }
     leave();
-    if (counter.position().compareTo(position) < 0) {
-      Certified certified = certify(position, Purpose.JOIN, digest);
-      chain.add(new Link(Purpose.JOIN, digest, certified));
+    if (certifier.canCertify(position)) {
+      Certified certified = certifier.extendChain(position, Purpose.JOIN, digest);
       broadcast(new Packet(JOIN, itsView, self, digest, certified.encode()));
     }
     left(itsView);
@@ -787,7 +566,7 @@ final class HybsterAgreement extends ViewProtocol {
     if (from < 1
         || from > log.processes()
         || (before != null && before.certified().position().view() >= packet.view())
-        || !isCertified(
+        || !certifier.isCertified(
             from, certified, new Position(packet.view(), 1), Purpose.JOIN, packet.body())) {
       return;
     }
@@ -816,7 +595,7 @@ final class HybsterAgreement extends ViewProtocol {
     basis = found;
     joined = alike;
     content = null;
-    chain.clear();
+    certifier.clearChain();
     ordered = Math.max(found.stable(), execution.stable());
     next = found.stable() + 1;
     entered(found.view());

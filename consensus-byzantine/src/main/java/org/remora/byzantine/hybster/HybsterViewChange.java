@@ -14,8 +14,8 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The message of a process that leaves a view (a period with one leader). It lists every batch that
- * the process may have helped to commit.
+ * The message of a process that leaves a view. It lists every batch that the process may have
+ * helped to commit.
  *
  * <p>A Byzantine process cannot leave out such a batch, because of its {@link TrustedCounter}. The
  * counter issues a certificate for each proposal, vote and view change of the process, and for each

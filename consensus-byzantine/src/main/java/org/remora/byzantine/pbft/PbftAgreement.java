@@ -26,8 +26,8 @@ import org.remora.memory.Value;
  * requests without signatures. Messages travel over authenticated channels. A view change needs no
  * signed proof for a batch: instead, f + 1 replicas must report that they accepted the batch.
  *
- * <p>A view is a period with one leader. Below, v is the number of a view, and k is the index of a
- * batch. A quorum is more than (n + f) / 2 replicas.
+ * <p>Below, v is the number of a view, and k is the index of a batch. A quorum is more than (n + f)
+ * / 2 replicas.
  *
  * <pre>
  * ordering:

@@ -14,8 +14,8 @@ import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
- * The message in which a process reports its state to the leader of a new view. A view is a period
- * with one leader. After sending this message, the process takes no further part in earlier views.
+ * The message in which a process reports its state to the leader of a new view. After sending this
+ * message, the process takes no further part in earlier views.
  *
  * @param proof the process's stable checkpoint, with the signatures that make it stable; empty if
  *     the process has no stable checkpoint

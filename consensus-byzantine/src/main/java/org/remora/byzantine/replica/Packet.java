@@ -12,7 +12,7 @@ import org.remora.memory.ValueWriter;
  * kinds; fields that a kind does not use are 0 or empty.
  *
  * @param kind the kind, from 0 to 255
- * @param view the number of the view (a period with one leader)
+ * @param view the number of the view
  * @param index the number of the batch
  * @param body the content
  * @param signature the sender's signature; empty in most messages, because links authenticate their

@@ -14,10 +14,10 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
- * The base class for one replica of a Byzantine protocol with views, such as PBFT. A view is a
- * period with one leader. This class handles the requests of clients and the timeouts. It also asks
- * the other replicas for messages that this replica has missed, for example before a restart. A
- * subclass orders the batches of requests and changes the view.
+ * The base class for one replica of a Byzantine protocol with views, such as PBFT. This class
+ * handles the requests of clients and the timeouts. It also asks the other replicas for messages
+ * that this replica has missed, for example before a restart. A subclass orders the batches of
+ * requests and changes the view.
  */
 public abstract class ViewProtocol implements Execution.Protocol {
   /** A client's request, for the leader. */
