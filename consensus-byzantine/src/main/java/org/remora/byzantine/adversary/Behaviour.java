@@ -370,10 +370,10 @@ public enum Behaviour {
   /** A message without events that tells each process a different decision. */
   private static Value decisions(ProcessContext process) {
     int n = process.processes();
-    ValueWriter writer = new ValueWriter(4 + 4 + n * (3 * 4 + 1 + 4 + 1));
+    ValueWriter writer = new ValueWriter();
     writer.putInt(0).putInt(n);
     for (int to = 1; to <= n; to++) {
-      Value decided = new ValueWriter(6).putByte(1).putValue(Value.of("" + to)).toValue();
+      Value decided = new ValueWriter().putByte(1).putValue(Value.of("" + to)).toValue();
       writer.putInt(to).putInt(LEARNING).putValue(decided);
     }
     return writer.toValue();

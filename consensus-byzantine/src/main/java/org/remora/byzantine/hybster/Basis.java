@@ -1,6 +1,5 @@
 package org.remora.byzantine.hybster;
 
-import java.util.ArrayList;
 import java.util.List;
 import org.remora.byzantine.Statement;
 import org.remora.memory.Value;
@@ -29,13 +28,8 @@ record Basis(long view, long stable, List<Value> batches) {
 
   /** The digest that processes certify when they join the view. */
   Value digest() {
-    List<Value> digests = new ArrayList<>();
-    batches.forEach(batch -> digests.add(Statement.digest(batch)));
-    ValueWriter writer =
-        new ValueWriter(2 * Long.BYTES + digests.size() * Statement.DIGEST_BYTES)
-            .putLong(view)
-            .putLong(stable);
-    digests.forEach(writer::putBytes);
+    ValueWriter writer = new ValueWriter().putLong(view).putLong(stable);
+    batches.forEach(batch -> writer.putBytes(Statement.digest(batch)));
     return Statement.digest(writer.toValue());
   }
 }

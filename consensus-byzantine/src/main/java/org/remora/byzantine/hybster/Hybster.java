@@ -111,10 +111,6 @@ public record Hybster(ByzantineLog log) {
 
   /** The settings with a name that no {@link ByzantineLog} has, so that no signature fits both. */
   private ByzantineLog named() {
-    return log.withRun(
-        new ValueWriter(NAME.length() + log.run().length())
-            .putBytes(NAME)
-            .putBytes(log.run())
-            .toValue());
+    return log.withRun(new ValueWriter().putBytes(NAME).putBytes(log.run()).toValue());
   }
 }

@@ -377,11 +377,7 @@ final class HybsterAgreement extends ViewProtocol {
   }
 
   private static Value committed(Value batch, SortedMap<Integer, Certified> votes) {
-    int bytes = ValueWriter.sizeOf(batch);
-    for (Certified vote : votes.values()) {
-      bytes += Integer.BYTES + ValueWriter.sizeOf(vote.encode());
-    }
-    ValueWriter writer = new ValueWriter(bytes).putValue(batch);
+    ValueWriter writer = new ValueWriter().putValue(batch);
     votes.forEach((from, vote) -> writer.putInt(from).putValue(vote.encode()));
     return writer.toValue();
   }

@@ -100,21 +100,8 @@ record HybsterViewChange(Value content, List<Link> chain) {
       SortedMap<Integer, Certified> joined,
       SortedMap<Long, Prepared> prepared) {
     Value encode() {
-      int bytes = ValueWriter.sizeOf(proof) + 2 * Long.BYTES + 2 * Integer.BYTES;
-      for (Value batch : basis.batches()) {
-        bytes += ValueWriter.sizeOf(batch);
-      }
-      for (Certified each : joined.values()) {
-        bytes += Integer.BYTES + ValueWriter.sizeOf(each.encode());
-      }
-      for (Prepared each : prepared.values()) {
-        bytes +=
-            Long.BYTES
-                + ValueWriter.sizeOf(each.batch)
-                + ValueWriter.sizeOf(each.certified.encode());
-      }
       ValueWriter writer =
-          new ValueWriter(bytes)
+          new ValueWriter()
               .putValue(proof)
               .putLong(basis.view())
               .putLong(basis.stable())
@@ -160,11 +147,7 @@ record HybsterViewChange(Value content, List<Link> chain) {
   }
 
   Value encode() {
-    int bytes = ValueWriter.sizeOf(content);
-    for (Link link : chain) {
-      bytes += 1 + Statement.DIGEST_BYTES + ValueWriter.sizeOf(link.certified.encode());
-    }
-    ValueWriter writer = new ValueWriter(bytes).putValue(content);
+    ValueWriter writer = new ValueWriter().putValue(content);
     for (Link link : chain) {
       writer.putByte(link.purpose.code).putBytes(link.digest).putValue(link.certified.encode());
     }
@@ -193,11 +176,7 @@ record HybsterViewChange(Value content, List<Link> chain) {
 
   /** The message in which the leader of a view shows the view changes that it begins with. */
   static Value encodeAll(Map<Integer, Value> changes) {
-    int bytes = 0;
-    for (Value each : changes.values()) {
-      bytes += Integer.BYTES + ValueWriter.sizeOf(each);
-    }
-    ValueWriter writer = new ValueWriter(bytes);
+    ValueWriter writer = new ValueWriter();
     changes.forEach((process, each) -> writer.putInt(process).putValue(each));
     return writer.toValue();
   }

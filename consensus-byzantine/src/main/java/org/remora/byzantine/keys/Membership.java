@@ -59,7 +59,7 @@ public record Membership(List<PublicKey> keys) {
 
   /** A digest of all keys in order. Only equal groups have the same digest. */
   Value digest() {
-    ValueWriter writer = new ValueWriter(keys.size() * Ed25519.KEY_BYTES);
+    ValueWriter writer = new ValueWriter();
     keys.forEach(key -> writer.putBytes(Value.of(key.bytes())));
     return Statement.digest(writer.toValue());
   }

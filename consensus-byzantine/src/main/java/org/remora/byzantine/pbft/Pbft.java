@@ -123,7 +123,6 @@ public record Pbft(ByzantineLog log) {
   /** The settings with a name that no {@link ByzantineLog} has, so that no signature fits both. */
   private ByzantineLog named() {
     Value run = Objects.requireNonNull(log.run());
-    return log.withRun(
-        new ValueWriter(NAME.length() + run.length()).putBytes(NAME).putBytes(run).toValue());
+    return log.withRun(new ValueWriter().putBytes(NAME).putBytes(run).toValue());
   }
 }

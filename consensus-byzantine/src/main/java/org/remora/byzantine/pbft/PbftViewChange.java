@@ -33,21 +33,10 @@ record PbftViewChange(Value proof, SortedMap<Long, Known> slots) {
    * @param prepared the digest of that batch; empty if there is none
    * @param accepted by digest, the latest view in which it has accepted that batch
    */
-  record Known(long preparedView, Value prepared, Map<Value, Long> accepted) {
-    private int bytes() {
-      return Long.BYTES
-          + ValueWriter.sizeOf(prepared)
-          + Integer.BYTES
-          + accepted.size() * (Long.BYTES + Statement.DIGEST_BYTES);
-    }
-  }
+  record Known(long preparedView, Value prepared, Map<Value, Long> accepted) {}
 
   Value encode() {
-    int bytes = ValueWriter.sizeOf(proof);
-    for (Known known : slots.values()) {
-      bytes += Long.BYTES + known.bytes();
-    }
-    ValueWriter writer = new ValueWriter(bytes).putValue(proof);
+    ValueWriter writer = new ValueWriter().putValue(proof);
     slots.forEach(
         (index, known) -> {
           writer
@@ -98,12 +87,7 @@ record PbftViewChange(Value proof, SortedMap<Long, Known> slots) {
 
   /** The message in which the leader of a view shows the view changes that it begins with. */
   static Value encodeAll(Map<Integer, Signed> changes) {
-    int bytes = 0;
-    for (Signed each : changes.values()) {
-      bytes +=
-          Integer.BYTES + ValueWriter.sizeOf(each.content) + ValueWriter.sizeOf(each.signature);
-    }
-    ValueWriter writer = new ValueWriter(bytes);
+    ValueWriter writer = new ValueWriter();
     changes.forEach(
         (process, each) -> writer.putInt(process).putValue(each.content).putValue(each.signature));
     return writer.toValue();
