@@ -542,11 +542,8 @@ public sealed interface AgreeAlgorithm {
     public Consensus join(ProcessContext process, Omega omega, @Nullable String mutation) {
       return mutation == null
           ? algorithm.join(process, omega, instance)
-          : algorithm.join(
-              process,
-              omega,
-              instance,
-              Names.constant(org.remora.byzantine.Mutation.class, mutation));
+          : Names.constant(org.remora.byzantine.Mutation.class, mutation)
+              .join(algorithm, process, omega, instance);
     }
 
     @Override

@@ -130,34 +130,29 @@ public enum ByzantineAlgorithm {
    * @throws IllegalStateException if the process has no signer
    */
   public ByzantineConsensus join(ProcessContext process, Omega omega, ByzantineInstance instance) {
-    return join(process, omega, instance, ByzantineRules.KEPT);
+    return start(process, omega, instance, ByzantineRules.KEPT);
   }
 
-  /** As {@link #join}, with one rule broken, to test checkers. */
+  /**
+   * As {@link #join}, with one rule broken, to test checkers.
+   *
+   * @deprecated Use {@link Mutation#join}.
+   */
+  @Deprecated
   public ByzantineConsensus join(
       ProcessContext process, Omega omega, ByzantineInstance instance, Mutation mutation) {
-    return join(process, omega, instance, mutation.rules());
+    return mutation.join(this, process, omega, instance);
   }
 
   /**
    * As {@link #join}, for a Byzantine process that follows the algorithm except for a deviation.
-   * For adversaries only. The bound on faults is not checked.
+   *
+   * @deprecated Use {@link Deviation#join}.
    */
+  @Deprecated
   public ByzantineConsensus join(
       ProcessContext process, Omega omega, ByzantineInstance instance, Deviation deviation) {
-    return join(
-        process,
-        omega,
-        instance,
-        new ByzantineRules() {
-          @Override
-          public void checkBound(ByzantineInstance unchecked) {}
-
-          @Override
-          public Deviation deviation() {
-            return deviation;
-          }
-        });
+    return deviation.join(this, process, omega, instance);
   }
 
   /**
@@ -179,7 +174,7 @@ public enum ByzantineAlgorithm {
     return participants;
   }
 
-  private ByzantineConsensus join(
+  ByzantineConsensus start(
       ProcessContext process, Omega omega, ByzantineInstance instance, ByzantineRules rules) {
     rules.checkBound(instance);
     if (process.processes() != instance.processes()) {

@@ -1,6 +1,9 @@
 package org.remora.byzantine;
 
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.common.ByzantineRules;
+import org.remora.crash.Omega;
+import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
@@ -20,5 +23,29 @@ public interface Deviation {
   /** Returns the message with history to broadcast. */
   default Value tell(Value message) {
     return message;
+  }
+
+  /**
+   * As {@link ByzantineAlgorithm#join}, for a Byzantine process that follows the algorithm except
+   * for this deviation. The bound on faults is not checked.
+   */
+  default ByzantineConsensus join(
+      ByzantineAlgorithm algorithm,
+      ProcessContext process,
+      Omega omega,
+      ByzantineInstance instance) {
+    return algorithm.start(
+        process,
+        omega,
+        instance,
+        new ByzantineRules() {
+          @Override
+          public void checkBound(ByzantineInstance unchecked) {}
+
+          @Override
+          public Deviation deviation() {
+            return Deviation.this;
+          }
+        });
   }
 }

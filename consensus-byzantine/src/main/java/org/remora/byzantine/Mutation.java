@@ -1,6 +1,8 @@
 package org.remora.byzantine;
 
 import org.remora.byzantine.common.ByzantineRules;
+import org.remora.crash.Omega;
+import org.remora.memory.ProcessContext;
 
 /**
  * A deliberately wrong variant of the Byzantine algorithms, with one rule broken. Only for testing
@@ -128,6 +130,15 @@ public enum Mutation {
 
   Mutation(ByzantineRules rules) {
     this.rules = rules;
+  }
+
+  /** As {@link ByzantineAlgorithm#join}, with this rule broken. */
+  public ByzantineConsensus join(
+      ByzantineAlgorithm algorithm,
+      ProcessContext process,
+      Omega omega,
+      ByzantineInstance instance) {
+    return algorithm.start(process, omega, instance, rules);
   }
 
   ByzantineRules rules() {

@@ -65,9 +65,8 @@ public enum Behaviour {
                     return attack.process().coin().below(dropsOneIn) == 0 ? null : value;
                   }
                 });
-        attack
-            .algorithm()
-            .join(process, attack.omega(), attack.instance(), Deviation.NONE)
+        Deviation.NONE
+            .join(attack.algorithm(), process, attack.omega(), attack.instance())
             .propose(face, 9)
             .exceptionally(aborted -> face);
       }
@@ -322,9 +321,8 @@ public enum Behaviour {
   }
 
   private static void join(Attack attack, ProcessContext process, Deviation deviation) {
-    attack
-        .algorithm()
-        .join(process, attack.omega(), attack.instance(), deviation)
+    deviation
+        .join(attack.algorithm(), process, attack.omega(), attack.instance())
         .propose(attack.input(), 9)
         .exceptionally(aborted -> attack.input());
   }

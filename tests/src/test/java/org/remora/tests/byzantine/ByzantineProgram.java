@@ -82,7 +82,7 @@ final class ByzantineProgram implements Program {
     ByzantineConsensus part =
         mutation == null
             ? algorithm.join(process, omega(process), instance)
-            : algorithm.join(process, omega(process), instance, mutation);
+            : mutation.join(algorithm, process, omega(process), instance);
     parts.put(process.self(), part);
     part.propose(input, process.self()).thenAccept(decide);
   }

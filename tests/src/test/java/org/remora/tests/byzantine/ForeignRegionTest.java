@@ -63,7 +63,7 @@ class ForeignRegionTest {
       ByzantineConsensus part =
           mutation == null
               ? ByzantineAlgorithm.FAST_AND_ROBUST.join(process, omega, own)
-              : ByzantineAlgorithm.FAST_AND_ROBUST.join(process, omega, own, mutation);
+              : mutation.join(ByzantineAlgorithm.FAST_AND_ROBUST, process, omega, own);
       Runnable propose =
           () -> part.propose(Value.of("v" + self)).thenAccept(v -> decided.put(self, v));
       process.execute(() -> process.clock().after(leads ? 60_000 : 1, propose));

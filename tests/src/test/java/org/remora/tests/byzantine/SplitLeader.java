@@ -97,7 +97,7 @@ final class SplitLeader {
       ByzantineConsensus part =
           mutation == null
               ? ALGORITHM.join(process, omega, INSTANCE)
-              : ALGORITHM.join(process, omega, INSTANCE, mutation);
+              : mutation.join(ALGORITHM, process, omega, INSTANCE);
       part.propose(input).thenAccept(decide);
     }
   }
