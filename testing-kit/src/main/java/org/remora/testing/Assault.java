@@ -6,7 +6,8 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * The context that the testing kit passes to the {@link Behaviour} of a Byzantine process.
+ * The attack context: everything that the testing kit passes to the {@link Behaviour} of a
+ * Byzantine process.
  *
  * @param process the process itself: its memories, links, clock, coin (random source) and signer
  * @param program the algorithm that the correct processes run

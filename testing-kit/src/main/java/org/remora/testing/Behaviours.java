@@ -8,6 +8,7 @@ import org.remora.memory.Coin;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.sim.WildBehaviour;
+import org.remora.testing.liar.TwoFaces;
 
 /**
  * Byzantine behaviours for tests, usable with any algorithm. Some perform random operations without
@@ -46,7 +47,12 @@ public final class Behaviours {
    * values, and shows them to different processes or at different times.
    */
   public static final Behaviour TWO_FACED =
-      Behaviour.of("two-faced", assault -> new TwoFaces(assault).start());
+      Behaviour.of(
+          "two-faced",
+          assault -> {
+            LyingProcess.Inbox inbox = new LyingProcess.Inbox();
+            new TwoFaces(assault, lie -> new LyingProcess(assault.process(), lie, inbox)).start();
+          });
 
   /** Runs the algorithm, and sometimes replaces a write or message by an earlier one. */
   public static final Behaviour STALE =

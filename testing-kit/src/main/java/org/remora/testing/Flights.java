@@ -6,8 +6,8 @@ import org.remora.memory.Names;
 import org.remora.sim.Latency;
 
 /**
- * The latency distributions that a simulation can use for messages, memory requests and their
- * answers. They are listed from the simplest to the most complex.
+ * The latency models: distributions that a simulation can use for messages, memory requests and
+ * their answers. They are listed from the simplest to the most complex.
  */
 public enum Flights {
   /** Always exactly one delay. */

@@ -23,19 +23,19 @@ import org.remora.memory.Value;
  */
 public final class LyingProcess extends ForwardingProcess {
   private final Lie lie;
-  private final Ears ears;
+  private final Inbox inbox;
   private final Map<Integer, Links> channels = new HashMap<>();
 
   /** Wraps {@code process}; {@code lie} alters what it writes and sends. */
   public LyingProcess(ProcessContext process, Lie lie) {
-    this(process, lie, new Ears());
+    this(process, lie, new Inbox());
   }
 
   /** One of several instances on one process, which all receive its messages. */
-  LyingProcess(ProcessContext process, Lie lie, Ears ears) {
+  LyingProcess(ProcessContext process, Lie lie, Inbox inbox) {
     super(process);
     this.lie = Objects.requireNonNull(lie);
-    this.ears = ears;
+    this.inbox = inbox;
   }
 
   /** Replaces the values that a process writes and sends. */
@@ -55,7 +55,7 @@ public final class LyingProcess extends ForwardingProcess {
   }
 
   /** Delivers the messages of a process to all instances of the algorithm on it. */
-  static final class Ears {
+  static final class Inbox {
     private final Map<Integer, List<Links.Receiver>> receivers = new HashMap<>();
 
     void add(int channel, Links links, Links.Receiver receiver) {
@@ -105,7 +105,7 @@ public final class LyingProcess extends ForwardingProcess {
 
     @Override
     public void onReceive(Receiver receiver) {
-      ears.add(channel, links, receiver);
+      inbox.add(channel, links, receiver);
     }
   }
 

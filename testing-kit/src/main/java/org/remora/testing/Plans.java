@@ -79,7 +79,7 @@ public final class Plans {
               faults.addAll(
                   worlds.emptiesMemories(started) ? comingBack(memoryCrashes) : memoryCrashes);
               Plan plan = new Plan(n, m, seed, flights, order, faults, liars);
-              return worlds.scripted(plan, new SplittableRandom(seed));
+              return new PlanGenerator(worlds, new SplittableRandom(seed)).scripted(plan);
             });
   }
 

@@ -1,6 +1,5 @@
 package org.remora.testing;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
@@ -9,13 +8,9 @@ import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
-import org.remora.memory.ProcessSet;
-import org.remora.memory.Value;
 import org.remora.sim.Fault;
-import org.remora.sim.SimWorld;
 
 /**
  * The conditions under which an algorithm is tested: the numbers of processes and memories, and how
@@ -388,7 +383,7 @@ public final class Worlds {
     return other;
   }
 
-  private static void require(boolean holds, String what) {
+  static void require(boolean holds, String what) {
     if (!holds) {
       throw new IllegalArgumentException(what);
     }
@@ -402,70 +397,7 @@ public final class Worlds {
    * the most harm in most algorithms.
    */
   public Plan draw(long seed) {
-    SplittableRandom random = new SplittableRandom(seed);
-    int n = between(random, processesMin, processesMax);
-    int m = between(random, memoriesMin, memoriesMax);
-    Flights latencies = flights.get(random.nextInt(flights.size()));
-    int events =
-        adversarialMax == 0 || random.nextInt(4) == 0 ? 0 : 1 + random.nextInt(adversarialMax);
-    int byzantineMax = Math.min(faultyMax(n), byzantine.applyAsInt(n));
-    int crashesMax = Math.min(faultyMax(n), crashes.applyAsInt(n));
-    int[] victims = shuffled(random, n);
-    SortedMap<Integer, Behaviour> liars = new TreeMap<>();
-    if (byzantineMax > 0 && (atTheBounds || faulty != null || random.nextInt(4) > 0)) {
-      if (random.nextInt(3) == 0) {
-        toFront(victims, 1);
-      }
-      for (int i = liarCount(random, byzantineMax); i > 0; i--) {
-        liars.put(victims[i - 1], behaviours.get(random.nextInt(behaviours.size())));
-      }
-    }
-    List<Fault> faults = new ArrayList<>();
-    int crashesLeft = Math.min(crashesMax, Math.max(byzantineMax, crashesMax) - liars.size());
-    int crashed = atTheBounds ? crashesLeft : random.nextInt(crashesLeft + 1);
-    for (int i = crashed; i > 0; i--) {
-      faults.add(processCrash(random, victims[liars.size() + i - 1]));
-    }
-    int[] memories = shuffled(random, m);
-    int memoriesMax = Math.min(m, memoryCrashes.applyAsInt(m));
-    for (int i = atTheBounds ? memoriesMax : random.nextInt(memoriesMax + 1); i > 0; i--) {
-      faults.add(memoryCrash(random, memories[i - 1]));
-    }
-    for (int i = troubledWays && m > 0 ? random.nextInt(3) : 0; i > 0; i--) {
-      faults.add(
-          new Fault.SlowMemory(
-              1 + random.nextInt(m),
-              0,
-              1 + random.nextLong(unstableNanos),
-              1 + random.nextLong(SLOW_NANOS)));
-    }
-    if (troubledWays && random.nextInt(5) == 0) {
-      faults.add(new Fault.BrokenWays(1 + random.nextInt(200)));
-    }
-    int spared = liars.size() + crashed;
-    int restartsMax = Math.min(faultyMax(n) - spared, restarts.applyAsInt(n));
-    int started =
-        restartsMax == 0 || faulty != null ? restartsMax : random.nextInt(restartsMax + 1);
-    for (int i = 0; i < started; i++) {
-      faults.add(restart(random, victims[spared + i], 0));
-    }
-    if (emptiesMemories(started > 0)) {
-      faults.replaceAll(
-          fault ->
-              fault instanceof Fault.MemoryCrash crash && random.nextBoolean()
-                  ? new Fault.MemoryRebirth(
-                      crash.memory(),
-                      crash.nanos(),
-                      random.nextBoolean()
-                          ? ProcessSet.none()
-                          : ProcessSet.of(1 + random.nextInt(n)))
-                  : fault);
-    }
-    if (troubledLinks && n > 1 && random.nextInt(3) == 0) {
-      faults.add(troubledLink(random, n));
-    }
-    Plan plan = new Plan(n, m, seed, latencies, Order.adversarial(events), faults, liars);
-    return scripted(plan, random);
+    return new PlanGenerator(this, new SplittableRandom(seed)).draw(seed);
   }
 
   int faultyMax(int n) {
@@ -476,60 +408,6 @@ public final class Worlds {
     return memoriesComeBack && (emptiedWithRestarts || !processRestarts);
   }
 
-  private int liarCount(SplittableRandom random, int most) {
-    if (atTheBounds) {
-      return most;
-    }
-    if (faulty == null) {
-      return 1 + random.nextInt(most);
-    }
-    return random.nextInt(3) > 0 ? most : random.nextInt(most);
-  }
-
-  private Fault.ProcessRestart restart(SplittableRandom random, int process, long earliest) {
-    return new Fault.ProcessRestart(
-        process,
-        earliest + random.nextLong(unstableNanos),
-        random.nextBoolean() ? 0 : random.nextLong(unstableNanos));
-  }
-
-  /** Adds the clients, settings, further restarts and late link faults of these worlds. */
-  private Plan extended(Plan plan, SplittableRandom random) {
-    List<Fault> faults = new ArrayList<>();
-    for (Fault fault : plan.faults()) {
-      faults.add(lateTroubles ? postponed(fault, random) : fault);
-      if (restartsEach > 1 && fault instanceof Fault.ProcessRestart first) {
-        Fault.ProcessRestart last = first;
-        for (int more = random.nextInt(restartsEach); more > 0; more--) {
-          last = restart(random, last.process(), last.nanos() + 1);
-          faults.add(last);
-        }
-      }
-    }
-    return plan.with(
-        parts -> {
-          parts.processes += clients;
-          parts.faults = faults;
-          settings.forEach(
-              (name, range) ->
-                  parts.settings.put(
-                      name, Long.toString(random.nextLong(range.min(), range.max() + 1L))));
-        });
-  }
-
-  /** Moves a fault of links to a random time. Other faults stay as they are. */
-  private Fault postponed(Fault fault, SplittableRandom random) {
-    long since = random.nextLong(unstableNanos);
-    if (fault instanceof Fault.Partition cut) {
-      return new Fault.Partition(cut.side(), since, since + cut.until());
-    }
-    if (fault instanceof Fault.SlowLink slow) {
-      return new Fault.SlowLink(
-          slow.from(), slow.to(), since, since + slow.until(), 1 + random.nextLong(unstableNanos));
-    }
-    return fault;
-  }
-
   /** The process of each restart. */
   private static IntStream restarted(Plan plan) {
     return plan.faults().stream()
@@ -537,7 +415,7 @@ public final class Worlds {
         .mapToInt(fault -> ((Fault.ProcessRestart) fault).process());
   }
 
-  private boolean isTolerated(Plan plan) {
+  boolean isTolerated(Plan plan) {
     int n = plan.processes() - clients;
     return IntStream.rangeClosed(n + 1, plan.processes()).noneMatch(plan::isFaulty)
         && (faulty == null
@@ -545,130 +423,10 @@ public final class Worlds {
         && tolerated.test(plan);
   }
 
-  /** Removes crashes and restarts at random until the others are tolerated. */
-  private Plan bounded(Plan plan, SplittableRandom random) {
-    List<Fault> faults = new ArrayList<>(plan.faults());
-    while (!isTolerated(plan.withFaults(faults))) {
-      List<Fault> failures = faults.stream().filter(Worlds::isFailure).toList();
-      require(
-          !failures.isEmpty(),
-          "the predicate passed to tolerating() must accept every fault plan that has no crashes"
-              + " or restarts, but it rejected one");
-      faults.remove(failures.get(random.nextInt(failures.size())));
-    }
-    return plan.withFaults(faults);
-  }
-
-  private static boolean isFailure(Fault fault) {
-    return Plan.victim(fault) > 0 || fault instanceof Fault.ProcessRestart || isOfMemory(fault);
-  }
-
-  private static boolean isOfMemory(Fault fault) {
+  static boolean isOfMemory(Fault fault) {
     return fault instanceof Fault.MemoryCrash
         || fault instanceof Fault.MemoryCrashAfter
         || fault instanceof Fault.MemoryRebirth;
-  }
-
-  /**
-   * Removes faults that are not tolerated from a plan, and adds the given ones, and the outage,
-   * leaders, inputs and torn registers that these worlds have.
-   */
-  Plan scripted(Plan drawn, SplittableRandom random) {
-    Plan plan =
-        bounded(extended(drawn, random), random)
-            .with(
-                parts -> {
-                  parts.faults = Stream.concat(parts.faults.stream(), given.stream()).toList();
-                  parts.byzantine.putAll(givenByzantine);
-                });
-    plan = withOutage(plan, random);
-    int n = plan.processes();
-    int awaited = plan.awaited();
-    List<List<LeaderChange>> leaders = new ArrayList<>();
-    List<Input> inputs = new ArrayList<>();
-    for (int p = 1; p <= n; p++) {
-      if (rivalLeaders) {
-        leaders.add(List.of(new LeaderChange(0, p), new LeaderChange(unstableNanos, awaited)));
-      } else if (changingLeaders) {
-        leaders.add(leaders(random, p, n - clients, awaited));
-      }
-      if (timedInputs) {
-        int when = random.nextInt(4);
-        inputs.add(
-            when == 0 && p != awaited
-                ? Input.NONE
-                : new Input(
-                    Value.of("v" + p),
-                    when == 1
-                        ? random.nextLong(unstableNanos)
-                        : random.nextInt(5) * Clock.DELAY_NANOS,
-                    0));
-      }
-    }
-    boolean torn = tornRegisters && random.nextInt(4) == 0;
-    return plan.withLeaders(leaders)
-        .withInputs(inputs)
-        .withTearing(torn ? SimWorld.Tearing.FRAMED : SimWorld.Tearing.NONE);
-  }
-
-  private Plan withOutage(Plan plan, SplittableRandom random) {
-    if (outages.isEmpty()) {
-      return plan;
-    }
-    Outage outage = outages.get(random.nextInt(outages.size()));
-    List<Fault> faults = new ArrayList<>(plan.faults());
-    for (Fault fault : outage.draw(plan.processes() - clients, plan.memories(), random)) {
-      if (!(fault instanceof Fault.ProcessRestart restart) || plan.isCorrect(restart.process())) {
-        faults.add(fault);
-      }
-    }
-    return plan.withFaults(faults);
-  }
-
-  /** Up to six changes at one process, often to itself, and the last one to a correct process. */
-  private List<LeaderChange> leaders(SplittableRandom random, int self, int n, int last) {
-    List<LeaderChange> changes = new ArrayList<>();
-    int count = random.nextInt(7);
-    random
-        .longs(count, 0, random.nextBoolean() ? unstableNanos : unstableNanos / 6)
-        .sorted()
-        .forEach(
-            nanos ->
-                changes.add(
-                    new LeaderChange(nanos, random.nextBoolean() ? self : random.nextInt(n + 1))));
-    changes.add(new LeaderChange(unstableNanos, last));
-    return changes;
-  }
-
-  private Fault troubledLink(SplittableRandom random, int n) {
-    int one = 1 + random.nextInt(n);
-    long until = 1 + random.nextLong(unstableNanos);
-    return random.nextBoolean()
-        ? new Fault.Partition(ProcessSet.of(one), 0, until)
-        : new Fault.SlowLink(one, 1 + random.nextInt(n), 0, until, 1 + random.nextLong(SLOW_NANOS));
-  }
-
-  private static int between(SplittableRandom random, int min, int max) {
-    return min + random.nextInt(max - min + 1);
-  }
-
-  private static int[] shuffled(SplittableRandom random, int count) {
-    int[] numbers = new int[count];
-    for (int i = 0; i < count; i++) {
-      int j = random.nextInt(i + 1);
-      numbers[i] = numbers[j];
-      numbers[j] = i + 1;
-    }
-    return numbers;
-  }
-
-  private static void toFront(int[] numbers, int number) {
-    for (int i = 0; i < numbers.length; i++) {
-      if (numbers[i] == number) {
-        numbers[i] = numbers[0];
-        numbers[0] = number;
-      }
-    }
   }
 
   /**
@@ -677,27 +435,6 @@ public final class Worlds {
    */
   static int countedMax(long unstableNanos) {
     return (int) Math.min(Integer.MAX_VALUE, Math.max(1, unstableNanos / Clock.DELAY_NANOS));
-  }
-
-  /**
-   * A number of submissions or effects before a crash. Half of the numbers are in the first quarter
-   * of the range, since algorithms decide after few steps.
-   */
-  private long counted(SplittableRandom random) {
-    double share = random.nextDouble();
-    return (long) (share * share * countedMax(unstableNanos));
-  }
-
-  private Fault processCrash(SplittableRandom random, int process) {
-    return random.nextBoolean()
-        ? new Fault.ProcessCrash(process, random.nextLong(unstableNanos))
-        : new Fault.ProcessCrashAfter(process, counted(random));
-  }
-
-  private Fault memoryCrash(SplittableRandom random, int memory) {
-    return random.nextBoolean()
-        ? new Fault.MemoryCrash(memory, random.nextLong(unstableNanos))
-        : new Fault.MemoryCrashAfter(memory, counted(random));
   }
 
   /** Whether a plan respects the numbers and bounds of these worlds. */

@@ -8,6 +8,18 @@
  * properties that every run must have ({@link org.remora.testing.Requirement}). Run it over many
  * seeds from a JUnit test ({@link org.remora.testing.TrialTest}), or from a jqwik property over
  * {@link org.remora.testing.Plans}.
+ *
+ * <ul>
+ *   <li>To write a test, start with {@code Trial}, then read {@code Program}, {@code Participant}
+ *       and {@code Requirement}.
+ *   <li>One run: a {@code Plan} with its {@code Order}, {@code Flights}, {@code Input}s and {@code
+ *       LeaderChange}s describes it, and {@code Run} executes it.
+ *   <li>Random plans: {@code Worlds} and {@code Outage} set the bounds, and {@code PlanGenerator}
+ *       and {@code Plans} generate the plans.
+ *   <li>Byzantine processes: {@code Behaviours} has ready-made ones. For others, implement {@code
+ *       Behaviour} with {@code Assault} and {@code LyingProcess}.
+ *   <li>Failures: {@code Shrinker} reduces a {@code Counterexample}.
+ * </ul>
  */
 @NullMarked
 package org.remora.testing;

@@ -1,11 +1,14 @@
-package org.remora.testing;
+package org.remora.testing.liar;
 
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Coin;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.testing.Assault;
+import org.remora.testing.LyingProcess;
 
 /**
  * A Byzantine process that runs two instances of the algorithm side by side, each with its own
@@ -14,26 +17,33 @@ import org.remora.memory.Value;
  * see contradictory values. Some writes and messages are dropped at random, and some writes are
  * repeated later.
  */
-final class TwoFaces {
+public final class TwoFaces {
   /** Limit on the writes that are repeated later, over those of the other instance. */
   private static final int REPEATED_MAX = 12;
 
   private final Assault assault;
   private final ProcessContext process;
   private final Coin coin;
-  private final LyingProcess.Ears ears = new LyingProcess.Ears();
+  private final Function<LyingProcess.Lie, LyingProcess> faces;
   private final long dropsOneIn;
   private long repeatsLeft;
 
-  TwoFaces(Assault assault) {
+  /**
+   * Prepares the attack.
+   *
+   * @param faces creates the process of one instance. All these processes receive every message
+   */
+  public TwoFaces(Assault assault, Function<LyingProcess.Lie, LyingProcess> faces) {
     this.assault = assault;
+    this.faces = faces;
     process = assault.process();
     coin = process.coin();
     dropsOneIn = 2 + coin.below(4);
     repeatsLeft = coin.below(REPEATED_MAX + 1);
   }
 
-  void start() {
+  /** Starts the first instance, and starts or schedules the second one. */
+  public void start() {
     show(assault.input());
     if (coin.flip()) {
       show(assault.other());
@@ -44,8 +54,7 @@ final class TwoFaces {
 
   private void show(Value face) {
     assault.run(
-        new LyingProcess(
-            process,
+        faces.apply(
             new LyingProcess.Lie() {
               @Override
               public @Nullable Value write(int memory, Region region, int register, Value value) {
@@ -57,8 +66,7 @@ final class TwoFaces {
               public @Nullable Value send(int to, Value message) {
                 return coin.below(dropsOneIn) == 0 ? null : message;
               }
-            },
-            ears),
+            }),
         face);
   }
 
