@@ -11,6 +11,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.ByzantineAlgorithm;
 import org.remora.byzantine.ByzantineInstance;
+import org.remora.checking.plan.AgreementSettings;
+import org.remora.checking.plan.Edges;
 import org.remora.crash.Bounds;
 import org.remora.crash.Consensus;
 import org.remora.crash.ConsensusObjects;
@@ -168,9 +170,9 @@ public sealed interface AgreeAlgorithm {
   /** The names of the settings in plans for the algorithm with this name. */
   static String[] settings(String name) {
     return name.equals(Hybrid.NAME)
-        ? new String[] {Hybrid.GRAPH, Hybrid.OBJECTS, Hybrid.COIN}
+        ? new String[] {AgreementSettings.GRAPH, AgreementSettings.OBJECTS, AgreementSettings.COIN}
         : isByzantine(name)
-            ? new String[] {Byzantine.TOLERATED, Byzantine.PATIENCE}
+            ? new String[] {AgreementSettings.TOLERATED, AgreementSettings.PATIENCE}
             : new String[0];
   }
 
@@ -277,15 +279,6 @@ public sealed interface AgreeAlgorithm {
     /** The name on the command line. */
     public static final String NAME = "hybrid-ben-or";
 
-    /** The setting for the edges of the graph. */
-    static final String GRAPH = "graph";
-
-    /** The setting for the implementation of the consensus objects. */
-    static final String OBJECTS = "objects";
-
-    /** The setting for the coin. */
-    static final String COIN = "coin";
-
     /** Hybrid Ben-Or over a graph. The seed is that of the shared coin. */
     public static Hybrid over(
         Neighbourhoods graph, ConsensusObjects objects, boolean sharedCoin, long seed) {
@@ -300,15 +293,18 @@ public sealed interface AgreeAlgorithm {
 
     /** The algorithm with the settings of a plan. */
     static Hybrid of(Plan plan) {
-      String edges = plan.settings().getOrDefault(GRAPH, "");
-      String objects = plan.settings().getOrDefault(OBJECTS, "cas");
-      String coin = plan.settings().getOrDefault(COIN, "shared");
+      String edges = plan.settings().getOrDefault(AgreementSettings.GRAPH, "");
+      String objects = plan.settings().getOrDefault(AgreementSettings.OBJECTS, "cas");
+      String coin = plan.settings().getOrDefault(AgreementSettings.COIN, "shared");
       Neighbourhoods graph = Edges.parse(plan.processes(), edges);
       check(plan.memories() == plan.processes(), "m=" + plan.memories());
-      check(objects.equals("cas") || objects.equals("registers"), OBJECTS + "=" + objects);
-      check(coin.equals("shared") || coin.equals("local"), COIN + "=" + coin);
+      check(
+          objects.equals("cas") || objects.equals("registers"),
+          AgreementSettings.OBJECTS + "=" + objects);
+      check(coin.equals("shared") || coin.equals("local"), AgreementSettings.COIN + "=" + coin);
       if (graph == null) {
-        throw new BadScenarioException("invalid field of the plan: " + GRAPH + "=" + edges);
+        throw new BadScenarioException(
+            "invalid field of the plan: " + AgreementSettings.GRAPH + "=" + edges);
       }
       return over(
           graph,
@@ -386,8 +382,10 @@ public sealed interface AgreeAlgorithm {
     @Override
     public Map<String, String> variant() {
       Map<String, String> options = new LinkedHashMap<>();
-      options.put(OBJECTS, objects == ConsensusObjects.COMPARE_AND_SWAP ? "cas" : "registers");
-      options.put(COIN, sharedCoin ? "shared" : "local");
+      options.put(
+          AgreementSettings.OBJECTS,
+          objects == ConsensusObjects.COMPARE_AND_SWAP ? "cas" : "registers");
+      options.put(AgreementSettings.COIN, sharedCoin ? "shared" : "local");
       return options;
     }
 
@@ -426,12 +424,6 @@ public sealed interface AgreeAlgorithm {
    */
   record Byzantine(ByzantineAlgorithm algorithm, ByzantineInstance instance)
       implements AgreeAlgorithm {
-    /** The setting for how many Byzantine processes are tolerated. */
-    static final String TOLERATED = "tolerated";
-
-    /** The setting for how long the fast path is waited for, in nanoseconds. */
-    static final String PATIENCE = "patience";
-
     private static final int VALUE_BYTES_MIN = 64;
     private static final int BROADCASTS_MAX = 512;
 
@@ -454,8 +446,8 @@ public sealed interface AgreeAlgorithm {
       for (Input input : plan.inputs()) {
         valueBytes = Math.max(valueBytes, input.value().length());
       }
-      int tolerated = number(plan, TOLERATED, (n - 1) / 2);
-      int patience = number(plan, PATIENCE, 1_000_000);
+      int tolerated = number(plan, AgreementSettings.TOLERATED, (n - 1) / 2);
+      int patience = number(plan, AgreementSettings.PATIENCE, 1_000_000);
       if (tolerated > n || patience == 0) {
         throw new BadScenarioException(
             "invalid settings for this run: "

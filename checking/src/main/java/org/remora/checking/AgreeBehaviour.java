@@ -5,6 +5,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 import org.remora.byzantine.adversary.Attack;
 import org.remora.byzantine.adversary.Behaviour;
+import org.remora.checking.program.AgreementProgram;
 import org.remora.crash.Instance;
 import org.remora.crash.Omega;
 import org.remora.crash.adversary.Liar;

@@ -6,7 +6,8 @@ package org.remora.checking;
 public final class BadScenarioException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
-  BadScenarioException(String message) {
+  /** An exception whose message says which part of the plan is invalid. */
+  public BadScenarioException(String message) {
     super(message);
   }
 }

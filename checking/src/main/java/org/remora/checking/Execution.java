@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.ByzantineConsensus;
 import org.remora.byzantine.Report;
+import org.remora.checking.program.AgreementProgram;
 import org.remora.crash.Consensus;
 import org.remora.memory.Costs;
 import org.remora.memory.RegionTable;

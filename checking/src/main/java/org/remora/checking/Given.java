@@ -10,8 +10,8 @@ import org.remora.memory.Value;
 import org.remora.testing.Flights;
 
 /**
- * The settings that a caller has fixed for a random execution. A setting that is null or an empty
- * map is chosen at random.
+ * The fixed settings of a random execution, which the caller has chosen. A setting that is null or
+ * an empty map is chosen at random.
  *
  * @param processes the number of processes
  * @param memories the number of memories
@@ -48,15 +48,6 @@ public record Given(
     @Nullable ConsensusObjects objects,
     @Nullable Boolean sharedCoin,
     boolean beyondBound) {
-  /** Whether the faults are random. */
-  boolean leavesFaults() {
-    return faultyProcesses == null
-        && faultyMemories == null
-        && byzantine.isEmpty()
-        && processCrashes.isEmpty()
-        && memoryCrashes.isEmpty();
-  }
-
   /** Fixes nothing. */
   public static Given nothing() {
     return of(null, new TreeMap<>());

@@ -6,6 +6,8 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Mutation;
+import org.remora.checking.plan.AgreementPlans;
+import org.remora.checking.program.AgreementProgram;
 import org.remora.memory.Names;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.RegionTable;
@@ -17,8 +19,8 @@ import org.remora.testing.Trial;
 import org.remora.testing.Worlds;
 
 /**
- * Searches for an execution in which a consensus algorithm violates one of its properties, such as
- * agreement. It runs one random execution per seed. The caller may fix some settings of the
+ * A random search for an execution in which a consensus algorithm violates one of its properties,
+ * such as agreement. It runs one random execution per seed. The caller may fix some settings of the
  * executions, such as the number of processes. The rest are chosen at random.
  *
  * @param algorithm the name of the algorithm
@@ -158,7 +160,7 @@ public record Hunt(String algorithm, Given given, Execution.Mode mode) implement
 
   @Override
   public Plan plan(long seed) {
-    return Draw.plan(algorithm, seed, given);
+    return AgreementPlans.plan(algorithm, seed, given);
   }
 
   /**

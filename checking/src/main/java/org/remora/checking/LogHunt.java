@@ -4,6 +4,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.checking.plan.LogPlan;
+import org.remora.checking.plan.LogPlans;
 import org.remora.crash.log.LogMutation;
 import org.remora.memory.Names;
 import org.remora.memory.RegionTable;
@@ -63,7 +65,7 @@ public record LogHunt(
 
   @Override
   public Plan plan(long seed) {
-    return new LogDraw().random(seed, given);
+    return new LogPlans().random(seed, given);
   }
 
   @Override

@@ -12,6 +12,8 @@ import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.remora.checking.plan.LogPlan;
+import org.remora.checking.program.LogEvents;
 import org.remora.crash.ScriptedOmega;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.Configuration;

@@ -22,10 +22,10 @@ import org.remora.sim.explore.Explorer;
 import org.remora.sim.explore.Property;
 
 /**
- * Small systems (worlds) in which the explorer, a model checker, tries all executions of a
- * consensus algorithm. Every proposer considers itself the leader for ever, which is the worst case
- * that the leader detector (Ω) can cause. Process 1 proposes {@code v1}, process 2 proposes {@code
- * v2}, and so on. The processes that are not proposers only answer messages.
+ * Small models (worlds) in which the explorer, a model checker, tries all executions of a consensus
+ * algorithm. Every proposer considers itself the leader for ever, which is the worst case that the
+ * leader detector (Ω) can cause. Process 1 proposes {@code v1}, process 2 proposes {@code v2}, and
+ * so on. The processes that are not proposers only answer messages.
  */
 public final class Rivals {
   /** The time-outs do not grow, since the explorer lets any timer expire at any time. */

@@ -12,6 +12,8 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.remora.checking.plan.AgreementPlans;
+import org.remora.checking.program.AgreementProgram;
 import org.remora.memory.Clock;
 import org.remora.sim.SimWorld;
 import org.remora.sim.TraceEvent;
@@ -47,7 +49,7 @@ public final class SimAgreement {
     long lastCrash =
         Stream.of(agree.processCrashes(), agree.memoryCrashes())
             .flatMap(crashes -> crashes.values().stream())
-            .mapToLong(Draw::nanos)
+            .mapToLong(AgreementPlans::nanos)
             .max()
             .orElse(0);
     Trial trial =
@@ -82,7 +84,7 @@ public final class SimAgreement {
         agree.seed(),
         flights,
         new Order.InTime(),
-        Draw.crashes(agree.processCrashes(), agree.memoryCrashes()),
+        AgreementPlans.crashes(agree.processCrashes(), agree.memoryCrashes()),
         new TreeMap<>(agree.byzantine()),
         SimWorld.Tearing.NONE,
         Collections.nCopies(n, leaders(agree)),
@@ -100,7 +102,8 @@ public final class SimAgreement {
     while (agree.processCrashes().containsKey(leader) || agree.byzantine().containsKey(leader)) {
       // If a leader has crashed before the crash of its predecessor is known, it is skipped at
       // once. Ω knows from the start which processes are Byzantine.
-      known = Math.max(known, Draw.nanos(agree.processCrashes().getOrDefault(leader, 0L)));
+      known =
+          Math.max(known, AgreementPlans.nanos(agree.processCrashes().getOrDefault(leader, 0L)));
       leader++;
       long changed = known + DETECTION_DELAYS * Clock.DELAY_NANOS;
       changes.removeIf(earlier -> earlier.nanos() == changed);

@@ -6,6 +6,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.remora.checking.program.LogEvents;
 import org.remora.crash.log.LogMutation;
 import org.remora.memory.ProcessSet;
 import org.remora.testing.Plan;

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.checking.plan.LogPlans;
 import org.remora.crash.log.LogMutation;
 import org.remora.memory.RegionTable;
 import org.remora.testing.Counterexample;
@@ -96,7 +97,7 @@ class LogHuntTest {
             seed ->
                 unfenced
                     .counterexample(
-                        new LogDraw().random(LogDraw.Kind.RESTARTED, seed, Given.nothing()))
+                        new LogPlans().random(LogPlans.Kind.RESTARTED, seed, Given.nothing()))
                     .isPresent());
   }
 

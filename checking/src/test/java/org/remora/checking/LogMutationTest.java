@@ -6,7 +6,8 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.remora.checking.LogDraw.Kind;
+import org.remora.checking.plan.LogPlans;
+import org.remora.checking.plan.LogPlans.Kind;
 import org.remora.crash.log.LogMutation;
 import org.remora.testing.Plan;
 import org.remora.testing.Trial;
@@ -23,7 +24,7 @@ class LogMutationTest {
   /** The first plan of a kind in which a broken log does something wrong. */
   private static Plan caught(Kind kind, long first, Trial broken) {
     for (long seed = first; seed < first + SCHEDULES_MAX; seed++) {
-      Plan plan = new LogDraw().random(kind, seed, Given.nothing());
+      Plan plan = new LogPlans().random(kind, seed, Given.nothing());
       if (broken.counterexample(plan).isPresent()) {
         return plan;
       }
@@ -97,10 +98,10 @@ class LogMutationTest {
     int plans = 400;
     long found =
         LongStream.rangeClosed(1, plans)
-            .mapToObj(seed -> new LogDraw().random(Kind.DEPOSED, seed, Given.nothing()))
+            .mapToObj(seed -> new LogPlans().random(Kind.DEPOSED, seed, Given.nothing()))
             .filter(plan -> !broken.violation(plan).isEmpty())
             .count();
-    assertThat((double) plans * LogDraw.DEPOSED_ONE_IN / found)
+    assertThat((double) plans * LogPlans.DEPOSED_ONE_IN / found)
         .as("seeds per violation")
         .isLessThan(seedsMax);
   }

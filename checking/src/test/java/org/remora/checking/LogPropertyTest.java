@@ -11,7 +11,9 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.remora.checking.LogDraw.Kind;
+import org.remora.checking.plan.LogPlans;
+import org.remora.checking.plan.LogPlans.Kind;
+import org.remora.checking.program.LogEvents;
 import org.remora.sim.Fault;
 import org.remora.testing.Counterexample;
 import org.remora.testing.LeaderChange;
@@ -31,7 +33,7 @@ class LogPropertyTest {
 
   /** Runs the plan of a seed, which must meet all requirements. */
   private static LogEvents check(Kind kind, long seed) {
-    return check(new LogDraw().random(kind, seed, Given.nothing()));
+    return check(new LogPlans().random(kind, seed, Given.nothing()));
   }
 
   private static LogEvents check(Plan plan) {
@@ -56,7 +58,7 @@ class LogPropertyTest {
   @Property(tries = 200, edgeCases = EdgeCasesMode.NONE)
   void holdsWhileAMemoryAndALinkAreTooSlow(@ForAll long seed) {
     Kind kind = (seed & 1) == 0 ? Kind.FAULTS : Kind.MEMBERS;
-    Plan plan = new LogDraw().random(kind, seed, Given.nothing());
+    Plan plan = new LogPlans().random(kind, seed, Given.nothing());
     List<LeaderChange> leaders = plan.leaders().get(0);
     long until = leaders.get(leaders.size() - 1).nanos();
     Outage outage = Outage.memoryAndLinkTooSlow(until);
@@ -78,7 +80,7 @@ class LogPropertyTest {
   /** The outage of this seed spares only memory 2, and the log begins with memories 1 and 3. */
   @Test
   void oneInitialMemberKeepsItsContents() {
-    Plan plan = new LogDraw().random(Kind.REBORN, -9_026_581, Given.nothing());
+    Plan plan = new LogPlans().random(Kind.REBORN, -9_026_581, Given.nothing());
     assertThat(plan.toString()).contains("members=1.3", "reborn:m3").doesNotContain("reborn:m1");
     check(plan);
   }

@@ -1,4 +1,4 @@
-package org.remora.checking;
+package org.remora.checking.plan;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -8,6 +8,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.remora.checking.BadScenarioException;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LogSettings;
 import org.remora.memory.Clock;
@@ -65,7 +66,7 @@ import org.remora.testing.Plan;
  * @param sick the process whose state machine fails while the other state machines work; 0 for none
  * @param sickAt the number of commands after which that state machine fails
  */
-record LogPlan(
+public record LogPlan(
     LogSettings settings,
     Configuration begin,
     int clients,
@@ -79,7 +80,7 @@ record LogPlan(
   private static final long DELAY = Clock.DELAY_NANOS;
 
   /** How many regions a log can have after the first. */
-  static final int REGIONS = 6;
+  public static final int REGIONS = 6;
 
   private static final int CLIENTS_MAX = 100;
 
@@ -146,7 +147,7 @@ record LogPlan(
   static final String SICK_ONE = "sick";
 
   /** The names of all settings. */
-  static String[] names() {
+  public static String[] names() {
     return Stream.concat(
             Names.all(Setting.class).stream(),
             Stream.of(REPLICAS, MEMBERS, CALLS, CHANGES, REFUSING, SICK_ONE))
@@ -160,7 +161,7 @@ record LogPlan(
    * @param nanos the time of the request, in nanoseconds after the process has joined
    * @param reads whether it reads; it appends a command otherwise
    */
-  record Call(int process, long nanos, boolean reads) {
+  public record Call(int process, long nanos, boolean reads) {
     private static Call parse(String text) {
       Matcher parts = CALL.matcher(text);
       if (!parts.matches()) {
@@ -185,7 +186,7 @@ record LogPlan(
    * @param nanos the time of the request, in nanoseconds after the process has joined
    * @param member the change of the membership; empty to move the log to its next region
    */
-  record Change(int process, long nanos, List<Configuration.Change> member) {
+  public record Change(int process, long nanos, List<Configuration.Change> member) {
     private static Change parse(String text) {
       Matcher parts = CHANGE.matcher(text);
       if (!parts.matches()) {
@@ -231,7 +232,7 @@ record LogPlan(
    *
    * @throws BadScenarioException if one is invalid
    */
-  static LogPlan of(Plan plan) {
+  public static LogPlan of(Plan plan) {
     int n = plan.processes();
     int m = plan.memories();
     if (m == 0) {
@@ -363,7 +364,7 @@ record LogPlan(
   }
 
   /** The plans that are one step simpler in a setting of the log. */
-  static List<Plan> simpler(Plan plan) {
+  public static List<Plan> simpler(Plan plan) {
     List<Plan> simpler = new ArrayList<>();
     for (String name : plan.settings().keySet()) {
       Plan without = plan.withoutSetting(name);
@@ -398,17 +399,17 @@ record LogPlan(
   }
 
   /** Whether the log moves to other regions because it gets other settings. */
-  boolean isResized() {
+  public boolean isResized() {
     return changes.stream().anyMatch(change -> change.member.isEmpty());
   }
 
   /** Whether some process has no place in the log when that begins. */
-  boolean isGrown() {
+  public boolean isGrown() {
     return settings.processes() != 0;
   }
 
   /** The settings that follow on others, as long as there is another region. */
-  LogSettings after(LogSettings before, long seed) {
+  public LogSettings after(LogSettings before, long seed) {
     int region = (before.entryBytes() - settings.entryBytes()) / 16 + 1;
     if (region > REGIONS) {
       return before;
@@ -421,7 +422,7 @@ record LogPlan(
    * Whether the log may stop for good because memories lose their contents: a majority may be gone
    * at once, or one before the log has begun, which then waits for it.
    */
-  boolean mayStop(List<Fault> faults, boolean hasBegun) {
+  public boolean mayStop(List<Fault> faults, boolean hasBegun) {
     long reborn = faults.stream().filter(Fault.MemoryRebirth.class::isInstance).count();
     long crashes =
         faults.stream()

@@ -1,4 +1,4 @@
-package org.remora.checking;
+package org.remora.checking.program;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -17,6 +17,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.ByzantineConsensus;
 import org.remora.byzantine.RestartedException;
+import org.remora.checking.AgreeAlgorithm;
+import org.remora.checking.AgreeReport;
 import org.remora.crash.Consensus;
 import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
@@ -35,7 +37,7 @@ import org.remora.testing.Program;
 /**
  * Runs one of Remora's single-decree consensus algorithms as a {@link Program} of the testing kit.
  */
-final class AgreementProgram implements Program {
+public final class AgreementProgram implements Program {
   private final Function<Plan, AgreeAlgorithm> configured;
   private final @Nullable String mutation;
   private final UnaryOperator<ProcessContext> deception;
@@ -60,7 +62,7 @@ final class AgreementProgram implements Program {
    * @param mutation a safety rule to break; null for none
    * @param deception changes how correct processes see the machine
    */
-  AgreementProgram(
+  public AgreementProgram(
       Function<Plan, AgreeAlgorithm> configured,
       @Nullable String mutation,
       UnaryOperator<ProcessContext> deception) {
@@ -70,7 +72,7 @@ final class AgreementProgram implements Program {
   }
 
   /** Lets processes propose only once all that can have joined, which is the common case. */
-  AgreementProgram together() {
+  public AgreementProgram together() {
     waiting = new ArrayList<>();
     return this;
   }
@@ -162,7 +164,7 @@ final class AgreementProgram implements Program {
   }
 
   /** The Ω of a process, as the plan scripts it. */
-  Omega omega(ProcessContext process) {
+  public Omega omega(ProcessContext process) {
     List<List<LeaderChange>> leaders = Objects.requireNonNull(plan).leaders();
     return omega(process, leaders.isEmpty() ? List.of() : leaders.get(process.self() - 1));
   }
@@ -177,27 +179,27 @@ final class AgreementProgram implements Program {
   }
 
   /** The algorithm of this run. */
-  AgreeAlgorithm algorithm() {
+  public AgreeAlgorithm algorithm() {
     return Objects.requireNonNull(algorithm);
   }
 
   /** The newest part of each process that is not Byzantine. */
-  NavigableMap<Integer, Consensus> parts() {
+  public NavigableMap<Integer, Consensus> parts() {
     return Collections.unmodifiableNavigableMap(parts);
   }
 
   /** The decision of each process in its newest run. */
-  NavigableMap<Integer, AgreeReport.Decision> decisions() {
+  public NavigableMap<Integer, AgreeReport.Decision> decisions() {
     return Collections.unmodifiableNavigableMap(decisions);
   }
 
   /** The decisions of earlier runs of processes that have restarted. */
-  List<Value> earlierDecisions() {
+  public List<Value> earlierDecisions() {
     return Collections.unmodifiableList(earlierDecisions);
   }
 
   /** The processes that gave up without a decision, which some algorithms permit. */
-  NavigableSet<Integer> aborted() {
+  public NavigableSet<Integer> aborted() {
     return Collections.unmodifiableNavigableSet(aborted);
   }
 }

@@ -1,4 +1,4 @@
-package org.remora.checking;
+package org.remora.checking.plan;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -7,6 +7,8 @@ import java.util.NavigableSet;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.remora.checking.AgreeAlgorithm;
+import org.remora.checking.Given;
 import org.remora.crash.ConsensusObjects;
 import org.remora.crash.Neighbourhoods;
 import org.remora.memory.Clock;
@@ -23,7 +25,7 @@ import org.remora.testing.Worlds;
  * of faults suit the given algorithm. The caller may fix some settings ({@link Given}). A plan has
  * no more faults than the algorithm tolerates, unless the fixed settings ask for more.
  */
-final class Draw {
+public final class AgreementPlans {
   /** The largest number of processes for local coins and for objects made of registers. */
   private static final int FEW = 8;
 
@@ -36,7 +38,7 @@ final class Draw {
   private final int processes;
   private final int memories;
 
-  private Draw(String algorithm, long seed, Given given) {
+  private AgreementPlans(String algorithm, long seed, Given given) {
     this.given = given;
     this.seed = seed;
     smallest = AgreeAlgorithm.smallest(algorithm);
@@ -57,8 +59,8 @@ final class Draw {
   }
 
   /** The plan of a seed for the algorithm with this name. */
-  static Plan plan(String algorithm, long seed, Given given) {
-    return new Draw(algorithm, seed, given).plan();
+  public static Plan plan(String algorithm, long seed, Given given) {
+    return new AgreementPlans(algorithm, seed, given).plan();
   }
 
   /**
@@ -124,7 +126,7 @@ final class Draw {
       worlds = worlds.memoryCrashes(m -> g).atTheBounds();
       return byzantine ? worlds.byzantine(n -> f, behaviours) : worlds.crashes(n -> f);
     }
-    if (!given.leavesFaults()) {
+    if (!leavesFaults(given)) {
       return worlds;
     }
     if (byzantine) {
@@ -218,9 +220,9 @@ final class Draw {
                               ? input
                               : Input.of(Value.of("v" + (1 + random.nextInt(values)))))
                   .toList())
-          .withSetting(AgreeAlgorithm.Hybrid.GRAPH, Edges.text(graph))
-          .withSetting(AgreeAlgorithm.Hybrid.OBJECTS, registers ? "registers" : "cas")
-          .withSetting(AgreeAlgorithm.Hybrid.COIN, shared ? "shared" : "local");
+          .withSetting(AgreementSettings.GRAPH, Edges.text(graph))
+          .withSetting(AgreementSettings.OBJECTS, registers ? "registers" : "cas")
+          .withSetting(AgreementSettings.COIN, shared ? "shared" : "local");
     }
     if (!byzantine) {
       return plan;
@@ -237,8 +239,17 @@ final class Draw {
             : 1 + random.nextInt(random.nextBoolean() ? 60_000 : 10_000);
     int tolerated = (processes - 1) / 2 + (given.beyondBound() ? 1 : 0);
     return plan.withInputs(inputs)
-        .withSetting(AgreeAlgorithm.Byzantine.TOLERATED, Integer.toString(tolerated))
-        .withSetting(AgreeAlgorithm.Byzantine.PATIENCE, Integer.toString(patience));
+        .withSetting(AgreementSettings.TOLERATED, Integer.toString(tolerated))
+        .withSetting(AgreementSettings.PATIENCE, Integer.toString(patience));
+  }
+
+  /** Whether the faults are random. */
+  static boolean leavesFaults(Given given) {
+    return given.faultyProcesses() == null
+        && given.faultyMemories() == null
+        && given.byzantine().isEmpty()
+        && given.processCrashes().isEmpty()
+        && given.memoryCrashes().isEmpty();
   }
 
   /** Replaces random parts of a plan by the given ones. */
@@ -288,7 +299,7 @@ final class Draw {
   }
 
   /** Converts crash times, in thousandths of a delay, to faults. */
-  static List<Fault> crashes(
+  public static List<Fault> crashes(
       NavigableMap<Integer, Long> processes, NavigableMap<Integer, Long> memories) {
     List<Fault> faults = new ArrayList<>();
     processes.forEach((p, at) -> faults.add(new Fault.ProcessCrash(p, nanos(at))));
@@ -297,7 +308,7 @@ final class Draw {
   }
 
   /** The virtual time of a crash. */
-  static long nanos(long thousandthsOfDelay) {
+  public static long nanos(long thousandthsOfDelay) {
     return thousandthsOfDelay * (Clock.DELAY_NANOS / 1_000);
   }
 }

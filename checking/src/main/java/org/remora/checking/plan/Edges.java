@@ -1,4 +1,4 @@
-package org.remora.checking;
+package org.remora.checking.plan;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -11,11 +11,11 @@ import org.remora.crash.Neighbourhoods;
  * Converts a graph to and from its text form, a list of edges such as {@code 1-2,2-3}. Plans of
  * simulated runs use this form.
  */
-final class Edges {
+public final class Edges {
   private Edges() {}
 
   /** The graph with these neighbours of processes 1, 2, …. */
-  static Neighbourhoods graph(List<? extends Set<Integer>> neighbours) {
+  public static Neighbourhoods graph(List<? extends Set<Integer>> neighbours) {
     return Neighbourhoods.of(
         neighbours.stream()
             .map(each -> each.stream().mapToInt(Integer::intValue).toArray())
@@ -23,7 +23,7 @@ final class Edges {
   }
 
   /** Formats a graph as edges: {@code 1-2,2-3}. */
-  static String text(Neighbourhoods graph) {
+  public static String text(Neighbourhoods graph) {
     StringBuilder text = new StringBuilder();
     for (int p = 1; p <= graph.processes(); p++) {
       for (int i = 0; i < graph.size(p); i++) {
@@ -37,7 +37,7 @@ final class Edges {
   }
 
   /** Parses edges such as {@code 1-2,2-3}; null if they are invalid. */
-  static @Nullable Neighbourhoods parse(int nodes, String edges) {
+  public static @Nullable Neighbourhoods parse(int nodes, String edges) {
     List<TreeSet<Integer>> neighbours = new ArrayList<>();
     for (int p = 1; p <= nodes; p++) {
       neighbours.add(new TreeSet<>());

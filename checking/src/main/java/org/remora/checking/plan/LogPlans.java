@@ -1,4 +1,4 @@
-package org.remora.checking;
+package org.remora.checking.plan;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -7,7 +7,8 @@ import java.util.SplittableRandom;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.remora.checking.LogPlan.Setting;
+import org.remora.checking.Given;
+import org.remora.checking.plan.LogPlan.Setting;
 import org.remora.crash.log.Configuration.Change;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessSet;
@@ -27,14 +28,14 @@ import org.remora.testing.Worlds;
  * buffer is tiny, so that it wraps around every few entries. Leaders change often, and several
  * replicas may consider themselves the leader at once.
  */
-final class LogDraw {
+public final class LogPlans {
   private static final long DELAY = Clock.DELAY_NANOS;
 
   /** One plan in so many is of the kind {@link Kind#DEPOSED}. */
-  static final int DEPOSED_ONE_IN = 8;
+  public static final int DEPOSED_ONE_IN = 8;
 
   /** The kinds of plans. Each reaches situations that the others hardly ever reach. */
-  enum Kind {
+  public enum Kind {
     /** Any faults: all processes but one may crash, and a minority of the memories. */
     FAULTS,
     /** Memories join and leave, and sometimes a replica joins. */
@@ -81,7 +82,7 @@ final class LogDraw {
   }
 
   /** The plan of a seed. */
-  Plan random(long seed, Given given) {
+  public Plan random(long seed, Given given) {
     SplittableRandom random = new SplittableRandom(seed);
     Kind[] kinds = Kind.values();
     // The last two kinds have shares of their own. The others share the rest equally.
@@ -92,11 +93,11 @@ final class LogDraw {
       // These two kinds are nearly the same, so one share is enough for both.
       kind = Kind.CROWDED;
     }
-    return random(given.leavesFaults() ? kind : Kind.FAULTS, seed, given);
+    return random(AgreementPlans.leavesFaults(given) ? kind : Kind.FAULTS, seed, given);
   }
 
   /** The plan of a seed, of one kind. Where the given size does not permit that, of another. */
-  Plan random(Kind kind, long seed, Given given) {
+  public Plan random(Kind kind, long seed, Given given) {
     SplittableRandom random = new SplittableRandom(seed ^ 0x5DEECE66DL);
     int processes = random.nextInt(8) == 0 ? 1 + random.nextInt(4) : 2 + random.nextInt(2);
     int memories =
@@ -116,10 +117,10 @@ final class LogDraw {
             given.processes() == null ? processes : given.processes(),
             given.memories() == null ? memories : given.memories());
     Plan plan =
-        !given.leavesFaults()
+        !AgreementPlans.leavesFaults(given)
             ? given(size, random, given)
             : size.permits(kind) ? of(kind, size, random) : of(Kind.FAULTS, size, random);
-    return Draw.fixed(plan.withSeed(seed), given);
+    return AgreementPlans.fixed(plan.withSeed(seed), given);
   }
 
   private record Size(int processes, int memories) {
@@ -174,7 +175,8 @@ final class LogDraw {
             .memoryCrashes(m -> memories)
             .atTheBounds()
             .including(
-                Draw.crashes(given.processCrashes(), given.memoryCrashes()), given.byzantine());
+                AgreementPlans.crashes(given.processCrashes(), given.memoryCrashes()),
+                given.byzantine());
     return settings(worlds.draw(random.nextLong()), random);
   }
 
@@ -305,7 +307,7 @@ final class LogDraw {
    */
   private static List<Fault> sparingOneOf(ProcessSet members, List<Fault> restarts) {
     ProcessSet emptied =
-        ProcessSet.of(restarts.stream().mapToInt(LogDraw::emptied).distinct().toArray());
+        ProcessSet.of(restarts.stream().mapToInt(LogPlans::emptied).distinct().toArray());
     if (!members.without(emptied).isEmpty()) {
       return restarts;
     }
