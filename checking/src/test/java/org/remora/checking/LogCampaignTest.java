@@ -3,7 +3,8 @@ package org.remora.checking;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
-import org.remora.checking.LogDraw.Kind;
+import org.remora.checking.plan.LogPlans.Kind;
+import org.remora.checking.program.LogEvents;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 

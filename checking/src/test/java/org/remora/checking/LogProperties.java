@@ -9,7 +9,9 @@ import java.util.SplittableRandom;
 import net.jqwik.api.EdgeCasesMode;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
-import org.remora.checking.LogDraw.Kind;
+import org.remora.checking.plan.LogPlans;
+import org.remora.checking.plan.LogPlans.Kind;
+import org.remora.checking.program.LogEvents;
 import org.remora.sim.Fault;
 import org.remora.testing.Counterexample;
 import org.remora.testing.LeaderChange;
@@ -28,7 +30,7 @@ abstract class LogProperties {
 
   /** Runs the plan of a seed, which must meet all requirements. */
   static LogEvents check(Kind kind, long seed) {
-    return check(new LogDraw().random(kind, seed, Given.nothing()));
+    return check(new LogPlans().random(kind, seed, Given.nothing()));
   }
 
   static LogEvents check(Plan plan) {
@@ -53,7 +55,7 @@ abstract class LogProperties {
   @Property(tries = 200, edgeCases = EdgeCasesMode.NONE)
   void holdsWhileAMemoryAndALinkAreTooSlow(@ForAll long seed) {
     Kind kind = (seed & 1) == 0 ? Kind.FAULTS : Kind.MEMBERS;
-    Plan plan = new LogDraw().random(kind, seed, Given.nothing());
+    Plan plan = new LogPlans().random(kind, seed, Given.nothing());
     List<LeaderChange> leaders = plan.leaders().get(0);
     long until = leaders.get(leaders.size() - 1).nanos();
     Outage outage = Outage.memoryAndLinkTooSlow(until);

@@ -3,7 +3,8 @@ package org.remora.checking;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
-import org.remora.checking.LogDraw.Kind;
+import org.remora.checking.plan.LogPlans;
+import org.remora.checking.plan.LogPlans.Kind;
 import org.remora.testing.Plan;
 import org.remora.tests.support.Sample;
 
@@ -16,7 +17,7 @@ class LogPropertyTest extends LogProperties {
   /** The outage of this seed spares only memory 2, and the log begins with memories 1 and 3. */
   @Test
   void oneInitialMemberKeepsItsContents() {
-    Plan plan = new LogDraw().random(Kind.REBORN, -9_026_581, Given.nothing());
+    Plan plan = new LogPlans().random(Kind.REBORN, -9_026_581, Given.nothing());
     assertThat(plan.toString()).contains("members=1.3", "reborn:m3").doesNotContain("reborn:m1");
     check(plan);
   }

@@ -2,6 +2,7 @@ package org.remora.byzantine;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.remora.byzantine.common.ByzantineRules;
 import org.remora.crash.Bounds;
 import org.remora.crash.Omega;
 import org.remora.memory.Machine;
@@ -20,10 +21,10 @@ import org.remora.memory.Value;
  * ProcessContext#earlierRuns} says whether a process has restarted:
  *
  * <ul>
- *   <li>{@code NONE}: this is the first run of the process, and it takes part at once.
- *   <li>{@code SOME}: the process has restarted, and takes part in no instance.
+ *   <li>{@code NONE}: this is the first run of the process, and it takes participant at once.
+ *   <li>{@code SOME}: the process has restarted, and takes participant in no instance.
  *   <li>{@code UNKNOWN}, the default when processes run in separate JVMs: the process first reads
- *       its own registers, which takes one round trip, and takes part if they are empty. A
+ *       its own registers, which takes one round trip, and takes participant if they are empty. A
  *       restarted process can therefore join new instances, but stays out of an instance in which
  *       it finds its own earlier writes. A process that decided before the restart always finds its
  *       writes. An undecided process can miss its first write in the instance, if that write
@@ -129,34 +130,29 @@ public enum ByzantineAlgorithm {
    * @throws IllegalStateException if the process has no signer
    */
   public ByzantineConsensus join(ProcessContext process, Omega omega, ByzantineInstance instance) {
-    return join(process, omega, instance, ByzantineRules.KEPT);
+    return start(process, omega, instance, ByzantineRules.KEPT);
   }
 
-  /** As {@link #join}, with one rule broken, to test checkers. */
+  /**
+   * As {@link #join}, with one rule broken, to test checkers.
+   *
+   * @deprecated Use {@link Mutation#join}.
+   */
+  @Deprecated
   public ByzantineConsensus join(
       ProcessContext process, Omega omega, ByzantineInstance instance, Mutation mutation) {
-    return join(process, omega, instance, mutation.rules());
+    return mutation.join(this, process, omega, instance);
   }
 
   /**
    * As {@link #join}, for a Byzantine process that follows the algorithm except for a deviation.
-   * For adversaries only. The bound on faults is not checked.
+   *
+   * @deprecated Use {@link Deviation#join}.
    */
+  @Deprecated
   public ByzantineConsensus join(
       ProcessContext process, Omega omega, ByzantineInstance instance, Deviation deviation) {
-    return join(
-        process,
-        omega,
-        instance,
-        new ByzantineRules() {
-          @Override
-          void checkBound(ByzantineInstance unchecked) {}
-
-          @Override
-          Deviation deviation() {
-            return deviation;
-          }
-        });
+    return deviation.join(this, process, omega, instance);
   }
 
   /**
@@ -169,16 +165,16 @@ public enum ByzantineAlgorithm {
    */
   public List<ByzantineConsensus> install(
       Machine machine, List<? extends Omega> omegas, ByzantineInstance instance) {
-    instance.checkBound();
+    ByzantineRules.KEPT.checkBound(instance);
     regions(instance).forEach(machine::defineEverywhere);
-    List<ByzantineConsensus> parts = new ArrayList<>();
+    List<ByzantineConsensus> participants = new ArrayList<>();
     for (int p = 1; p <= machine.processes(); p++) {
-      parts.add(join(machine.process(p), omegas.get(p - 1), instance));
+      participants.add(join(machine.process(p), omegas.get(p - 1), instance));
     }
-    return parts;
+    return participants;
   }
 
-  private ByzantineConsensus join(
+  ByzantineConsensus start(
       ProcessContext process, Omega omega, ByzantineInstance instance, ByzantineRules rules) {
     rules.checkBound(instance);
     if (process.processes() != instance.processes()) {
@@ -188,8 +184,8 @@ public enum ByzantineAlgorithm {
               + " processes, but the group has "
               + process.processes());
     }
-    Part part = type.maker().create(process, omega, instance, rules);
-    process.execute(part::begin);
-    return part;
+    Participant participant = type.maker().create(process, omega, instance, rules);
+    process.execute(participant::begin);
+    return participant;
   }
 }

@@ -1,5 +1,9 @@
 package org.remora.byzantine;
 
+import org.remora.byzantine.common.ByzantineRules;
+import org.remora.crash.Omega;
+import org.remora.memory.ProcessContext;
+
 /**
  * A deliberately wrong variant of the Byzantine algorithms, with one rule broken. Only for testing
  * checkers: a checker that does not notice a mutation is itself broken.
@@ -9,7 +13,7 @@ public enum Mutation {
   PANIC_WITHOUT_REVOKING(
       new ByzantineRules() {
         @Override
-        boolean revokes() {
+        public boolean revokes() {
           return false;
         }
       }),
@@ -17,7 +21,7 @@ public enum Mutation {
   READ_BEFORE_REVOKING(
       new ByzantineRules() {
         @Override
-        boolean revokesBeforeReading() {
+        public boolean revokesBeforeReading() {
           return false;
         }
       }),
@@ -25,7 +29,7 @@ public enum Mutation {
   COUNT_REFUSALS(
       new ByzantineRules() {
         @Override
-        boolean countsRefusals() {
+        public boolean countsRefusals() {
           return true;
         }
       }),
@@ -33,7 +37,7 @@ public enum Mutation {
   COPY_AFTER_LOOKING(
       new ByzantineRules() {
         @Override
-        boolean copiesBeforeLooking() {
+        public boolean copiesBeforeLooking() {
           return false;
         }
       }),
@@ -41,7 +45,7 @@ public enum Mutation {
   UNANIMITY_OF_ALL_BUT_ONE(
       new ByzantineRules() {
         @Override
-        int unanimity(int processes) {
+        public int unanimity(int processes) {
           return processes - 1;
         }
       }),
@@ -49,7 +53,7 @@ public enum Mutation {
   BELIEVE_PRIORITY(
       new ByzantineRules() {
         @Override
-        boolean believesPriority() {
+        public boolean believesPriority() {
           return true;
         }
       }),
@@ -57,7 +61,7 @@ public enum Mutation {
   DELIVER_WITHOUT_L2(
       new ByzantineRules() {
         @Override
-        boolean deliversWithL2() {
+        public boolean deliversWithL2() {
           return false;
         }
       }),
@@ -65,7 +69,7 @@ public enum Mutation {
   HISTORY_UNCHECKED(
       new ByzantineRules() {
         @Override
-        boolean checksHistory() {
+        public boolean checksHistory() {
           return false;
         }
       }),
@@ -73,7 +77,7 @@ public enum Mutation {
   SIGN_WITHOUT_DOMAIN(
       new ByzantineRules() {
         @Override
-        boolean namesWhatItSigns() {
+        public boolean namesWhatItSigns() {
           return false;
         }
       }),
@@ -81,7 +85,7 @@ public enum Mutation {
   SIGN_WITHOUT_RUN(
       new ByzantineRules() {
         @Override
-        boolean namesItsRun() {
+        public boolean namesItsRun() {
           return false;
         }
       }),
@@ -89,7 +93,7 @@ public enum Mutation {
   COMPARE_SIGNATURES(
       new ByzantineRules() {
         @Override
-        boolean same(Signed one, Signed other) {
+        public boolean same(Signed one, Signed other) {
           return one.equals(other);
         }
       }),
@@ -97,7 +101,7 @@ public enum Mutation {
   STOP_SERVING(
       new ByzantineRules() {
         @Override
-        boolean keepsServing() {
+        public boolean keepsServing() {
           return false;
         }
       }),
@@ -105,10 +109,10 @@ public enum Mutation {
   TOO_FEW_PROCESSES(
       new ByzantineRules() {
         @Override
-        void checkBound(ByzantineInstance instance) {}
+        public void checkBound(ByzantineInstance instance) {}
 
         @Override
-        boolean acceptsMinority() {
+        public boolean acceptsMinority() {
           return true;
         }
       }),
@@ -116,7 +120,7 @@ public enum Mutation {
   JOIN_AGAIN(
       new ByzantineRules() {
         @Override
-        boolean abstainsAfterRestart() {
+        public boolean abstainsAfterRestart() {
           return false;
         }
       });
@@ -126,6 +130,15 @@ public enum Mutation {
 
   Mutation(ByzantineRules rules) {
     this.rules = rules;
+  }
+
+  /** As {@link ByzantineAlgorithm#join}, with this rule broken. */
+  public ByzantineConsensus join(
+      ByzantineAlgorithm algorithm,
+      ProcessContext process,
+      Omega omega,
+      ByzantineInstance instance) {
+    return algorithm.start(process, omega, instance, rules);
   }
 
   ByzantineRules rules() {

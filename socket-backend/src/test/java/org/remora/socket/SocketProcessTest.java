@@ -23,6 +23,8 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.socket.wire.Frames;
+import org.remora.socket.wire.Handshake;
 import org.remora.tests.support.Integration;
 
 /** Tests processes whose connections break, and memories that restart without their contents. */
@@ -103,6 +105,12 @@ final class SocketProcessTest {
     await("the effect", () -> host.memory.table.peek(0, 0).equals(Value.of("second")));
     proxy.refusing = true;
     proxy.cut();
+    // Until the process has noticed the break, it would send the next write into it.
+    await(
+        "the break",
+        () ->
+            !CompletableFuture.supplyAsync(process.memory(1)::isReachable, process::execute)
+                .join());
     CompletableFuture<Outcome> waits = write(process, 1, Value.of("third"));
     aWhile();
     assertThat(executed).isNotDone();
@@ -511,9 +519,9 @@ final class SocketProcessTest {
     assertThat(host.counts().admitted()).isZero();
     assertThat(host.counts().malformed()).isZero();
     // Both were logged, once.
-    assertThat(host.complaints.isDue("process 1" + "the peer has " + Handshake.mismatch(KEYS)))
+    assertThat(host.throttle.isDue("process 1" + "the peer has " + Handshake.mismatch(KEYS)))
         .isFalse();
-    assertThat(process.complaints().isDue("key of memory 1 at " + host.endpoint())).isFalse();
+    assertThat(process.throttle().isDue("key of memory 1 at " + host.endpoint())).isFalse();
   }
 
   /** A value that no region of the host could hold is a nak, as a region that is not there. */

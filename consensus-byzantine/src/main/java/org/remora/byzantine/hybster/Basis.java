@@ -1,14 +1,12 @@
 package org.remora.byzantine.hybster;
 
-import java.util.ArrayList;
 import java.util.List;
 import org.remora.byzantine.Statement;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
 /**
- * The batches of earlier views that the leader of a new view must propose again. A view is a period
- * with one leader, and a batch is a group of requests.
+ * The batches of earlier views that the leader of a new view must propose again.
  *
  * @param view the new view
  * @param stable the index of the stable checkpoint before these batches
@@ -30,13 +28,8 @@ record Basis(long view, long stable, List<Value> batches) {
 
   /** The digest that processes certify when they join the view. */
   Value digest() {
-    List<Value> digests = new ArrayList<>();
-    batches.forEach(batch -> digests.add(Statement.digest(batch)));
-    ValueWriter writer =
-        new ValueWriter(2 * Long.BYTES + digests.size() * Statement.DIGEST_BYTES)
-            .putLong(view)
-            .putLong(stable);
-    digests.forEach(writer::putBytes);
+    ValueWriter writer = new ValueWriter().putLong(view).putLong(stable);
+    batches.forEach(batch -> writer.putBytes(Statement.digest(batch)));
     return Statement.digest(writer.toValue());
   }
 }

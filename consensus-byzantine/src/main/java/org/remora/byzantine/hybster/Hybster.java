@@ -46,9 +46,7 @@ public record Hybster(ByzantineLog log) {
    */
   public Hybster {
     ViewProtocol.checkNewView(
-        HybsterAgreement.quorum(log),
-        HybsterAgreement.changeBytesMax(log),
-        "Reduce entryBytes or entriesMax");
+        HybsterAgreement.quorum(log), ViewChanges.bytesMax(log), "Reduce entryBytes or entriesMax");
   }
 
   /**
@@ -113,10 +111,6 @@ public record Hybster(ByzantineLog log) {
 
   /** The settings with a name that no {@link ByzantineLog} has, so that no signature fits both. */
   private ByzantineLog named() {
-    return log.withRun(
-        new ValueWriter(NAME.length() + log.run().length())
-            .putBytes(NAME)
-            .putBytes(log.run())
-            .toValue());
+    return log.withRun(new ValueWriter().putBytes(NAME).putBytes(log.run()).toValue());
   }
 }

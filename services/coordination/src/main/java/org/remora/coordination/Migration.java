@@ -8,6 +8,14 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
 import org.jspecify.annotations.Nullable;
+import org.remora.coordination.migrate.DataDirectory;
+import org.remora.coordination.migrate.Replay;
+import org.remora.coordination.state.Batch;
+import org.remora.coordination.state.Command;
+import org.remora.coordination.state.Fragment;
+import org.remora.coordination.state.ReplicatedState;
+import org.remora.coordination.wire.Errors;
+import org.remora.coordination.wire.Records;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.OverloadedException;
 import org.remora.crash.log.Replica;
@@ -113,7 +121,7 @@ public final class Migration {
       Replay replay = directory.read();
       directory.notes().forEach(LOG::warn);
       String checked = checked(replay.isAsNoted());
-      CoordinationState state = replay.toState();
+      ReplicatedState state = replay.toState();
       String origin = data + ", up to transaction " + DataDirectory.hex(replay.zxid());
       while (!send(replica, settings, state, origin)) {
         LOG.info("a part of the import did not reach the replicated log; retrying the import");
@@ -162,14 +170,14 @@ public final class Migration {
    * Checks that ZooKeeper has written nothing since the import: this service would lack those
    * changes.
    */
-  private void requireSame(long adopted) throws IOException {
+  private void requireSame(long imported) throws IOException {
     DataDirectory directory;
     try {
       directory = new DataDirectory(data, log);
     } catch (IOException gone) {
       return; // the files are needed for the import only
     }
-    if (directory.goesBeyond(adopted)) {
+    if (directory.goesBeyond(imported)) {
       throw new RefusedException(
           "ZooKeeper has written to "
               + data
@@ -188,19 +196,19 @@ public final class Migration {
   }
 
   /** Sends the state through the log. Returns false if it must be sent again. */
-  private boolean send(
-      Replica replica, LogSettings settings, CoordinationState state, String origin)
+  private boolean send(Replica replica, LogSettings settings, ReplicatedState state, String origin)
       throws RefusedException, ExecutionException, InterruptedException {
     long series = new SecureRandom().nextLong();
     int number = 0;
     for (Iterator<Value> pieces = state.capture(); pieces.hasNext(); number++) {
       Value piece = pieces.next();
-      Item item = new Item.Adopt(series, number, !pieces.hasNext(), origin, piece);
-      Value batch = new Batch(series, System.currentTimeMillis(), List.of(item)).encode();
+      Command command = new Command.ImportPiece(series, number, !pieces.hasNext(), origin, piece);
+      Value batch = new Batch(series, System.currentTimeMillis(), List.of(command)).encode();
       Value answer = Value.EMPTY;
-      for (Value part : Part.split(replica.process(), number, batch, settings.commandBytes())) {
+      for (Value fragment :
+          Fragment.split(replica.process(), number, batch, settings.commandBytes())) {
         try {
-          answer = append(replica, part);
+          answer = append(replica, fragment);
         } catch (SessionEndedException unknown) {
           return isDone(replica, origin);
         }
@@ -225,11 +233,11 @@ public final class Migration {
     return found.takeLong() != 0 && Records.takePath(found).equals(origin);
   }
 
-  private static Value append(Replica replica, Value part)
+  private static Value append(Replica replica, Value fragment)
       throws SessionEndedException, ExecutionException, InterruptedException {
     while (true) {
       try {
-        return replica.append(part, WAIT_NANOS).get();
+        return replica.append(fragment, WAIT_NANOS).get();
       } catch (ExecutionException e) {
         if (e.getCause() instanceof SessionEndedException ended) {
           throw ended;

@@ -26,6 +26,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.sim.explore.event.InFlight;
 import org.remora.tests.support.Search;
 
 /**

@@ -16,9 +16,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
+import org.remora.tests.support.Integration;
 import org.remora.tests.upgrade.Jvms.Jvm;
 
 /** Today's commands continue groups that commit {@code 7143f597} ran, with their group files. */
+@Integration
 class EarlierGroupsTest {
   private static final String MEMORY = "memory --group group.yaml --number 1";
 

@@ -1,6 +1,5 @@
 package org.remora.tests.upgrade;
 
-import org.remora.tests.support.Integration;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.support.Integration;
 import org.remora.tests.upgrade.Jvms.Jvm;
 
 /**

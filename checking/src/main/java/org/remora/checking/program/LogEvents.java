@@ -1,0 +1,37 @@
+package org.remora.checking.program;
+
+/**
+ * Counts the events in a run of the replicated log, by kind. Tests check that random executions
+ * cover every kind.
+ */
+public final class LogEvents {
+  /** Replicas that missed entries. */
+  public int behind;
+
+  /** Snapshots that were installed. */
+  public int restored;
+
+  /** Replicas for which the leader stopped waiting. */
+  public int leftBehind;
+
+  /** Changes of the membership that replicas learned of. */
+  public int changed;
+
+  /** Changes by which a memory that had lost its contents became a member again. */
+  public int healed;
+
+  /** Moves of a replica to another region. */
+  public int resized;
+
+  /** Requests that ended without an answer. */
+  public int unanswered;
+
+  /** Whether the ring of a memory wrapped around twice, with its two positions for each entry. */
+  public boolean wrapped;
+
+  /** Whether all replicas that knew some entries have crashed, or memories lost them. */
+  public boolean stuck;
+
+  /** Whether everything was answered, and all replicas caught up. */
+  public boolean finished;
+}

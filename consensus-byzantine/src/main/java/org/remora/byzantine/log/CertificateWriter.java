@@ -1,0 +1,253 @@
+package org.remora.byzantine.log;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Certificate;
+import org.remora.byzantine.log.History.Node;
+import org.remora.memory.EarlierRuns;
+import org.remora.memory.Outcome;
+import org.remora.memory.OwnSlot;
+import org.remora.memory.Value;
+
+/**
+ * Writes this process's mark ({@link CertificateRecord}), a small record at every memory. The mark
+ * holds the process's highest certificate, and the proof of its newest stable checkpoint.
+ *
+ * <p>A certificate has f + 1 signatures over a prefix of the log, all from one epoch. A certificate
+ * from a later epoch is higher. Within an epoch, the one for the longer prefix is higher.
+ *
+ * <p>There are two ways to decide. Any process decides a prefix once a majority of the memories
+ * hold certificates, all from the same epoch, for this prefix or a longer one. The leader also
+ * decides an entry as soon as a majority of the memories hold the entry itself. So an entry without
+ * a certificate may already be decided.
+ *
+ * <p>A checkpoint identifies the state after one log entry. It is stable once enough processes have
+ * signed it, and their signatures are its proof (see {@link Checkpoints}). Each stable checkpoint
+ * sets a limit: a leader may append only a fixed number of entries after it. Before the leader goes
+ * beyond that limit, it must write the proof of a newer checkpoint into its mark at a majority of
+ * the memories.
+ *
+ * <p>When a new epoch begins, the processes read the marks and take the newest checkpoint that they
+ * know. They discard all entries that lie beyond that checkpoint's limit and have no certificate.
+ * If the previous leader had overwritten its checkpoint with an older one, they might compute too
+ * low a limit and discard decided entries. So a process never replaces the checkpoint in its mark
+ * by an older one. A restarted process has forgotten its checkpoint, so it reads its mark at a
+ * memory before it writes there.
+ *
+ * <p>At each memory at most one write is in flight, across all epochs. The mark has two registers,
+ * which are written in turn: if a write leaves one register partly written, the other register
+ * still holds the certificate of the last acknowledged write.
+ */
+final class CertificateWriter {
+  private final Core core;
+  private final FencedWriter writer;
+  private final int first;
+
+  /** The newest certificate. */
+  private @Nullable Certificate newest;
+
+  /** The head that it proves. */
+  private LogHead shown;
+
+  /**
+   * By memory, the last head that is known to be in the mark there; null until the mark was read.
+   */
+  private final @Nullable LogHead[] held;
+
+  /** By memory, the index of the stable checkpoint that the mark there proves. */
+  private final long[] proven;
+
+  private final int[] next;
+  private final boolean[] busy;
+
+  CertificateWriter(Core core) {
+    this.core = core;
+    writer = new FencedWriter(core);
+    first = core.log.firstRegister(core.self);
+    shown = new LogHead(0, 0, core.history.identity());
+    int memories = core.process.memories();
+    held = new LogHead[memories + 1];
+    proven = new long[memories + 1];
+    next = new int[memories + 1];
+    busy = new boolean[memories + 1];
+    if (core.process.earlierRuns() == EarlierRuns.NONE || !core.rules.recallsItsMark()) {
+      Arrays.fill(held, shown);
+    }
+  }
+
+  /** The highest head that this process has written to its marks, or is about to write. */
+  LogHead shown() {
+    return shown;
+  }
+
+  /**
+   * Writes a certificate of the current epoch to the mark at every memory, if it is higher than the
+   * last one.
+   */
+  void show(Certificate certificate, LogHead head) {
+    if (!head.isAbove(shown)) {
+      return;
+    }
+    newest = certificate;
+    shown = head;
+    core.epoch.begun();
+    if (!core.rules.awaitsMarks()) {
+      decide(head);
+    }
+    write();
+  }
+
+  /** The index of the newest stable checkpoint that this process's marks prove at a majority. */
+  long provenStable() {
+    long[] indexes = Arrays.copyOfRange(proven, 1, proven.length);
+    Arrays.sort(indexes);
+    return indexes[indexes.length - core.majority];
+  }
+
+  /** Whether a memory has a mark of this process of the current epoch. */
+  boolean isAt(int memory) {
+    LogHead there = held[memory];
+    return there != null && there.epoch() == core.epoch.number;
+  }
+
+  /**
+   * The highest index up to which this process's marks of the current epoch cover the history at a
+   * majority of memories; −1 if there is none.
+   */
+  long covered() {
+    long[] indexes = new long[held.length - 1];
+    for (int memory = 1; memory < held.length; memory++) {
+      indexes[memory - 1] = isAt(memory) ? coveredAt(memory) : -1;
+    }
+    Arrays.sort(indexes);
+    return indexes[indexes.length - core.majority];
+  }
+
+  long coveredAt(int memory) {
+    LogHead there = held[memory];
+    return there == null ? -1 : there.index();
+  }
+
+  /** Writes the mark wherever it is out of date. */
+  void write() {
+    for (int memory = 1; memory < held.length; memory++) {
+      write(memory);
+    }
+  }
+
+  private void write(int memory) {
+    Certificate certificate = newest;
+    if (certificate == null
+        || shown.epoch() != core.epoch.number
+        || core.end() != null
+        || (busy[memory] && core.rules.writesOneByOne())) {
+      return;
+    }
+    LogHead known = held[memory];
+    if (known == null) {
+      recall(memory);
+    } else if (shown.isAbove(known)
+        || (core.epoch.leading != null && core.checkpoints.index() > proven[memory])) {
+      LogHead writing = shown;
+      long stable = core.checkpoints.index();
+      busy[memory] = true;
+      writer.write(
+          memory,
+          writing.epoch(),
+          first + (core.rules.alternatesRegisters() ? next[memory] : 0),
+          new CertificateRecord(certificate, writing, core.checkpoints.proof()).encode(),
+          done -> {
+            busy[memory] = false;
+            if (done) {
+              held[memory] = writing;
+              proven[memory] = stable;
+              next[memory] = 1 - next[memory];
+              marked(memory);
+            }
+            write(memory);
+          });
+    }
+  }
+
+  /**
+   * Reads the mark that an earlier run of this process left at a memory. That mark may be higher
+   * than the new run's certificate, and decided. It may also prove a newer checkpoint, which the
+   * earlier run has used as a leader. The read also finds out which of the two registers is newer:
+   * the other one must be written next.
+   */
+  private void recall(int memory) {
+    busy[memory] = true;
+    long epoch = core.epoch.number;
+    core.process
+        .memory(memory)
+        .at(epoch)
+        .readRange(
+            core.region,
+            first,
+            OwnSlot.REGISTERS,
+            (outcome, values) -> {
+              busy[memory] = false;
+              if (outcome == Outcome.ACK) {
+                recalled(memory, values);
+                // The mark there may already be as high as the new certificate.
+                marked(memory);
+                write(memory);
+              } else {
+                writer.later(memory, () -> write(memory));
+              }
+            });
+  }
+
+  private void recalled(int memory, List<Value> registers) {
+    LogHead highest = new LogHead(0, 0, core.history.identity());
+    long newest = 0;
+    List<Value> proofs = new ArrayList<>();
+    for (int register = 0; register < OwnSlot.REGISTERS; register++) {
+      CertificateRecord there =
+          CertificateRecord.decode(registers.get(register), core.log.processes());
+      if (there == null) {
+        continue;
+      }
+      proofs.add(there.stable());
+      Checkpoint stable = core.proofs.stable(there.stable());
+      long index = stable == null ? 0 : stable.index();
+      boolean newer = there.head().equals(highest) && index > newest;
+      if (newer || there.head().isAbove(highest)) {
+        highest = there.head();
+        newest = index;
+        next[memory] = 1 - register;
+      }
+    }
+    held[memory] = highest;
+    proven[memory] = newest;
+    proofs.forEach(core.checkpoints::found);
+  }
+
+  private void marked(int memory) {
+    LogHead written = held[memory];
+    if (written == null || written.epoch() != core.epoch.number) {
+      return;
+    }
+    long covered = covered();
+    if (covered >= 0) {
+      for (LogHead there : held) {
+        if (there != null && there.epoch() == written.epoch() && there.index() == covered) {
+          decide(there);
+          break;
+        }
+      }
+    }
+    if (core.epoch.leading != null) {
+      core.epoch.leading.marked(memory);
+    }
+  }
+
+  private void decide(LogHead head) {
+    Node node = core.history.find(head.hash());
+    if (node != null) {
+      core.decide(node);
+    }
+  }
+}

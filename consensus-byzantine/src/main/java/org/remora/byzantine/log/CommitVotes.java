@@ -1,0 +1,71 @@
+package org.remora.byzantine.log;
+
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.History.Node;
+import org.remora.memory.Value;
+
+/**
+ * Collects the reports of other processes about which prefix of the log is decided. If f + 1
+ * processes report the same prefix, at least one of them is correct. This process then decides that
+ * prefix too.
+ */
+final class CommitVotes {
+  private final Core core;
+
+  /** The highest index that each process has reported, and the history up to there. */
+  private final long[] indexes;
+
+  private final Value[] histories;
+
+  CommitVotes(Core core) {
+    this.core = core;
+    indexes = new long[core.log.processes() + 1];
+    histories = new Value[indexes.length];
+    Arrays.fill(histories, core.history.identity());
+  }
+
+  void add(int from, long index, Value history) {
+    if (from != core.self && index > indexes[from]) {
+      indexes[from] = index;
+      histories[from] = history;
+      count();
+      long[] ascending = indexes.clone();
+      Arrays.sort(ascending);
+      // One of the f + 1 processes that report this index is correct, so there is an entry to
+      // decide.
+      core.timer.expectsDecided(ascending[ascending.length - 1 - core.log.faults()]);
+    }
+  }
+
+  /** Decides the longest history that f + 1 processes have reported and that is held here. */
+  void count() {
+    Node highest = null;
+    for (int p = 1; p < indexes.length; p++) {
+      Node node = held(p);
+      if (node != null && (highest == null || node.index > highest.index) && isSaid(node)) {
+        highest = node;
+      }
+    }
+    if (highest != null) {
+      core.decide(highest);
+    }
+  }
+
+  private boolean isSaid(Node node) {
+    int processes = 0;
+    for (int p = 1; p < indexes.length; p++) {
+      Node other = held(p);
+      if (other != null && other.continues(node)) {
+        processes++;
+      }
+    }
+    return processes > core.log.faults();
+  }
+
+  private @Nullable Node held(int process) {
+    Node node =
+        indexes[process] <= core.decided.index ? null : core.history.find(histories[process]);
+    return node == null || node.index <= core.decided.index ? null : node;
+  }
+}

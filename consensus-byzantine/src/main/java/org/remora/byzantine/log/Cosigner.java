@@ -1,0 +1,171 @@
+package org.remora.byzantine.log;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Finding;
+import org.remora.byzantine.log.History.Node;
+import org.remora.byzantine.log.Message.Kind;
+import org.remora.memory.Value;
+
+/**
+ * The work of a process that is active in an epoch but is not its leader. The active processes are
+ * the f + 1 processes that sign histories (prefixes of the log). Their f + 1 signatures over one
+ * history form a certificate.
+ *
+ * <p>An active process first signs the history with which the epoch begins. After that it signs
+ * only extensions of the history that it signed last. So if at least one active process is correct,
+ * the certified histories of the epoch never conflict: of any two, one is a prefix of the other.
+ */
+final class Cosigner {
+  private final Core core;
+  private final Epoch epoch;
+  private @Nullable Message start;
+  private boolean arrived;
+  private boolean checking;
+
+  /** The last history that this process signed in this epoch. */
+  private @Nullable Node signed;
+
+  /** The leader's proposal with the highest index. */
+  private @Nullable Node newest;
+
+  /** Whether a task is scheduled that signs it. */
+  private boolean due;
+
+  /** Whether it is unsigned because the entries since the stable checkpoint are too large. */
+  private boolean full;
+
+  Cosigner(Core core, Epoch epoch) {
+    this.core = core;
+    this.epoch = epoch;
+  }
+
+  /** A majority of the memories refuses all operations of lower epochs. */
+  void arrived() {
+    arrived = true;
+    beginIfReady();
+  }
+
+  /** The leader has sent the history with which the epoch begins. Only its first message counts. */
+  void start(Message message) {
+    if (start == null) {
+      start = message;
+      beginIfReady();
+    }
+  }
+
+  void beginIfReady() {
+    Message proposed = start;
+    if (proposed == null || !arrived || checking || !core.maySignIn(epoch.number)) {
+      return;
+    }
+    checking = true;
+    List<EpochReport> reports = EpochReport.decode(proposed.body(), core.log.processes());
+    if (reports == null
+        || reports.size() != core.rules.reports(core.log.faults())
+        || !reports.stream().allMatch(report -> core.proofs.isGood(report, epoch.number))) {
+      core.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
+      return;
+    }
+    reports.forEach(report -> core.checkpoints.found(report.stable()));
+    NewEpoch.hold(core, reports, epoch.leader, () -> begin(proposed, reports));
+  }
+
+  private void begin(Message proposed, List<EpochReport> reports) {
+    LogHead head = proposed.head();
+    Node beginning = NewEpoch.of(core, reports);
+    if (beginning == null) {
+      return; // The reports are older than the decided history: the epoch is over, or soon will be.
+    }
+    if (!beginning.hash.equals(head.hash())
+        || beginning.index != head.index()
+        || !core.proofs.isSigned(epoch.leader, head, proposed.signature())) {
+      core.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
+      return;
+    }
+    epoch.beginsAt(beginning.index);
+    epoch.signatures.add(epoch.leader, head, proposed.signature());
+    sign(beginning);
+    epoch.proposals.retry();
+    retry();
+  }
+
+  /** More entries are decided here, which may have made room. */
+  void decided() {
+    if (full) {
+      retry();
+    }
+  }
+
+  /** Tries again to sign the leader's last proposal. */
+  void retry() {
+    Node proposal = newest;
+    if (proposal != null) {
+      accepted(proposal);
+    }
+  }
+
+  /**
+   * The leader has proposed a history. If several proposals arrive together, they are signed in one
+   * step.
+   */
+  void accepted(Node node) {
+    if (newest == null || node.index >= newest.index) {
+      newest = node;
+    }
+    if (signed != null && !due) {
+      due = true;
+      core.process.execute(this::signNewest);
+    }
+  }
+
+  private void signNewest() {
+    due = false;
+    Node last = signed;
+    Node node = newest;
+    if (core.epoch != epoch
+        || core.end() != null
+        || last == null
+        || node == null
+        || node == last
+        || node.index > core.checkpoints.limit()
+        || !node.continues(last)) {
+      return;
+    }
+    full = !core.checkpoints.hasRoomAfter(last);
+    if (full) {
+      return;
+    }
+    List<Node> nodes = node.since(last);
+    for (Node each : nodes) {
+      if (!core.proofs.isProven(each.entry, epoch.leader)) {
+        core.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
+        return;
+      }
+    }
+    // With more than two actives every index is signed, because a certificate needs signatures for
+    // the same index.
+    for (Node each : core.log.faults() == 1 ? List.of(node) : nodes) {
+      LogHead head = new LogHead(epoch.number, each.index, each.hash);
+      Value proposed = epoch.signatures.signature(epoch.leader, head);
+      if (proposed == null) {
+        // No proof of a lie: a later proposal may have overtaken this one, if its entry was held
+        // from an earlier epoch. The signature over the later history covers it.
+        continue;
+      }
+      if (!core.proofs.isSigned(epoch.leader, head, proposed)) {
+        core.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
+        return;
+      }
+      sign(each);
+    }
+  }
+
+  private void sign(Node node) {
+    signed = node;
+    LogHead head = new LogHead(epoch.number, node.index, node.hash);
+    Value signature = core.proofs.sign(head);
+    core.broadcast(Message.about(Kind.SIGNED, head, Value.EMPTY, signature));
+    epoch.signatures.add(core.self, head, signature);
+  }
+}

@@ -1,0 +1,183 @@
+package org.remora.byzantine.log;
+
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.Clock;
+
+/**
+ * The timeout after which this process votes to leave an epoch. In each epoch, a fixed set of f + 1
+ * processes must sign the leader's entries. The timer runs while one of these conditions holds:
+ *
+ * <ul>
+ *   <li>this process knows of a request or a proposal that is still undecided, or it lags behind
+ *       the decisions of other processes;
+ *   <li>this process leads, and the other signers of the epoch ({@link Cosigner}) have not signed
+ *       its entries;
+ *   <li>this process has entered the epoch, but the leader has not started it yet. Leaving such an
+ *       epoch may require the votes of all correct processes, so even an idle process must vote.
+ * </ul>
+ *
+ * <p>One timeout covers all causes, because the process cannot tell them apart: the leader may be
+ * silent or ignore some requests, or another process may withhold its signature.
+ *
+ * <p>After half of the timeout the process tries to catch up by itself and sends its requests to
+ * all others. After the whole timeout it votes to leave the epoch.
+ *
+ * <p>The set of signers changes from epoch to epoch, and rotates through all possible sets ({@link
+ * ActiveSets}). The timeout doubles after each full rotation without a decision.
+ */
+final class EpochTimer {
+  private static final int DOUBLINGS_MAX = 10;
+
+  private final Core core;
+  private final Goal decided;
+  private final Goal covered;
+
+  /** When this process entered the epoch. */
+  private long entered;
+
+  /** The highest index that a correct process has decided. */
+  private long decidedElsewhere;
+
+  /**
+   * The last epoch in which something was decided here; before the first decision, the first epoch
+   * that this process has entered.
+   */
+  private long lastUseful;
+
+  private Clock.@Nullable Timer timer;
+
+  EpochTimer(Core core) {
+    this.core = core;
+    decided = new Goal(() -> core.decided.index);
+    covered = new Goal(core.mark::covered);
+  }
+
+  /**
+   * An index that should be reached, and the time since which this process has been waiting for it.
+   */
+  private final class Goal {
+    private final LongSupplier reached;
+    private long index;
+    private long since;
+
+    /** The highest index that should be reached. It becomes the next {@code index}. */
+    private long last;
+
+    Goal(LongSupplier reached) {
+      this.reached = reached;
+    }
+
+    void raise(long to) {
+      last = Math.max(last, to);
+      since();
+    }
+
+    /** The time since which the index is awaited; {@link Long#MAX_VALUE} if it is reached. */
+    long since() {
+      long now = reached.getAsLong();
+      if (index <= now && last > now) {
+        index = last;
+        since = core.process.clock().now();
+      }
+      return index > now ? since : Long.MAX_VALUE;
+    }
+
+    void restart(long to) {
+      index = 0;
+      last = to;
+      since();
+    }
+  }
+
+  /** There is an entry to decide. A leader also waits until the other actives have signed it. */
+  void expects(long index) {
+    decided.raise(index);
+    if (core.epoch.leading != null) {
+      covered.raise(index);
+    }
+    watch();
+  }
+
+  /**
+   * A correct process has decided this index. So this process can reach it in any epoch, which is
+   * not certain of a proposal.
+   */
+  void expectsDecided(long index) {
+    decidedElsewhere = Math.max(decidedElsewhere, index);
+    expects(index);
+  }
+
+  /** Something was decided here. A timer that was set for a longer timeout is set again. */
+  void decided() {
+    if (lastUseful < core.epoch.number) {
+      lastUseful = core.epoch.number;
+      if (timer != null) {
+        timer.cancel();
+        timer = null;
+        watch();
+      }
+    }
+  }
+
+  void entered() {
+    if (lastUseful == 0) {
+      lastUseful = core.epoch.number;
+    }
+    entered = core.process.clock().now();
+    decided.restart(decidedElsewhere);
+    covered.restart(0);
+    watch();
+  }
+
+  /** Starts the timer if this process waits for something and no timer is set. */
+  void watch() {
+    long since = since();
+    if (timer == null && since < Long.MAX_VALUE && core.end() == null) {
+      long half = nanos() / 2 + 1;
+      long waited = core.process.clock().now() - since;
+      timer = core.process.clock().after(half - waited % half, this::expired);
+    }
+  }
+
+  private long since() {
+    long leaders = core.epoch.leading == null ? Long.MAX_VALUE : covered.since();
+    long beginning = core.epoch.hasBegun() ? Long.MAX_VALUE : entered;
+    return Math.min(Math.min(beginning, leaders), missing());
+  }
+
+  /**
+   * The time since which something is undecided here that could be decided; {@link Long#MAX_VALUE}
+   * if there is nothing.
+   */
+  private long missing() {
+    return Math.min(core.requests.since(), decided.since());
+  }
+
+  /** The current timeout. */
+  long nanos() {
+    long cycles = (core.epoch.number - lastUseful) / core.sets.cycle();
+    return core.log.patienceNanos() << Math.min(cycles, DOUBLINGS_MAX);
+  }
+
+  private void expired() {
+    timer = null;
+    long since = since();
+    if (since == Long.MAX_VALUE || core.end() != null) {
+      return;
+    }
+    long waited = core.process.clock().now() - since;
+    if (waited >= nanos()) {
+      core.votes.leave();
+    }
+    if (waited >= nanos() / 2) {
+      core.epoch.signatures.show();
+      core.requests.spread();
+      if (missing() < Long.MAX_VALUE || !core.epoch.hasBegun()) {
+        core.epoch.catchUp();
+        core.transfer.begin();
+      }
+    }
+    watch();
+  }
+}

@@ -1,0 +1,176 @@
+package org.remora.byzantine.log;
+
+import java.util.Arrays;
+import java.util.function.LongConsumer;
+import org.remora.byzantine.log.Message.Kind;
+import org.remora.memory.EarlierRuns;
+import org.remora.memory.Memory;
+import org.remora.memory.Outcome;
+import org.remora.memory.Value;
+
+/**
+ * Handles the votes to move to a later epoch, that is, to another leader. Such a vote is called a
+ * wish, and is sent to the memories. Each memory stores a current epoch number, and refuses
+ * operations of other epochs. A memory raises its number to e once f + 1 processes have wished for
+ * epoch e or a later one. At most f processes are Byzantine, so they cannot raise the number on
+ * their own. This process stays in its current epoch until it sees a higher number at some memory.
+ */
+final class EpochVotes {
+  private final Core core;
+
+  /** By process, the highest epoch that it has wished for. */
+  private final long[] told;
+
+  /**
+   * By memory, the number of wishes in flight. There can be a second one, because other processes
+   * may have wished after the first was sent.
+   */
+  private final int[] asked;
+
+  /** By memory, whether a timer is set to ask it again. */
+  private final boolean[] again;
+
+  private final long pauseNanos;
+
+  EpochVotes(Core core) {
+    this.core = core;
+    told = new long[core.log.processes() + 1];
+    asked = new int[core.process.memories() + 1];
+    again = new boolean[asked.length];
+    pauseNanos = Math.max(1, core.log.patienceNanos() / 32);
+  }
+
+  /**
+   * Finds an epoch at least as high as any in which an earlier run of this process has signed
+   * something. That run signed in an epoch only after a majority of the memories had reached it.
+   */
+  void findEpoch(LongConsumer highest) {
+    if (core.process.earlierRuns() == EarlierRuns.NONE || !core.rules.forgoesEarlierEpochs()) {
+      highest.accept(0);
+      return;
+    }
+    long[] found = {0, 0};
+    for (int number = 1; number < asked.length; number++) {
+      find(
+          core.process.memory(number),
+          epoch -> {
+            found[0] = Math.max(found[0], epoch);
+            if (++found[1] == core.majority) {
+              highest.accept(found[0]);
+            }
+          });
+    }
+  }
+
+  private void find(Memory memory, LongConsumer answer) {
+    memory.wish(
+        core.region,
+        0,
+        (outcome, epoch) -> {
+          if (outcome == Outcome.ACK) {
+            answer.accept(epoch);
+          } else {
+            core.process.clock().after(pauseNanos, () -> find(memory, answer));
+          }
+        });
+  }
+
+  /** Wishes for an epoch, or repeats the wish, at all memories and processes. */
+  void want(long epoch) {
+    if (epoch >= told[core.self]) {
+      told[core.self] = epoch;
+      core.broadcast(Message.of(Kind.WISH, epoch, Value.EMPTY));
+      askAll();
+    }
+  }
+
+  /**
+   * This process has entered an epoch. Sends its wish to the memories, because some may still be in
+   * a lower epoch.
+   */
+  void entered(long epoch) {
+    if (epoch > told[core.self]) {
+      want(epoch);
+    } else {
+      askAll();
+    }
+  }
+
+  /** The highest epoch that this process has wished for. */
+  long own() {
+    return told[core.self];
+  }
+
+  /** Wishes to leave the current epoch, or repeats that wish. */
+  void leave() {
+    want(Math.max(told[core.self], core.epoch.number + 1));
+  }
+
+  /** Another process wishes for an epoch. */
+  void told(int from, long epoch) {
+    if (from == core.self || epoch <= told[from]) {
+      return;
+    }
+    told[from] = epoch;
+    long joint = joint();
+    if (joint > told[core.self]) {
+      // One of these f + 1 processes is correct, and f + 1 wishes must reach every memory.
+      want(joint);
+    } else if (joint > core.epoch.number) {
+      askAll();
+    }
+  }
+
+  /** The highest epoch that f + 1 processes wish for. */
+  private long joint() {
+    long[] ascending = told.clone();
+    Arrays.sort(ascending);
+    return ascending[ascending.length - 1 - core.log.faults()];
+  }
+
+  private void askAll() {
+    for (int number = 1; number < asked.length; number++) {
+      ask(number);
+    }
+  }
+
+  /** Sends this process's wish to a memory, which answers with its epoch. */
+  void ask(int number) {
+    long wish = told[core.self];
+    if (asked[number] == 2 || core.end() != null) {
+      return;
+    }
+    asked[number]++;
+    core.process
+        .memory(number)
+        .wish(
+            core.region,
+            wish,
+            (outcome, epoch) -> {
+              asked[number]--;
+              if (outcome == Outcome.ACK) {
+                core.enter(epoch);
+              }
+              boolean behind = outcome != Outcome.ACK || epoch < core.epoch.number;
+              if (told[core.self] > wish) {
+                ask(number);
+              } else if (behind || joint() > core.epoch.number) {
+                askLater(number);
+              }
+            });
+  }
+
+  private void askLater(int number) {
+    if (!again[number]) {
+      again[number] = true;
+      core.process
+          .clock()
+          .after(
+              pauseNanos,
+              () -> {
+                again[number] = false;
+                ask(number);
+              });
+    }
+  }
+}

@@ -1,0 +1,116 @@
+package org.remora.byzantine.log;
+
+import java.util.List;
+import java.util.function.LongConsumer;
+import org.remora.byzantine.MajorityReader;
+import org.remora.memory.Value;
+
+/**
+ * Finds the highest log index that may have been decided so far, by reading a majority of the
+ * memories. Linearizable reads need this index. One such search is called a look.
+ *
+ * <p>A look runs in one epoch, but it misses no earlier decision, whichever epoch made it. There
+ * are three cases:
+ *
+ * <ul>
+ *   <li>If the look succeeds, there is no decision of a later epoch to find. Each memory stores its
+ *       current epoch number, and answers a look only while that number is the look's epoch. A
+ *       later epoch can decide only after a majority of the memories has switched to it. So if a
+ *       majority answers the look, no later epoch had decided before the look began.
+ *   <li>A decision of this epoch is stored at a majority of the memories, in one of two forms. It
+ *       is either an entry in the leader's ring buffer, or a certificate: f + 1 signatures over a
+ *       prefix of the log. Each process stores its latest certificate in its mark ({@link
+ *       CertificateRecord}). A look reads both the ring buffer and the marks at a majority.
+ *   <li>Decisions of earlier epochs are in the prefix of the log with which this epoch began. The
+ *       epoch's first certificate proves that prefix. Without a certificate of this epoch the
+ *       length of that prefix is unknown, so the look ends without a result.
+ * </ul>
+ *
+ * <p>Successive looks reuse one {@code ReadIndex} object and its two readers: one for the marks and
+ * one for the ring buffer. A reader sends no new read to a memory until that memory has answered
+ * the previous read. So reads do not pile up at a memory that does not answer.
+ */
+final class ReadIndex {
+  /** The result if no certificate of the epoch was found. */
+  static final long NOTHING = -1;
+
+  private final Core core;
+  private final Epoch epoch;
+  private final CertificateReader marks;
+  private final MajorityReader ring;
+
+  /** The number of the two reads that are still in flight. */
+  private int left;
+
+  /** The highest index in the marks. */
+  private long marked;
+
+  /** The highest index in the part of the ring that was read. */
+  private long written;
+
+  ReadIndex(Core core, Epoch epoch) {
+    this.core = core;
+    this.epoch = epoch;
+    marks = new CertificateReader(core, epoch.number);
+    ring = CertificateReader.reader(core, epoch.number);
+  }
+
+  /** Starts a new look; {@code found} gets the index, or {@link #NOTHING}. */
+  void begin(LongConsumer found) {
+    long decided = core.decided.index;
+    left = 2;
+    marks.read(
+        marks -> {
+          LogHead head = marks.head();
+          marked = head.epoch() == epoch.number ? head.index() : NOTHING;
+          looked(decided, found);
+        });
+    // The leader decides in order. If the next entry was not decided, none after it was.
+    ring.read(
+        core.log.ringRegister(epoch.leader, decided + 1),
+        1,
+        registers -> {
+          written = highest(registers);
+          looked(decided, found);
+        });
+  }
+
+  /** Cancels the look: its callback never runs. */
+  void cancel() {
+    marks.cancel();
+    ring.cancel();
+  }
+
+  private void looked(long decided, LongConsumer found) {
+    if (--left > 0) {
+      return;
+    }
+    if (marked == NOTHING || !core.rules.looksAtTheRing()) {
+      found.accept(marked);
+    } else if (Math.max(marked, written) <= decided) {
+      found.accept(decided);
+    } else {
+      ring.read(
+          core.log.ringRegister(epoch.leader, 0),
+          core.log.ring(),
+          registers -> found.accept(Math.max(marked, highest(registers))));
+    }
+  }
+
+  /**
+   * The highest index of this epoch's entries. Signatures are not checked: a forged entry can delay
+   * the answer but not make it wrong.
+   */
+  private long highest(List<List<Value>> registers) {
+    long highest = 0;
+    for (List<Value> register : registers) {
+      for (Value value : register) {
+        RingEntry entry = RingEntry.decode(value);
+        if (entry != null && entry.epoch() == epoch.number) {
+          highest = Math.max(highest, entry.index());
+        }
+      }
+    }
+    return highest;
+  }
+}

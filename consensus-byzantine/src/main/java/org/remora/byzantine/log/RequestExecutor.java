@@ -1,0 +1,348 @@
+package org.remora.byzantine.log;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.StateMachine;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * Applies decided entries to the state machine, each request exactly once. Whether a request was
+ * already applied follows from the log alone, so all replicas skip the same duplicates. A leader
+ * may order a request twice, and a client may sign two commands under one request number. In both
+ * cases only the first request in the log counts.
+ */
+final class RequestExecutor {
+  /**
+   * The most by which a request's number may exceed the number up to which all requests of its
+   * client were applied.
+   */
+  static final int AHEAD_MAX = 1024;
+
+  private final ByzantineLog log;
+  private final ByzantineLogRules rules;
+  private final StateMachine machine;
+  private final Listener listener;
+
+  /**
+   * By sender, its sessions in ascending order. A replica has one. A client has at most {@value
+   * ByzantineClient#SESSIONS_MAX}: the first request of another session ends the lowest one. An
+   * ended session is lower than all that remain, so it cannot begin again. Otherwise an old request
+   * would take effect a second time if somebody sent it again.
+   */
+  private final List<TreeMap<Long, Applied>> bySender = new ArrayList<>();
+
+  /** The log that continues with this state; null until this log ends. */
+  private @Nullable Successor successor;
+
+  /** The index of the entry that ended the log; 0 before that. */
+  private long end;
+
+  /** The total length of the logs before this one, so that indexes grow for the state machine. */
+  private long before;
+
+  /** Gets the results of requests. */
+  interface Listener {
+    /** A request was applied. Either there is a result, or the state machine has thrown. */
+    void applied(Request request, Value result, @Nullable RuntimeException thrown);
+
+    /**
+     * Some requests may have become impossible: a client has opened a session, which may have ended
+     * an older one, or the log has ended.
+     */
+    void closed();
+
+    /** The state machine has failed, so its state is unknown. */
+    void failed(Error thrown);
+  }
+
+  RequestExecutor(
+      ByzantineLog log, ByzantineLogRules rules, StateMachine machine, Listener listener) {
+    this.log = log;
+    this.rules = rules;
+    this.machine = machine;
+    this.listener = listener;
+    for (int sender = 0; sender <= log.processes() + log.clients(); sender++) {
+      bySender.add(new TreeMap<>());
+      if (sender <= log.processes()) {
+        bySender.get(sender).put(0L, new Applied(AHEAD_MAX));
+      }
+    }
+  }
+
+  /**
+   * The result of a request.
+   *
+   * @param run the run of the client that sent the request
+   * @param result the result of the state machine; ⊥ if it threw
+   * @param failure the class of the exception that the state machine threw; empty if none
+   */
+  record Answer(long run, Value result, String failure) {
+    private int bytes() {
+      return 2 * Long.BYTES + ValueWriter.sizeOf(result) + ValueWriter.sizeOf(Value.of(failure));
+    }
+  }
+
+  /** The applied requests of one session: all up to some number, and a few after it. */
+  private static final class Applied {
+    /** The most by which a request's number may exceed {@code all}. */
+    final int aheadMax;
+
+    long all;
+
+    Applied(int aheadMax) {
+      this.aheadMax = aheadMax;
+    }
+
+    /** Answers that the client may not have received yet, by number. */
+    final TreeMap<Long, Answer> answers = new TreeMap<>();
+
+    boolean contains(long number) {
+      return number <= all || answers.containsKey(number);
+    }
+
+    void add(Request request, Answer answer) {
+      answers.put(request.number(), answer);
+      while (answers.containsKey(all + 1)) {
+        all++;
+      }
+      // The client cannot miss older answers: it sends no further requests before it has them.
+      answers.headMap(all - aheadMax, true).clear();
+      answers
+          .headMap(Math.min(all, request.answered()), true)
+          .values()
+          .removeIf(each -> each.run == request.run());
+    }
+  }
+
+  /** The whole state, in parts: first the table of requests, then the application's state. */
+  Iterator<Value> capture() {
+    Value next = successor == null ? Value.BOTTOM : successor.encode();
+    int bytes = ValueWriter.sizeOf(next) + 2 * Long.BYTES;
+    for (TreeMap<Long, Applied> sessions : bySender) {
+      bytes += Integer.BYTES;
+      for (Applied applied : sessions.values()) {
+        bytes += 2 * Long.BYTES + Integer.BYTES;
+        bytes += applied.answers.values().stream().mapToInt(Answer::bytes).sum();
+      }
+    }
+    ValueWriter writer = new ValueWriter(bytes).putValue(next).putLong(end).putLong(before);
+    for (TreeMap<Long, Applied> sessions : bySender) {
+      writer.putInt(sessions.size());
+      sessions.forEach(
+          (session, applied) -> {
+            writer.putLong(session).putLong(applied.all).putInt(applied.answers.size());
+            applied.answers.forEach(
+                (number, answer) ->
+                    writer
+                        .putLong(number)
+                        .putLong(answer.run)
+                        .putValue(answer.result)
+                        .putValue(Value.of(answer.failure)));
+          });
+    }
+    List<Value> parts = new ArrayList<>();
+    parts.add(writer.toValue());
+    machine.capture().forEachRemaining(parts::add);
+    return parts.iterator();
+  }
+
+  /** Replaces the whole state. */
+  void restore(Iterator<Value> parts) {
+    Value first = parts.next();
+    ValueReader reader = new ValueReader(first);
+    reader.takeValue();
+    successor = successor(first);
+    end = reader.takeLong();
+    before = reader.takeLong();
+    for (int sender = 0; sender < bySender.size(); sender++) {
+      TreeMap<Long, Applied> sessions = bySender.get(sender);
+      sessions.clear();
+      for (int count = reader.takeInt(); count > 0; count--) {
+        Applied applied = new Applied(aheadMax(sender));
+        sessions.put(reader.takeLong(), applied);
+        applied.all = reader.takeLong();
+        for (int left = reader.takeInt(); left > 0; left--) {
+          applied.answers.put(
+              reader.takeLong(),
+              new Answer(reader.takeLong(), reader.takeValue(), reader.takeValue().asText()));
+        }
+      }
+    }
+    reader.end();
+    machine.restore(parts);
+  }
+
+  /** The successor that a state names, by its first part; null if the log had not ended. */
+  static @Nullable Successor successor(Value firstPart) {
+    Value named = new ValueReader(firstPart).takeValue();
+    return named.isBottom() ? null : Successor.decode(named);
+  }
+
+  /**
+   * Begins with the final state of the log that this one succeeds. Clients keep their sessions, so
+   * a request that has taken effect there does not take effect again. Requests of replicas begin
+   * anew: each replica knows which of its own have taken effect.
+   */
+  void succeed(FinalState from) {
+    RequestExecutor old = new RequestExecutor(from.log(), rules, machine, listener);
+    old.restore(from.state());
+    before = old.before + old.end;
+    if (rules.keepsSessions()) {
+      for (int client = Math.min(log.clients(), old.log.clients()); client > 0; client--) {
+        bySender.set(log.processes() + client, old.bySender.get(old.log.processes() + client));
+      }
+    }
+  }
+
+  /** The log that continues with this state; null if this log has not ended. */
+  @Nullable Successor successor() {
+    return successor;
+  }
+
+  /** The index of the entry that ended the log; 0 if it has not ended. */
+  long end() {
+    return end;
+  }
+
+  private int aheadMax(int sender) {
+    return sender <= log.processes() ? AHEAD_MAX : AHEAD_MAX / ByzantineClient.SESSIONS_MAX;
+  }
+
+  private @Nullable Applied applied(RequestId id) {
+    return bySender.get(id.sender()).get(id.session());
+  }
+
+  /**
+   * The result of a request; null if it was not applied, or if its client has confirmed the answer.
+   */
+  @Nullable Answer answer(RequestId id) {
+    Applied applied = applied(id);
+    return applied == null ? null : applied.answers.get(id.number());
+  }
+
+  /** The number up to which all requests of a replica were applied. */
+  long appliedUpTo(int replica) {
+    return Objects.requireNonNull(bySender.get(replica).get(0L)).all;
+  }
+
+  boolean isApplied(RequestId id) {
+    Applied applied = applied(id);
+    return applied != null && applied.contains(id.number());
+  }
+
+  /** Whether the session of a request has ended, so that the request can no longer take effect. */
+  boolean hasEnded(RequestId id) {
+    TreeMap<Long, Applied> sessions = bySender.get(id.sender());
+    return rules.endsSessionsForGood()
+        && sessions.size() >= ByzantineClient.SESSIONS_MAX
+        && id.session() < sessions.firstKey();
+  }
+
+  /** Whether a request would take effect if it were applied next. */
+  boolean isOpen(RequestId id) {
+    if ((successor != null && rules.endsForGood())
+        || id.sender() < 1
+        || id.sender() >= bySender.size()
+        || id.number() < 1
+        || hasEnded(id)) {
+      return false;
+    }
+    Applied applied = applied(id);
+    return applied == null
+        ? id.number() <= aheadMax(id.sender())
+        : !applied.contains(id.number()) && id.number() <= applied.all + applied.aheadMax;
+  }
+
+  void apply(long index, Value encoded) {
+    Entry entry = Entry.decode(encoded);
+    if (entry == null) {
+      // A correct active never signs such an entry. If it was decided anyway, all replicas skip it.
+      return;
+    }
+    for (Request request : entry.requests()) {
+      if (isOpen(RequestId.of(request, log))) {
+        apply(index, request);
+      }
+    }
+  }
+
+  private void apply(long index, Request request) {
+    Value result = Value.BOTTOM;
+    RuntimeException thrown = null;
+    try {
+      result = Objects.requireNonNull(result(index, request));
+    } catch (RuntimeException answer) {
+      thrown = answer; // Every replica gets the same exception: it is the command's result.
+    } catch (Error broken) {
+      listener.failed(broken);
+      return;
+    }
+    // Only the class: the message of an exception may differ between replicas.
+    String failure = thrown == null ? "" : thrown.getClass().getName();
+    RequestId id = RequestId.of(request, log);
+    TreeMap<Long, Applied> sessions = bySender.get(id.sender());
+    boolean opens = !sessions.containsKey(id.session());
+    sessions
+        .computeIfAbsent(id.session(), session -> new Applied(aheadMax(id.sender())))
+        .add(request, new Answer(request.run(), result, failure));
+    if (sessions.size() > ByzantineClient.SESSIONS_MAX) {
+      sessions.pollFirstEntry();
+    }
+    listener.applied(request, result, thrown);
+    if (opens || end == index) {
+      listener.closed();
+    }
+  }
+
+  private Value result(long index, Request request) {
+    if (request.client() <= log.processes()) {
+      return request.command().isBottom() ? Value.EMPTY : execute(index, request.command());
+    }
+    Operation operation = Operation.decode(request.command());
+    if (operation == null) {
+      throw new MalformedValueException("a client has signed a malformed request");
+    }
+    return switch (operation.kind()) {
+      case QUESTION -> machine.query(operation.content());
+      case COMMAND -> execute(index, operation.content());
+      case END -> end(index, request.client() - log.processes(), operation.content());
+      case FETCH ->
+          throw new MalformedValueException(
+              "invalid log entry: it contains a FETCH request, and such requests must never be"
+                  + " written to the log");
+    };
+  }
+
+  /** Applies a copy: a state machine that keeps the command would else keep its whole entry. */
+  private Value execute(long index, Value command) {
+    return machine.apply(before + index, Value.copyOf(command.asBuffer(), 0, command.length()));
+  }
+
+  private Value end(long index, int client, Value content) {
+    Successor next = Successor.decode(content);
+    if (next == null || (client != log.administrator() && rules.endsForTheAdministrator())) {
+      throw new MalformedValueException(
+          "a request to close the log permanently must come from the administrator client,"
+              + " and must name a successor log");
+    }
+    successor = next;
+    end = index;
+    return next.note();
+  }
+
+  void query(Value question, CompletableFuture<Value> answer) {
+    try {
+      answer.complete(machine.query(question));
+    } catch (RuntimeException thrown) {
+      answer.completeExceptionally(thrown);
+    }
+  }
+}

@@ -1,0 +1,457 @@
+package org.remora.byzantine.log;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Finding;
+import org.remora.byzantine.log.Message.Kind;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+
+/**
+ * The pending requests at this process: its own, those of other replicas, and those of clients.
+ * Each sender may have at most {@link RequestExecutor#AHEAD_MAX} pending requests. This process
+ * sends its own requests to the leader. If such a request is not decided in time, this process
+ * sends it to all processes. If another sender's request is not decided in time, this process
+ * forwards it to the leader.
+ *
+ * <p>Each other process and each client has a quota of {@link ByzantineLog#waitingBytes} bytes for
+ * the pending requests that arrive from it. Once the quota is full, further requests from that
+ * source are refused. This process limits its own outstanding requests to half a quota, and sends
+ * more as earlier ones are applied.
+ *
+ * <p>A forwarded request is charged to the quota of the forwarding process, not to that of the
+ * original sender. Otherwise a Byzantine sender could make a correct leader look faulty. It would
+ * fill its own quota at the leader, and then give one more request to a follower. The follower
+ * would forward that request, and the leader would refuse it. The follower would then wait in vain
+ * and suspect the leader.
+ */
+final class RequestPool {
+  private static final int SPREADS_APART_MAX = 16;
+
+  private final Core core;
+
+  /** In order of arrival. */
+  private final Map<RequestId, Waiting> known = new LinkedHashMap<>();
+
+  /** A random number that distinguishes the requests of this run from those of earlier runs. */
+  private long run;
+
+  private long last;
+
+  /** By sender, how many of its requests are known. */
+  private final int[] counts;
+
+  /** By the process or client that they came from, the bytes of the known requests. */
+  private final long[] held;
+
+  /** The known requests that are still to be sent, in order. */
+  private final Set<Waiting> unsent = new LinkedHashSet<>();
+
+  /** The bytes of the known requests that count as sent. */
+  private long sentBytes;
+
+  /**
+   * The value of {@link #sentBytes} at which sending pauses. It is one entry when an epoch begins,
+   * and grows as sent requests are applied. Otherwise, on overloaded links, the requests would
+   * delay the messages that the epoch needs to begin.
+   */
+  private long window;
+
+  /** The numbers of this process's unanswered requests. */
+  private final TreeSet<Long> own = new TreeSet<>();
+
+  /** The processes whose messages with requests are dropped unread. */
+  private final BitSet ignored = new BitSet();
+
+  RequestPool(Core core) {
+    this.core = core;
+    counts = new int[core.log.processes() + core.log.clients() + 1];
+    held = new long[counts.length];
+    window = core.log.entryBytes();
+  }
+
+  void begin() {
+    run = core.process.nonceBelow(Long.MAX_VALUE);
+  }
+
+  private static final class Waiting {
+    Request request;
+
+    /** The future that gets the result; null for a request of another process. */
+    final @Nullable CompletableFuture<Value> answer;
+
+    /** The future that gets the {@link Reply} to a client; null if none waits here. */
+    @Nullable CompletableFuture<Value> reply;
+
+    long since;
+
+    /** Whether this process, as leader of the current epoch, has put the request into an entry. */
+    boolean appended;
+
+    /** The process or client that the request came from, and its size at that time. */
+    final int source;
+
+    final int bytes;
+
+    /** Whether it counts in {@link #sentBytes}. */
+    boolean sent;
+
+    /** How often it was due to be {@linkplain #spread spread} in this epoch. */
+    int spreads;
+
+    Waiting(Request request, int source, @Nullable CompletableFuture<Value> answer, long since) {
+      this.request = request;
+      this.source = source;
+      bytes = request.bytes();
+      this.answer = answer;
+      this.since = since;
+    }
+  }
+
+  /** Submits a command of this process. */
+  void append(Value command, CompletableFuture<Value> answer) {
+    Throwable end = core.end();
+    if (end != null) {
+      answer.completeExceptionally(Core.endOf(end));
+      return;
+    }
+    Successor successor = core.executor.successor();
+    if (successor != null) {
+      answer.completeExceptionally(new LogEndedException(successor));
+      return;
+    }
+    long number = Math.max(last, core.executor.appliedUpTo(core.self)) + 1;
+    while (isUsed(new RequestId(core.self, 0, number))) {
+      number++; // used by an earlier run
+    }
+    if (!core.executor.isOpen(new RequestId(core.self, 0, number))) {
+      answer.completeExceptionally(
+          new IllegalStateException(
+              "command rejected: this replica has reached its limit of "
+                  + RequestExecutor.AHEAD_MAX
+                  + " unanswered commands"));
+      return;
+    }
+    last = number;
+    own.add(number);
+    long answered = own.first() - 1;
+    add(new Request(core.self, run, number, answered, command, Value.EMPTY), core.self, answer);
+  }
+
+  private boolean isUsed(RequestId id) {
+    return core.executor.isApplied(id) || known.containsKey(id);
+  }
+
+  private RequestId id(Request request) {
+    return RequestId.of(request, core.log);
+  }
+
+  private Waiting add(Request request, int source, @Nullable CompletableFuture<Value> answer) {
+    Waiting waiting = new Waiting(request, source, answer, core.process.clock().now());
+    known.put(id(request), waiting);
+    counts[request.client()]++;
+    held[source] += waiting.bytes;
+    waiting.spreads = core.speed.spreads(answer != null) ? 1 : 0;
+    if (core.epoch.leading != null) {
+      core.epoch.leading.requested();
+    } else if (answer != null || waiting.spreads > 0) {
+      unsent.add(waiting);
+      send();
+    }
+    core.timer.watch();
+    core.speed.watch();
+    return waiting;
+  }
+
+  private @Nullable Waiting remove(RequestId id) {
+    Waiting waiting = known.remove(id);
+    if (waiting != null) {
+      counts[id.sender()]--;
+      held[waiting.source] -= waiting.bytes;
+      if (waiting.sent) {
+        sentBytes -= waiting.bytes;
+        window = Math.min(window + waiting.bytes, core.log.waitingBytes() / 2);
+        send();
+      } else if (!unsent.isEmpty()) {
+        unsent.remove(waiting);
+      }
+    }
+    return waiting;
+  }
+
+  /**
+   * Another process has sent a request, its own or one that it forwards. That may be a request of
+   * an earlier run of this process. The others wait for it, so this process must order it, too.
+   */
+  void received(int from, Value body) {
+    if (ignored.get(from)) {
+      return;
+    }
+    Request request;
+    try {
+      request = Request.decode(body);
+    } catch (MalformedValueException garbage) {
+      return;
+    }
+    boolean own = request.client() == core.self && request.run() == run;
+    if (!own
+        && request.command().length() <= core.log.commandBytes()
+        && core.executor.isOpen(id(request))
+        && hasRoom(request.client(), from)
+        && !known.containsKey(id(request))) {
+      if (core.proofs.isProven(request)) {
+        add(request, from, null);
+      } else {
+        // A correct process sends only requests that it has signed or checked. A liar could
+        // otherwise make this process check signatures without end.
+        core.guilty(from, Finding.Guilt.FALSE_STEP);
+        ignore(from);
+      }
+    }
+  }
+
+  private boolean hasRoom(int sender, int source) {
+    return counts[sender] < RequestExecutor.AHEAD_MAX && held[source] < core.log.waitingBytes();
+  }
+
+  /** The bytes of all known requests. */
+  long bytes() {
+    return Arrays.stream(held).sum();
+  }
+
+  /** Drops all further requests that a process sends. */
+  void ignore(int process) {
+    ignored.set(process);
+  }
+
+  /**
+   * A client has sent a request, whose signature was checked.
+   *
+   * @param reply gets the {@link Reply}. If the client sends the request again before that, the
+   *     earlier future gets {@link Reply#LATER}, so that at most one future waits for each request
+   */
+  void order(Request request, CompletableFuture<Value> reply) {
+    RequestId id = id(request);
+    Reply settled = settled(id);
+    if (settled != null) {
+      reply.complete(settled.encode());
+      return;
+    }
+    Waiting waiting = known.get(id);
+    if (waiting == null) {
+      if (!core.executor.isOpen(id) || !hasRoom(id.sender(), id.sender())) {
+        // This replica may be behind the others, which have answered the client's last requests.
+        reply.complete(Reply.LATER.encode());
+        return;
+      }
+      waiting = add(request, id.sender(), null);
+    }
+    CompletableFuture<Value> before = waiting.reply;
+    waiting.reply = reply;
+    if (before != null) {
+      before.complete(Reply.LATER.encode());
+    }
+  }
+
+  /** The reply to a request that was applied, or never will be; null if it still may be. */
+  private @Nullable Reply settled(RequestId id) {
+    if (core.executor.isApplied(id)) {
+      return Reply.of(core.executor.answer(id));
+    }
+    if (core.executor.hasEnded(id)) {
+      return Reply.ENDED;
+    }
+    Successor successor = core.executor.successor();
+    return successor == null ? null : new Reply(Reply.Kind.SUCCEEDED, successor.encode());
+  }
+
+  /** Takes the requests for the next entry; empty if none is waiting. */
+  List<Request> take() {
+    List<Request> taken = new ArrayList<>();
+    int bytes = Entry.HEADER_BYTES;
+    for (Waiting waiting : known.values()) {
+      if (!waiting.appended && core.executor.isOpen(id(waiting.request))) {
+        bytes += waiting.request.bytes();
+        if (bytes > core.log.entryBytes()) {
+          break;
+        }
+        waiting.appended = true;
+        taken.add(waiting.request);
+      }
+    }
+    return taken;
+  }
+
+  /** This process has entered an epoch. Sends its own requests to the new leader. */
+  void entered() {
+    long now = core.process.clock().now();
+    unsent.clear();
+    sentBytes = 0;
+    window = core.log.entryBytes();
+    for (Waiting waiting : known.values()) {
+      waiting.since = now;
+      waiting.appended = false;
+      waiting.sent = false;
+      waiting.spreads = 0;
+      if (waiting.answer != null && core.epoch.leading == null) {
+        unsent.add(waiting);
+      }
+    }
+    send();
+  }
+
+  /**
+   * Requests are late. Sends own requests to all processes, and those of others to the leader. A
+   * request is repeated at growing intervals, because the cause may be overloaded links.
+   */
+  void spread() {
+    for (Waiting waiting : known.values()) {
+      waiting.spreads++;
+      boolean isDue =
+          Integer.bitCount(waiting.spreads) == 1 || waiting.spreads % SPREADS_APART_MAX == 0;
+      if (isDue && waiting.sent) {
+        waiting.sent = false;
+        sentBytes -= waiting.bytes;
+      }
+      // Adding it again puts the queue in order of age, so that the oldest request is sent first.
+      if (unsent.remove(waiting) || isDue) {
+        unsent.add(waiting);
+      }
+    }
+    send();
+  }
+
+  /** Sends as many of the unsent requests as the window allows. */
+  private void send() {
+    while (!unsent.isEmpty()) {
+      Waiting waiting = unsent.iterator().next();
+      if (sentBytes > 0 && sentBytes + waiting.bytes > window) {
+        return;
+      }
+      unsent.remove(waiting);
+      waiting.sent = true;
+      sentBytes += waiting.bytes;
+      if (waiting.answer != null && waiting.spreads > 0) {
+        core.broadcast(message(waiting));
+      } else if (core.epoch.leader != 0 && core.epoch.leader != core.self) {
+        core.send(core.epoch.leader, message(waiting));
+      }
+    }
+  }
+
+  /** Encodes a request. A request of this replica is signed when it is sent for the first time. */
+  private Message message(Waiting waiting) {
+    if (waiting.request.signature().length() == 0) {
+      waiting.request = core.proofs.sign(waiting.request);
+    }
+    return Message.of(Kind.REQUEST, 0, waiting.request.encode());
+  }
+
+  /**
+   * The time since which the oldest request has been waiting in this epoch; {@link Long#MAX_VALUE}
+   * if there is none.
+   */
+  long since() {
+    return known.isEmpty() ? Long.MAX_VALUE : known.values().iterator().next().since;
+  }
+
+  /** A request was applied. */
+  void applied(Request request, Value result, @Nullable RuntimeException thrown) {
+    Waiting waiting = remove(id(request));
+    if (waiting == null) {
+      return;
+    }
+    if (waiting.answer == null) {
+      reply(waiting);
+      return;
+    }
+    own.remove(request.number());
+    if (request.run() != run) {
+      append(waiting.request.command(), waiting.answer); // An earlier run has used the number.
+    } else if (thrown == null) {
+      waiting.answer.complete(result);
+    } else {
+      waiting.answer.completeExceptionally(thrown);
+    }
+  }
+
+  /** Answers a client whose request was applied, or can no longer be. */
+  private void reply(Waiting waiting) {
+    CompletableFuture<Value> reply = waiting.reply;
+    if (reply != null) {
+      Reply settled = settled(id(waiting.request));
+      reply.complete((settled == null ? Reply.ENDED : settled).encode());
+    }
+  }
+
+  /**
+   * Drops the requests of ended sessions, or all if the log has ended. They are never applied, so
+   * this process would otherwise wait for them, and leave epoch after epoch.
+   */
+  void dropClosed() {
+    Successor successor = core.executor.successor();
+    for (RequestId id : List.copyOf(known.keySet())) {
+      if (successor == null && !core.executor.hasEnded(id)) {
+        continue;
+      }
+      Waiting waiting = remove(id);
+      if (waiting == null) {
+        continue;
+      }
+      if (successor != null && waiting.answer != null) {
+        own.remove(id.number());
+        waiting.answer.completeExceptionally(new LogEndedException(successor));
+      } else {
+        reply(waiting);
+      }
+    }
+  }
+
+  /** A snapshot of other replicas was installed, in which more requests are applied. */
+  void restored() {
+    for (RequestId id : List.copyOf(known.keySet())) {
+      Waiting waiting = core.executor.isApplied(id) ? remove(id) : null;
+      if (waiting == null) {
+        continue;
+      }
+      CompletableFuture<Value> answer = waiting.answer;
+      if (answer == null) {
+        reply(waiting);
+        continue;
+      }
+      own.remove(id.number());
+      RequestExecutor.Answer found = core.executor.answer(id);
+      if (found == null || found.run() != run) {
+        append(waiting.request.command(), answer); // An earlier run has used the number.
+      } else if (found.failure().isEmpty()) {
+        answer.complete(found.result());
+      } else {
+        answer.completeExceptionally(new FailedCommandException(found.failure()));
+      }
+    }
+    dropClosed();
+  }
+
+  /** Fails all waiting requests: the replica has stopped. */
+  void fail(RuntimeException why) {
+    for (Waiting waiting : List.copyOf(known.values())) {
+      if (waiting.answer != null) {
+        waiting.answer.completeExceptionally(why);
+      }
+      if (waiting.reply != null) {
+        waiting.reply.completeExceptionally(why);
+      }
+    }
+    known.clear();
+    unsent.clear();
+  }
+}

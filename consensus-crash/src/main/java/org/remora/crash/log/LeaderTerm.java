@@ -1,0 +1,795 @@
+package org.remora.crash.log;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.Value;
+
+/**
+ * One term of this process as the leader, under one proposal number and one configuration. The
+ * leader first takes over the memories: it acquires their write permission, and reads what earlier
+ * leaders have written. The class {@link MemoryReplicator} does this for one memory. Each log entry
+ * holds a batch of commands.
+ *
+ * <pre>
+ * b = the proposal number, c = the last entry that this process knows to be decided
+ * the leader takes over all memories in parallel, and waits for a majority of them
+ * for every index from c + 1 to the highest one found:
+ *   the leader adopts the batch with the highest proposal number, or a no-op if it found none
+ * then for each index i in order, with at most LogSettings.window entries undecided:
+ *   entry i = the batch adopted for i, if there is one, else queued commands
+ *   the leader writes (i, b, c, entry i) to every memory taken over
+ *     (c tells the replicas that read this entry how far the log is decided)
+ *   if a memory refuses the write, the leader ends the term
+ *   when a majority of the memories has acknowledged the write, i is decided
+ *     (c advances to i once all earlier entries are decided too)
+ * </pre>
+ *
+ * <p>Why this is safe. Assume that a majority acknowledged batch v for index i under number b, and
+ * that a leader with b' > b takes over. The two majorities share a memory. There the old leader
+ * wrote before the new leader acquired the permission, or else the write would have been refused.
+ * The takeover reads after it has acquired the permission. The comment of {@link MemoryReplicator}
+ * shows that one of three cases then holds:
+ *
+ * <ul>
+ *   <li>The new leader finds the old leader's write of v.
+ *   <li>The new leader finds an entry for i with a number between b and b'. By induction, that
+ *       entry holds v too.
+ *   <li>The new leader sees that later entries may have overwritten entry i in the memory's ring
+ *       buffer. It then ends its term without proposing anything.
+ * </ul>
+ *
+ * <p>So only v is ever proposed for i again, and never a no-op.
+ *
+ * <p>A slow memory joins the term when the takeover of that memory completes, even if a majority
+ * has finished earlier. The leader must read that memory too before it writes there, for the
+ * following reason. The memory may hold an earlier leader's copy of an entry, and an interrupted
+ * write must not destroy that copy. So a memory has two registers for each entry, and the leader
+ * writes to the one that does not hold the newest copy. Only the read tells the leader which
+ * register that is. The leader adopts no batches from this late read.
+ *
+ * <p>In the steady state an entry costs one write at every memory, nothing else. A leader that
+ * loses the permission of a memory gets a refusal there, and ends the term. Its pending entries may
+ * or may not be decided; the next leader finds out.
+ */
+final class LeaderTerm {
+  /** The replica, as far as this part needs it. */
+  interface Owner extends LogContext {
+    /** The sessions after the entry {@link #decided}. */
+    Sessions sessions();
+
+    /** Records a proposal number that is in use. */
+    void seen(long proposal);
+
+    /** The next entry is decided: applies it. {@code known} has its commands, or is null. */
+    void decide(long index, Value batch, @Nullable List<Command> known);
+
+    /** This replica misses entries that it may not find in the memories. */
+    void behind();
+
+    /** This replica's term has taken over a majority. */
+    void leads(LeaderTerm current);
+
+    /**
+     * This replica's term has ended.
+     *
+     * @param rival whether it ended because of a rival, so that it is better to wait before the
+     *     next one
+     */
+    void termEnded(LeaderTerm ended, boolean rival);
+
+    /** Begins no new term before this time has passed. */
+    void rest(long nanos);
+
+    /** Whether a log may be begun in empty memories; see {@link QuorumLossRecovery#mayBegin}. */
+    boolean mayBegin();
+
+    /** Whether new members may be named after a loss; see {@link QuorumLossRecovery#mayFound}. */
+    boolean mayFound(long proposal);
+
+    /** Whether this replica has stored the entry that {@code next} would overwrite. */
+    boolean mayReuseRing(long next);
+  }
+
+  final long proposal;
+  private final Owner core;
+  private final Memories memories;
+  private final FollowerProgress progress;
+  private final Configuration configuration;
+
+  /**
+   * The region of this term's entries. The log may have left it when the last of them is decided.
+   */
+  private final Layout layout;
+
+  private final List<MemoryReplicator> replicators = new ArrayList<>();
+  private final int quorum;
+
+  /** Memories that were taken over before there was a majority. */
+  private final List<MemoryReplicator> ready = new ArrayList<>();
+
+  private boolean over;
+
+  /** Whether a majority was taken over. */
+  private boolean leading;
+
+  private int prepared;
+
+  /** How many memories cannot be used. */
+  private int refused;
+
+  /** The last entry that this process had learned before the term. */
+  private final long base;
+
+  /**
+   * The batches found for the entries after {@link #base}, and their proposals, by ring position.
+   */
+  private final @Nullable Value[] adopted;
+
+  private final long[] adoptedProposals;
+
+  /**
+   * The highest index for which an entry was found, and the highest one that a promise says to be
+   * decided.
+   */
+  private long top;
+
+  private long saidDecided;
+
+  /** The first index that has no entry yet. */
+  private long next;
+
+  /** The encoded entries, and how many memories have acknowledged each, by ring position. */
+  private final Value[] entries;
+
+  private final int[] acks;
+
+  /** The commands of the entries made from the queue, so that they need not be decoded again. */
+  private final @Nullable List<Command>[] made;
+
+  private final CommitNotifier notifier;
+
+  /** Whether the queue holds a {@link Command.Kind#MEMORIES} command, which will end the term. */
+  private boolean mends;
+
+  /** The index of the entry that ends the term; 0 for none. Nothing is proposed after it. */
+  private long change;
+
+  private final ArrayDeque<Command> queue = new ArrayDeque<>();
+
+  /** The numbers of the sessions that queued or proposed commands of this term will open. */
+  private final Set<Long> openings = new TreeSet<>();
+
+  /** The encoded size of the queued commands. */
+  private long queuedBytes;
+
+  private boolean filling;
+
+  /** Whether {@link #fillInTurn} is scheduled. */
+  private boolean turnSet;
+
+  /** The highest index that was announced to the others as decided, by an entry or a message. */
+  private long told;
+
+  /** The value of {@link #next} when the notice's timer was set. */
+  private long noticeNext;
+
+  private boolean noticeSet;
+  private boolean holdSet;
+  private boolean waitsForDisk;
+
+  /** Reads that wait for the next probe, and for the one under way. */
+  private List<Runnable> readsNext = new ArrayList<>();
+
+  private List<Runnable> readsNow = new ArrayList<>();
+  private long probe;
+  private int probeAcks;
+
+  /** Reads that wait until the adopted entries are decided. */
+  private final List<Runnable> readsLater = new ArrayList<>();
+
+  LeaderTerm(
+      Owner core, Memories memories, FollowerProgress progress, EntryCache cache, long proposal) {
+    this.core = core;
+    this.memories = memories;
+    this.progress = progress;
+    this.proposal = proposal;
+    configuration = memories.members();
+    layout = core.layout();
+    notifier = new CommitNotifier(core, cache, layout);
+    base = core.decided();
+    next = base + 1;
+    quorum = core.rules().quorum(configuration.deciding().size());
+    // No room is needed for entries further ahead: finding one means that this process is behind.
+    adopted = new Value[layout.positions];
+    adoptedProposals = new long[layout.positions];
+    entries = new Value[layout.positions];
+    Arrays.fill(entries, Value.EMPTY);
+    acks = new int[layout.positions];
+    made = newLists(layout.positions);
+  }
+
+  @SuppressWarnings({"unchecked", "rawtypes"}) // there are no arrays of generic types
+  private static @Nullable List<Command>[] newLists(int length) {
+    return new List[length];
+  }
+
+  void begin() {
+    memories.reachable(configuration).stream()
+        .forEach(memory -> replicators.add(memories.replicator(memory)));
+    replicators.forEach(replicator -> replicator.begin(this));
+  }
+
+  boolean isOver() {
+    return over;
+  }
+
+  boolean isLeading() {
+    return leading && !over;
+  }
+
+  long decided() {
+    return core.decided();
+  }
+
+  /** Ends the term because of a rival; a later term may follow. */
+  void giveUp() {
+    if (!over) {
+      over = true;
+      core.termEnded(this, true);
+    }
+  }
+
+  /** Ends the term. */
+  void end() {
+    over = true;
+  }
+
+  /** Records a proposal number found at a memory; gives up if it is not lower than this term's. */
+  boolean isOutrunBy(long found) {
+    core.seen(found);
+    if (core.rules().isOutrun(found, proposal)) {
+      giveUp();
+      return true;
+    }
+    return false;
+  }
+
+  /**
+   * Whether an index found at a memory shows that this process misses entries that may be
+   * overwritten. If so, it gives up.
+   */
+  boolean isBehind(long found) {
+    // A leader has adopted everything that was decided, so it misses nothing that is found later.
+    if (!leading && core.rules().isBehind(found, base, core.settings().reach())) {
+      core.behind();
+      giveUp();
+      return true;
+    }
+    return false;
+  }
+
+  /** A promise found in a slot says that all entries up to {@code upTo} are decided. */
+  void foundDecided(long upTo) {
+    if (!leading) {
+      saidDecided = Math.max(saidDecided, upTo);
+    }
+  }
+
+  /** An entry after {@link #base} was found at a memory. */
+  void found(Entry entry) {
+    if (leading) {
+      return;
+    }
+    int at = layout.position(entry.index());
+    if (adopted[at] == null || core.rules().isPreferred(entry.proposal(), adoptedProposals[at])) {
+      adopted[at] = entry.batch();
+      adoptedProposals[at] = entry.proposal();
+    }
+    top = Math.max(top, entry.index());
+  }
+
+  /** A memory was taken over. */
+  void prepared(MemoryReplicator replicator) {
+    prepared++;
+    if (leading) {
+      replicator.startWriting(probe);
+      return;
+    }
+    ready.add(replicator);
+    lead();
+  }
+
+  /** A memory has another region in place of this log's, and so no entries of this log. */
+  void refused() {
+    refused++;
+    if (replicators.size() - refused < quorum) {
+      giveUp();
+    } else if (!leading) {
+      lead();
+    }
+  }
+
+  /** Begins to lead if a majority was taken over and no check forbids it. */
+  private void lead() {
+    if (prepared < quorum) {
+      return;
+    }
+    for (long i = base + 1; i <= saidDecided; i++) {
+      if (adopted[layout.position(i)] == null) {
+        // The entry is decided, but no memory of a majority has it: it was overwritten. It must not
+        // be replaced by a no-op.
+        core.behind();
+        giveUp();
+        return;
+      }
+    }
+    if (!configuration.isNamed() && ready.get(0).incarnation() != 0 && !mayBegin()) {
+      return;
+    }
+    top = Math.max(top, base);
+    for (long i = base + 1; i <= top; i++) {
+      Value batch = adopted[layout.position(i)];
+      if (batch != null && Command.endsTerm(batch) && core.rules().endsTermWithMembership()) {
+        // Later entries belong to another configuration, and to another term.
+        top = i;
+        change = i;
+      }
+    }
+    leading = true;
+    told = base;
+    mend();
+    if (over) {
+      return;
+    }
+    core.leads(this);
+    ready.forEach(each -> each.startWriting(probe));
+    fill();
+  }
+
+  /**
+   * Whether this process may lead although it does not know the members' incarnations, and so has
+   * learned no entry yet.
+   *
+   * <p>The first entry names the incarnations. A leader proposes it only after it has taken over
+   * all memories and found no first entry. Assume that it was decided. A majority taken over by
+   * this process can still lack it: one memory may have restarted empty, and the entry may not have
+   * reached another. But among all memories at least one has the entry, or its leader's promise to
+   * begin after it, unless a majority was lost. If the entry is found, it says which of the
+   * answering incarnations count, and the takeover is repeated with those.
+   *
+   * <p>The same holds after the loss of a majority, for the entry that names the new members. If it
+   * was decided, a majority of the present incarnations has it. If it is missing, {@link
+   * QuorumLossRecovery} says whether this term may propose it.
+   */
+  private boolean mayBegin() {
+    Value first = adopted[layout.position(base + 1)];
+    if (first != null && Command.isMemories(first) && memories.found(first)) {
+      over = true;
+      core.termEnded(this, false);
+      return false;
+    }
+    if (memories.isMajorityLost()) {
+      if (core.mayFound(proposal)) {
+        // Entries after the last one that any replica knows were never applied.
+        Arrays.fill(adopted, null);
+        top = base;
+        return true;
+      }
+      over = true;
+      core.termEnded(this, false);
+      return false;
+    }
+    if (prepared + refused < configuration.deciding().size() && core.rules().beginsWithAll()) {
+      return false;
+    }
+    if (first == null && !core.mayBegin()) {
+      core.rest(
+          core.settings().timing().silenceNanos()); // another replica may report the log meanwhile
+      end();
+      core.termEnded(this, false);
+      return false;
+    }
+    return true;
+  }
+
+  /**
+   * Proposes an entry that names the memories that restarted without their contents, and those that
+   * have joined. Ends the term if it can no longer succeed with its own members.
+   */
+  void mend() {
+    if (!over && memories.isMajorityLost() && !configuration.equals(memories.members())) {
+      // These members can decide nothing more.
+      over = true;
+      core.termEnded(this, false);
+      return;
+    }
+    if (!leading && !over && !configuration.isNamed() && hasLostMemory()) {
+      // The first entry needs all memories, so another term must take over the incarnation that
+      // answers now.
+      over = true;
+      core.termEnded(this, false);
+    }
+    if (!isLeading() || mends || change != 0) {
+      return;
+    }
+    List<Long> answering = memories.answering();
+    if (!configuration.equals(configuration.with(answering, next))) {
+      mends = true;
+      Command named = new Command(Command.Kind.MEMORIES, 0, 0, 0, Configuration.encode(answering));
+      if (named.bytes() > core.settings().entryBytes()) {
+        core.leave(
+            "LogSettings.entryBytes is too small: it is "
+                + core.settings().entryBytes()
+                + ", but the entry that lists the log's memories needs "
+                + named.bytes()
+                + " bytes",
+            null);
+        return;
+      }
+      queue.addFirst(named);
+      queuedBytes += named.bytes();
+      notifier.queued(core.process().self());
+      fillSoon();
+    }
+  }
+
+  private boolean hasLostMemory() {
+    return replicators.stream()
+        .anyMatch(
+            replicator ->
+                replicator.incarnation() != memories.connection(replicator.number()).incarnation());
+  }
+
+  /** Puts a command into the queue; false if that is full. */
+  boolean enqueue(Command command) {
+    return enqueue(command, core.process().self());
+  }
+
+  /** As above, for replica {@code from}, which is notified of the decision at once. */
+  boolean enqueue(Command command, int from) {
+    boolean opens = command.kind() == Command.Kind.OPEN;
+    if (opens && isOpenedAnyway(command.session())) {
+      return true;
+    }
+    if (queue.size() >= core.settings().queueCommands()) {
+      return false;
+    }
+    if (opens) {
+      openings.add(command.session());
+    }
+    queue.addLast(command);
+    queuedBytes += command.bytes();
+    notifier.queued(from);
+    return true;
+  }
+
+  /**
+   * Whether a session is open, or an earlier command will open it. A replica repeats the command
+   * until its session is open. Each repetition would open another session, which nobody uses, and
+   * which may end one that is in use. The leader drops repetitions, because replicas of release 0.1
+   * apply them, and all replicas must have the same sessions.
+   */
+  private boolean isOpenedAnyway(long number) {
+    return openings.contains(number)
+        || core.sessions().openedAs(number) != null
+        || isOpenedByAdopted(number);
+  }
+
+  private boolean isOpenedByAdopted(long number) {
+    for (long index = core.decided() + 1; index <= top; index++) {
+      int at = layout.position(index);
+      Value batch = index < next ? Entry.batchOf(entries[at]) : adopted[at];
+      if (batch != null && Command.opens(batch, number)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** A session was opened. */
+  void opened(long number) {
+    openings.remove(number);
+  }
+
+  int queued() {
+    return queue.size();
+  }
+
+  /**
+   * Makes entries at the end of this turn of the event loop, so that all commands that arrive in
+   * one turn share an entry.
+   */
+  void fillSoon() {
+    if (!turnSet && leading && !over) {
+      turnSet = true;
+      core.process().execute(this::fillInTurn);
+    }
+  }
+
+  private void fillInTurn() {
+    turnSet = false;
+    fill();
+  }
+
+  /** Makes entries of the adopted batches and the queued commands, as long as there is room. */
+  void fill() {
+    if (!leading || filling) {
+      return;
+    }
+    filling = true;
+    long before = next;
+    while (!over && next <= core.rules().limit(core.decided(), core.settings().window())) {
+      if (next <= top) {
+        Value batch = adopted[layout.position(next)];
+        propose(
+            Entry.encode(next, proposal, core.decided(), batch == null ? Value.EMPTY : batch),
+            null);
+      } else if (queue.isEmpty() || change != 0 || isTooFew() || !mayReuse()) {
+        break;
+      } else if (queue.getFirst().isAlone()) {
+        if (core.decided() < next - 1) {
+          break;
+        }
+        change = next;
+        propose(List.of(removeFirst()));
+      } else {
+        propose(batch());
+      }
+    }
+    filling = false;
+    if (next != before) {
+      for (int i = 0; i < replicators.size(); i++) {
+        replicators.get(i).pump();
+      }
+    }
+  }
+
+  /**
+   * Whether the queued commands should wait for more: they do not fill an entry, and enough entries
+   * are under way to keep the memories busy. Clients that get their answers from those entries will
+   * append more.
+   */
+  private boolean isTooFew() {
+    return next - 1 - core.decided() >= core.settings().partialEntries()
+        && queuedBytes < core.settings().entryBytes();
+  }
+
+  /**
+   * Whether the next entry may overwrite an old one in the ring. This replica must have kept the
+   * old entry, and no replica that the ring is kept for may fall behind. The second condition is
+   * for speed only: a replica that is left behind notices, and gets a snapshot.
+   */
+  private boolean mayReuse() {
+    if (!core.mayReuseRing(next)) {
+      waitForDisk();
+      return false;
+    }
+    long behind = next - progress.lowest();
+    int reach = core.settings().reach();
+    if (behind > reach / 2 && !holdSet) {
+      // The timer starts before the ring is full, so that a replica that is silent from now on
+      // delays the leader for less time.
+      holdSet = true;
+      long due = next - reach / 2;
+      core.after(
+          core.settings().timing().holdBackNanos(),
+          () -> {
+            holdSet = false;
+            if (!over) {
+              progress.dropBelow(due);
+              fill();
+            }
+          });
+    }
+    return behind <= reach;
+  }
+
+  private void waitForDisk() {
+    if (!waitsForDisk) {
+      waitsForDisk = true;
+      core.after(
+          core.settings().timing().pollNanos(),
+          () -> {
+            waitsForDisk = false;
+            fill();
+          });
+    }
+  }
+
+  private Command removeFirst() {
+    Command first = queue.removeFirst();
+    queuedBytes -= first.bytes();
+    notifier.left();
+    return first;
+  }
+
+  private List<Command> batch() {
+    Command first = removeFirst();
+    Command second = queue.peekFirst();
+    int bytes = first.bytes();
+    int most = core.settings().entryBytes();
+    if (second == null || bytes + second.bytes() > most) {
+      return List.of(first);
+    }
+    List<Command> commands = new ArrayList<>();
+    commands.add(first);
+    while (second != null && bytes + second.bytes() <= most && !second.isAlone()) {
+      commands.add(removeFirst());
+      bytes += second.bytes();
+      second = queue.peekFirst();
+    }
+    return commands;
+  }
+
+  private void propose(List<Command> commands) {
+    notifier.proposed(next);
+    propose(Entry.encode(next, proposal, core.decided(), commands), commands);
+  }
+
+  private void propose(Value entry, @Nullable List<Command> commands) {
+    int at = layout.position(next);
+    entries[at] = entry;
+    acks[at] = 0;
+    made[at] = commands;
+    adopted[at] = null;
+    next++;
+    told = core.decided();
+  }
+
+  /** The first index that has no entry yet. */
+  long next() {
+    return next;
+  }
+
+  /** The first index whose entry is kept for memories that lag. */
+  long firstKept() {
+    return Math.max(base + 1, next - layout.positions);
+  }
+
+  /** The encoded entry of an index. */
+  Value entry(long index) {
+    return entries[layout.position(index)];
+  }
+
+  /** One more memory has acknowledged an entry. */
+  void acked(long index) {
+    if (index <= core.decided()) {
+      return;
+    }
+    int at = layout.position(index);
+    if (++acks[at] < quorum || index != core.decided() + 1) {
+      return;
+    }
+    while (!over && core.decided() + 1 < next) {
+      long first = core.decided() + 1;
+      int position = layout.position(first);
+      if (acks[position] < quorum) {
+        break;
+      }
+      List<Command> commands = made[position];
+      made[position] = null;
+      core.decide(first, Entry.batchOf(entries[position]), commands);
+      if (first == change && !over) {
+        change = 0;
+        if (core.rules().endsTermWithMembership()) {
+          // The others are notified now, because the next term's claims will not cover this entry.
+          // The next entries are decided by the new configuration's memories, which a new term must
+          // take over.
+          notice(false);
+          over = true;
+          core.termEnded(this, false);
+        }
+      }
+    }
+    if (over) {
+      return;
+    }
+    notifier.tell(proposal, core.decided());
+    noticeLater();
+    if (!readsLater.isEmpty() && core.decided() >= top) {
+      List<Runnable> reads = new ArrayList<>(readsLater);
+      readsLater.clear();
+      reads.forEach(Runnable::run);
+    }
+    // Entries are made at the end of the turn, so that the clients just answered can append their
+    // next commands first.
+    if (!queue.isEmpty() || next <= top) {
+      fillSoon();
+    }
+  }
+
+  /** Notifies the others of the last decisions unless a further entry does. */
+  private void noticeLater() {
+    if (noticeSet) {
+      return;
+    }
+    noticeSet = true;
+    noticeNext = next;
+    core.after(
+        core.settings().timing().noticeNanos(),
+        () -> {
+          noticeSet = false;
+          if (over || told >= core.decided()) {
+            return;
+          }
+          if (noticeNext == next) {
+            notice(false);
+          } else {
+            noticeLater();
+          }
+        });
+  }
+
+  /** Notifies the others now. */
+  void notice(boolean wantsReport) {
+    told = core.decided();
+    core.broadcast(new LogMessage.Notice(proposal, told, wantsReport));
+  }
+
+  /**
+   * Runs {@code ready} once it is certain that this process still led after this call. From then
+   * on, the state after all entries decided now may answer a read.
+   *
+   * <p>Why. Assume that a leader with a higher number had decided something before this call. It
+   * had acquired the permission of a majority, and left its promise there. One of those memories
+   * acknowledges the probe, a write that takes effect after this call. So this term acquired the
+   * permission there after the other leader. But then its takeover found the other's promise, and
+   * gave up. As for the entries: those decided in earlier terms were adopted, and this method waits
+   * for them; those decided in this term are known.
+   */
+  void read(Runnable ready) {
+    if (core.rules().readsAwaitAdopted() && core.decided() < top) {
+      readsLater.add(() -> read(ready));
+      return;
+    }
+    if (!core.rules().probes()) {
+      ready.run();
+      return;
+    }
+    readsNext.add(ready);
+    if (readsNow.isEmpty()) {
+      beginProbe();
+    }
+  }
+
+  private void beginProbe() {
+    if (readsNext.isEmpty()) {
+      return;
+    }
+    readsNow = readsNext;
+    readsNext = new ArrayList<>();
+    probe++;
+    probeAcks = 0;
+    for (int i = 0; i < replicators.size(); i++) {
+      replicators.get(i).probe(probe);
+    }
+  }
+
+  /** A memory has acknowledged the probe with this number. */
+  void probed(long number) {
+    if (number != probe || readsNow.isEmpty() || ++probeAcks < quorum) {
+      return;
+    }
+    List<Runnable> reads = readsNow;
+    readsNow = new ArrayList<>();
+    reads.forEach(Runnable::run);
+    if (!over && readsNow.isEmpty()) {
+      beginProbe();
+    }
+  }
+
+  /** The last entry up to which a memory has acknowledged all; −1 if it was not taken over. */
+  long acknowledgedAt(int memory) {
+    for (MemoryReplicator replicator : replicators) {
+      if (replicator.number() == memory) {
+        return replicator.isStreaming() ? replicator.acknowledged() : -1;
+      }
+    }
+    return -1;
+  }
+}

@@ -1,0 +1,124 @@
+package org.remora.sim.explore.event;
+
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.Outcome;
+import org.remora.memory.Permission;
+import org.remora.memory.RegionTable;
+import org.remora.memory.Value;
+
+/** An operation on a memory, as an immutable value for the explorer (the model checker). */
+public sealed interface MemoryOperation {
+  /** The id of its region. */
+  int region();
+
+  /** A text that identifies it among others and defines their order. */
+  String key();
+
+  /** Executes the operation for a process. */
+  Result apply(RegionTable table, int process);
+
+  /**
+   * The result of an operation.
+   *
+   * @param outcome ACK or NAK
+   * @param values the values read
+   * @param word the value before a compare-and-swap
+   */
+  record Result(Outcome outcome, List<Value> values, long word) {
+    /** A text that identifies it among others and defines their order. */
+    public String key() {
+      StringBuilder key = new StringBuilder(outcome.name());
+      for (Value value : values) {
+        key.append(value.isBottom() ? " -" : " " + HexFormat.of().formatHex(value.toBytes()));
+      }
+      return key.append(' ').append(word).toString();
+    }
+
+    static Result of(Outcome outcome) {
+      return new Result(outcome, List.of(), 0);
+    }
+
+    private static Result read(@Nullable List<Value> values) {
+      return values == null
+          ? of(Outcome.NAK)
+          : new Result(Outcome.ACK, List.copyOf(new ArrayList<>(values)), 0);
+    }
+  }
+
+  /** A read of one register, or of a range of several. */
+  record Read(int region, int first, int count, boolean range) implements MemoryOperation {
+    @Override
+    public String key() {
+      return "r " + region + " " + first + " " + count + " " + range;
+    }
+
+    @Override
+    public Result apply(RegionTable table, int process) {
+      return Result.read(table.readRange(process, region, first, count));
+    }
+  }
+
+  /** A write. */
+  record Write(int region, int register, Value value) implements MemoryOperation {
+    @Override
+    public String key() {
+      return "w " + region + " " + register + " " + HexFormat.of().formatHex(value.toBytes());
+    }
+
+    @Override
+    public Result apply(RegionTable table, int process) {
+      return Result.of(table.write(process, region, register, value));
+    }
+  }
+
+  /** A compare-and-swap. */
+  record Swap(int region, int register, long expected, long desired) implements MemoryOperation {
+    @Override
+    public String key() {
+      return "s " + region + " " + register + " " + expected + " " + desired;
+    }
+
+    @Override
+    public Result apply(RegionTable table, int process) {
+      OptionalLong before = table.compareAndSwap(process, region, register, expected, desired);
+      return before.isPresent()
+          ? new Result(Outcome.ACK, List.of(), before.getAsLong())
+          : Result.of(Outcome.NAK);
+    }
+  }
+
+  /** The first contact of a new run with a memory; see {@link Runs}. It accesses no region. */
+  record Greeting() implements MemoryOperation {
+    @Override
+    public int region() {
+      return -1;
+    }
+
+    @Override
+    public String key() {
+      return "g";
+    }
+
+    @Override
+    public Result apply(RegionTable table, int process) {
+      return Result.of(Outcome.ACK);
+    }
+  }
+
+  /** A change of permission. */
+  record Change(int region, Permission permission) implements MemoryOperation {
+    @Override
+    public String key() {
+      return "c " + region + " " + permission;
+    }
+
+    @Override
+    public Result apply(RegionTable table, int process) {
+      return Result.of(table.changePermission(process, region, permission));
+    }
+  }
+}

@@ -1,0 +1,449 @@
+package org.remora.socket.host;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Outcome;
+import org.remora.memory.Region;
+import org.remora.memory.RegionTable;
+import org.remora.memory.Value;
+import org.remora.socket.Identity;
+import org.remora.socket.MemoryHost;
+import org.remora.socket.journal.FullException;
+import org.remora.socket.wire.Frames;
+import org.remora.socket.wire.Handshake;
+import org.remora.socket.wire.SecuredSocket;
+import org.remora.socket.wire.ServerHandshake;
+import org.remora.socket.wire.Wire;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The memory host's end of a connection from a process. Each connection has its own thread, which
+ * executes the operations in order and answers in that order. The thread takes no further operation
+ * until the answers are sent, so a process that does not read its answers blocks only itself.
+ */
+final class HostConnection extends Frames implements Runnable {
+  private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
+
+  /**
+   * The limit of unsent bytes. Beyond it, no further operation is taken. The values of a range are
+   * sent in parts that fit into the buffer that the connection keeps, unless a single one does not.
+   */
+  private static final int UNSENT_BYTES_MAX = KEPT_BYTES_MAX;
+
+  /** The most bytes that one operation reads. */
+  private static final int RANGE_BYTES_MAX = 1 << 30;
+
+  private static final int REASON_BYTES_MAX = 300;
+
+  final long since = System.nanoTime();
+  private final HostState host;
+  private final ServerHandshake handshake;
+
+  /** The seat of the process, once the process is authenticated. */
+  private volatile HostState.@Nullable Seat seat;
+
+  /** Whether this thread holds the lock of its seat, as the live connection there. */
+  private boolean seated;
+
+  /** An operation found no room, so nothing more is executed. */
+  private boolean stalled;
+
+  private volatile boolean closed;
+  private int sequence;
+
+  /** The range that the current answer still lacks values of; null if there is none. */
+  private RegionTable.@Nullable Loan range;
+
+  private int rangeNext;
+
+  HostConnection(HostState host, SecuredSocket socket) {
+    super(socket);
+    this.host = host;
+    handshake =
+        new ServerHandshake(this, Identity.memory(host.number), Handshake.MEMORY, host.incarnation);
+  }
+
+  boolean isProven() {
+    return seat != null;
+  }
+
+  /** Whether it is authenticated as a connection of that process. */
+  boolean isOf(int process) {
+    HostState.Seat mine = seat;
+    return mine != null && mine.process == process;
+  }
+
+  @Override
+  public void run() {
+    try {
+      while (!closed) {
+        if (fill() < 0) {
+          close("the other end closed the connection", null);
+          break;
+        }
+        boolean more = true;
+        while (more && !closed && !stalled) {
+          more = execute();
+          host.memory.settle();
+          answer();
+        }
+        if (stalled) {
+          waitForTheEnd();
+        }
+      }
+    } catch (IOException e) {
+      close("the connection broke", e);
+    } finally {
+      close("the connection's thread has ended", null);
+      endRange();
+      host.ended(this);
+    }
+  }
+
+  /**
+   * Waits until the other end closes the connection or a newer one replaces it. Discards its input.
+   */
+  private void waitForTheEnd() throws IOException {
+    while (fill() >= 0) {
+      dropUntaken();
+    }
+    close("the peer stopped waiting and closed the connection", null);
+  }
+
+  /**
+   * Executes the received operations, as far as there is room for answers; true if some are left.
+   */
+  private boolean execute() {
+    HostState.Seat mine = seat;
+    if (mine == null) {
+      return take();
+    }
+    // The fence: a newer connection takes the seat under this lock. From then on nothing of this
+    // one is executed.
+    synchronized (mine) {
+      if (!mine.isLive(this)) {
+        close("a newer connection replaced this connection", null);
+        return false;
+      }
+      seated = true;
+      boolean more = take();
+      seated = false;
+      return more;
+    }
+  }
+
+  private void answer() throws IOException {
+    while (unsentBytes() > 0 || (range != null && !closed)) {
+      fillRange();
+      drain();
+    }
+  }
+
+  @Override
+  protected int frameBytesMax() {
+    return isProven() ? host.frameBytesMax : Wire.HANDSHAKE_BYTES_MAX;
+  }
+
+  @Override
+  protected boolean isPaused() {
+    return stalled || unsentBytes() >= UNSENT_BYTES_MAX || range != null || (isProven() && !seated);
+  }
+
+  @Override
+  protected void malformed(String what) {
+    host.counters.malformed.increment();
+    LOG.warn("memory {}: {} sent {}; closing the connection", host.number, whom(), what);
+  }
+
+  @Override
+  public boolean isClosed() {
+    return closed;
+  }
+
+  /** Closes the connection from any thread, and so ends the wait of its own thread. */
+  @Override
+  public void close(String why, @Nullable IOException cause) {
+    if (closed) {
+      return;
+    }
+    closed = true;
+    LOG.debug("memory {}: the connection of {} ends: {}", host.number, whom(), why, cause);
+    try {
+      channel.close();
+    } catch (IOException e) {
+      LOG.debug("closing a socket failed", e); // the descriptor is closed all the same
+    }
+  }
+
+  private String whom() {
+    HostState.Seat mine = seat;
+    return mine == null ? "an unauthenticated peer" : "process " + mine.process;
+  }
+
+  @Override
+  protected boolean frame(int type, int number, ByteBuffer in, int from, int to) {
+    HostState.Seat mine = seat;
+    if (mine == null) {
+      return number == 0 && greet(type, in, from, to);
+    }
+    if (number != sequence) {
+      return false;
+    }
+    sequence++;
+    host.counters.operations.increment();
+    int process = mine.process;
+    int bytes = to - from;
+    return switch (type) {
+      case Wire.READ -> bytes == 8 && read(process, in, from);
+      case Wire.READ_RANGE ->
+          bytes == 12 && readRange(type, process, RegionTable.UNTAGGED, 0, in, from);
+      case Wire.READ_RANGE_FROM ->
+          bytes == 20
+              && readRange(type, process, RegionTable.UNTAGGED, in.getLong(from + 12), in, from);
+      case Wire.WRITE ->
+          bytes >= 8 && write(type, process, RegionTable.UNTAGGED, in, from, from + 8, bytes - 8);
+      case Wire.WISH -> bytes == 12 && wish(process, in, from);
+      case Wire.READ_RANGE_AT ->
+          bytes == 20 && readRange(type, process, in.getLong(from + 12), 0, in, from);
+      case Wire.WRITE_AT ->
+          bytes >= 16
+              && write(type, process, in.getLong(from + 8), in, from, from + 16, bytes - 16);
+      case Wire.COMPARE_AND_SWAP -> bytes == 24 && compareAndSwap(process, in, from);
+      case Wire.CHANGE_PERMISSION -> bytes >= 4 && changePermission(process, in, from, bytes - 4);
+      case Wire.DEFINE -> define(process, Value.copyOf(in, from, bytes));
+      case Wire.NOTHING -> bytes == 0 && answer(type, Outcome.ACK);
+      default -> false;
+    };
+  }
+
+  private boolean greet(int type, ByteBuffer in, int from, int to) {
+    switch (handshake.frame(type, in, from, to)) {
+      case GOES_ON -> {
+        return true;
+      }
+      case PROVEN -> {
+        int process = handshake.hello().from().number();
+        Handshake.Refusal refusal = host.admit(this, process, handshake.hello().run());
+        if (refusal == Handshake.Refusal.REPLACED) {
+          handshake.refuse(host.memory.run(process));
+          return refused(refusal.reason);
+        }
+        if (refusal != null) {
+          begin(Wire.REFUSED, 0, 1).put((byte) refusal.code);
+          return refused(refusal.reason);
+        }
+        sequence = 1;
+        seat = host.seat(process);
+        begin(Wire.READY, 0, Integer.BYTES).putInt(host.frameBytesMax);
+        return true;
+      }
+      case REFUSED -> {
+        return refused(handshake.refusal());
+      }
+      case MALFORMED -> {
+        return false;
+      }
+    }
+    return false;
+  }
+
+  /** Sends the refusal that was put, and closes the connection. */
+  private boolean refused(String why) {
+    host.counters.refused.increment();
+    if (host.throttle.isDue(handshake.claimed() + why)) {
+      LOG.warn("memory {} refuses {}: {}", host.number, handshake.claimed(), why);
+    }
+    try {
+      drain();
+    } catch (IOException e) {
+      LOG.debug("cannot send the refusal: the peer has disconnected", e);
+    }
+    close("refused", null);
+    return true;
+  }
+
+  private boolean read(int process, ByteBuffer in, int at) {
+    Value value = host.memory.table.read(process, in.getInt(at), in.getInt(at + 4));
+    if (value == null) {
+      return answer(Wire.READ, Outcome.NAK);
+    }
+    put(answer(Wire.READ, Outcome.ACK, sizeOf(value)), value);
+    return true;
+  }
+
+  private boolean readRange(int type, int process, long epoch, long least, ByteBuffer in, int at) {
+    if (in.getInt(at + 8) > Wire.RANGE_MAX) {
+      return false;
+    }
+    RegionTable.Loan values =
+        host.memory.table.borrowRange(
+            process, epoch, in.getInt(at), in.getInt(at + 4), in.getInt(at + 8));
+    if (values == null) {
+      return answer(type, Outcome.NAK);
+    }
+    range = values;
+    rangeNext = 0;
+    values.omitBelow(least);
+    long bytes = 0;
+    for (int i = 0; i < values.size(); i++) {
+      bytes += sizeOf(values.get(i));
+    }
+    if (bytes > RANGE_BYTES_MAX) {
+      return false;
+    }
+    begin(type | Wire.ANSWER, sequence - 1, Math.toIntExact(1 + bytes), 1).put((byte) Wire.ACK);
+    fillRange();
+    return true;
+  }
+
+  /** Continues the answer to a range read, as far as there is room. */
+  private void fillRange() {
+    RegionTable.Loan values = range;
+    if (values == null) {
+      return;
+    }
+    while (rangeNext < values.size() && unsentBytes() < UNSENT_BYTES_MAX) {
+      Value value = values.get(rangeNext);
+      int size = sizeOf(value);
+      if (unsentBytes() > 0 && size > UNSENT_BYTES_MAX - unsentBytes()) {
+        break; // it goes into the buffer when that has been sent
+      }
+      put(room(size), value);
+      rangeNext++;
+    }
+    if (rangeNext == values.size()) {
+      endRange();
+    }
+  }
+
+  private void endRange() {
+    if (range != null) {
+      range.close();
+      range = null;
+    }
+  }
+
+  private boolean write(
+      int type, int process, long epoch, ByteBuffer in, int at, int valueAt, int bytes) {
+    try {
+      return answer(
+          type,
+          host.memory.write(process, epoch, in.getInt(at), in.getInt(at + 4), in, valueAt, bytes));
+    } catch (FullException full) {
+      return stall(full);
+    }
+  }
+
+  private boolean wish(int process, ByteBuffer in, int at) {
+    OptionalLong epoch;
+    try {
+      epoch = host.memory.wish(process, in.getInt(at), in.getLong(at + 4));
+    } catch (FullException full) {
+      return stall(full);
+    }
+    if (epoch.isEmpty()) {
+      return answer(Wire.WISH, Outcome.NAK);
+    }
+    answer(Wire.WISH, Outcome.ACK, Long.BYTES).putLong(epoch.getAsLong());
+    return true;
+  }
+
+  /**
+   * Stops executing because there is no room for an operation. Neither that operation nor any after
+   * it is executed or answered. A NAK would mean that the permission is gone, so a memory that
+   * cannot continue stays silent.
+   */
+  private boolean stall(FullException full) {
+    stalled = true;
+    host.warnOfFull(full);
+    return true;
+  }
+
+  private boolean compareAndSwap(int process, ByteBuffer in, int at) {
+    OptionalLong before;
+    try {
+      before =
+          host.memory.compareAndSwap(
+              process, in.getInt(at), in.getInt(at + 4), in.getLong(at + 8), in.getLong(at + 16));
+    } catch (FullException full) {
+      return stall(full);
+    }
+    if (before.isEmpty()) {
+      return answer(Wire.COMPARE_AND_SWAP, Outcome.NAK);
+    }
+    answer(Wire.COMPARE_AND_SWAP, Outcome.ACK, Long.BYTES).putLong(before.getAsLong());
+    return true;
+  }
+
+  private boolean changePermission(int process, ByteBuffer in, int at, int bytes) {
+    try {
+      return answer(
+          Wire.CHANGE_PERMISSION,
+          host.memory.changePermission(
+              process, in.getInt(at), Wire.decodePermission(Value.copyOf(in, at + 4, bytes))));
+    } catch (FullException full) {
+      return stall(full);
+    } catch (MalformedValueException malformed) {
+      return false;
+    }
+  }
+
+  private boolean define(int process, Value descriptor) {
+    Region region = Wire.decodeRegionOrNull(descriptor);
+    if (region == null) {
+      return false;
+    }
+    String refusal = null;
+    if (host.definers != null
+        && !host.definers.contains(process)
+        && !host.memory.table.has(region.id(), 0)) { // an existing definition is only compared
+      refusal = "process " + process + " is not allowed to define regions on this memory";
+    } else {
+      try {
+        host.memory.define(region);
+      } catch (IllegalArgumentException refused) {
+        refusal = String.valueOf(refused.getMessage());
+      } catch (FullException full) {
+        return stall(full); // a process never uses a region again that was refused
+      }
+    }
+    if (refusal == null) {
+      return answer(Wire.DEFINE, Outcome.ACK);
+    }
+    LOG.warn(
+        "memory {} refused region {} of process {}: {}",
+        host.number,
+        region.id(),
+        process,
+        refusal);
+    byte[] reason = refusal.getBytes(StandardCharsets.UTF_8);
+    int length = Math.min(reason.length, REASON_BYTES_MAX);
+    answer(Wire.DEFINE, Outcome.NAK, length).put(reason, 0, length);
+    return true;
+  }
+
+  private boolean answer(int type, Outcome outcome) {
+    answer(type, outcome, 0);
+    return true;
+  }
+
+  private ByteBuffer answer(int type, Outcome outcome, int bytes) {
+    return begin(type | Wire.ANSWER, sequence - 1, 1 + bytes)
+        .put((byte) (outcome == Outcome.ACK ? Wire.ACK : Wire.NAK));
+  }
+
+  private static void put(ByteBuffer out, Value value) {
+    out.putInt(Wire.wireLength(value));
+    value.putInto(out);
+  }
+
+  /** The size of a value in an answer. */
+  private static int sizeOf(Value value) {
+    return Integer.BYTES + value.length();
+  }
+}

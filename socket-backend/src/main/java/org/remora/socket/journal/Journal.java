@@ -1,0 +1,585 @@
+package org.remora.socket.journal;
+
+import java.io.IOException;
+import java.nio.MappedByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.util.Objects;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.Value;
+import org.remora.memory.files.DirectorySync;
+import org.remora.memory.remote.Authentication;
+import org.remora.memory.remote.LogThrottle;
+import org.remora.socket.Durability;
+import org.remora.socket.MemoryHost;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The changes to a memory host's contents, recorded in a memory-mapped file ({@link JournalFile}
+ * describes the format). As soon as a record is written, it survives a crash of the host's process.
+ * Once the record has been forced to the disk, it also survives a crash of the operating system.
+ *
+ * <p>When the file has grown large or may be incomplete on the disk, it is replaced by a new file
+ * that holds only the current contents. The file may be incomplete after a disk error. If the
+ * operating system fails to write a page, it reports the error once and then treats the page as
+ * written. Forcing the page again succeeds, but proves nothing. The whole journal is therefore
+ * rewritten from the contents in RAM after an error, and also after an unclean stop of the host,
+ * which may have hidden an error.
+ *
+ * <p>The file records the boot id, which changes each time the operating system starts. If the boot
+ * id has changed and not all records were forced, the file may lack acknowledged writes. The host
+ * then discards the recorded contents and starts empty. That is safer: processes can detect that a
+ * memory was emptied, but they could not detect that its contents are outdated.
+ */
+public final class Journal {
+  private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
+
+  /** A region was defined. The bytes are its descriptor. */
+  public static final int DEFINE = 1;
+
+  /** A register was written. The bytes are its new value. */
+  public static final int WRITE = 2;
+
+  /** A region's permission has changed. The bytes encode the new one. */
+  public static final int PERMISSION = 3;
+
+  /** A run of a process was admitted. The process's number is in the place of the region. */
+  public static final int RUN = 4;
+
+  /** Like {@link #DEFINE}, for a region with a fence. */
+  public static final int DEFINE_FENCED = 5;
+
+  /** A process wishes for an epoch. Its number is in the place of the register. */
+  public static final int WISH = 6;
+
+  private static final long COMPACTION_BYTES = 64L << 20;
+  private static final long INTERVAL_MILLIS = 10;
+
+  /** Receives the records that recovery finds. */
+  public interface Contents {
+    /** Called for each complete record, in the order of the file. */
+    void recovered(int type, int region, int register, Value value) throws IOException;
+  }
+
+  /** Writes all present contents into a file. */
+  public interface Snapshot {
+    /** Appends the records from which recovery rebuilds the contents. */
+    void writeTo(JournalFile copy) throws IOException;
+  }
+
+  private final JournalLock lock;
+  private final Path file;
+  private final Durability.Policy policy;
+  private final int number;
+  private final long incarnation;
+  private final Snapshot snapshot;
+  private final JournalRules rules;
+  private @Nullable JournalFile current;
+  private long compactAt = compactionAfter(0);
+
+  /** The position up to which the file has been forced. */
+  private volatile long forced;
+
+  /** Held while the file is forced to the disk. Taken before this object's own lock. */
+  public final Object forcing = new Object();
+
+  /**
+   * Held while the memory shows a change that is not in the journal yet. Taken while holding this
+   * object's own lock. An answer waits for this lock only, and so not for a compaction.
+   */
+  public final Object showing = new Object();
+
+  /** How many files have replaced an earlier one. */
+  private int files;
+
+  /**
+   * Why nothing may be answered until the file has been written anew; null if nothing has failed.
+   */
+  private volatile @Nullable String failure;
+
+  /**
+   * The system's identifier of the last file that {@link #replace} has given the journal's name. If
+   * that failed afterwards, {@link #current} is still the previous file.
+   */
+  private @Nullable Object placed;
+
+  private final LogThrottle throttle = new LogThrottle();
+  private volatile boolean closed;
+
+  private Journal(
+      JournalLock lock,
+      Durability durability,
+      int number,
+      long incarnation,
+      Snapshot snapshot,
+      JournalRules rules) {
+    this.rules = rules;
+    this.lock = lock;
+    file = lock.file;
+    policy = durability.policy();
+    this.number = number;
+    this.incarnation = incarnation;
+    this.snapshot = snapshot;
+  }
+
+  /**
+   * Opens a journal, and passes on its contents. It is empty if there was none, or if it may hold a
+   * past state.
+   *
+   * @throws IOException if it is in use, not a journal of this memory, or cannot be read or
+   *     created; the message says which, and an existing file stays as it was
+   */
+  public static Journal open(
+      Durability durability, int number, Contents contents, Snapshot snapshot) throws IOException {
+    return open(durability, number, contents, snapshot, JournalRules.KEPT);
+  }
+
+  /** As above, under given rules. */
+  static Journal open(
+      Durability durability, int number, Contents contents, Snapshot snapshot, JournalRules rules)
+      throws IOException {
+    JournalLock lock = JournalLock.ofThisJvm(durability.file());
+    FileChannel channel = null;
+    try {
+      Object key = keyOf(lock.file);
+      if (key != null && !rules.mayReplace(Files.size(lock.file))) {
+        channel = openExisting(lock.file);
+        // Read before the lock file is created, so that nothing is left beside a file that is not
+        // a journal.
+        JournalFile.read(channel, lock.file, number);
+      }
+      if (rules.locksBeside()) {
+        lock.lock();
+      }
+      Journal journal;
+      if (channel == null) {
+        journal = new Journal(lock, durability, number, Authentication.unique(), snapshot, rules);
+        journal.replace();
+      } else {
+        JournalLock.lock(channel, lock.file);
+        if (key == null || !key.equals(keyOf(lock.file))) {
+          // A host of an earlier release has replaced the file, and uses the new one.
+          throw new IOException(lock.file + " is in use by another memory host");
+        }
+        journal = recover(lock, durability, number, channel, key, contents, snapshot, rules);
+      }
+      journal.startForcing();
+      return journal;
+    } catch (IOException | RuntimeException e) {
+      if (channel != null) {
+        channel.close();
+      }
+      lock.release();
+      throw e;
+    }
+  }
+
+  private static Journal recover(
+      JournalLock lock,
+      Durability durability,
+      int number,
+      FileChannel channel,
+      Object key,
+      Contents contents,
+      Snapshot snapshot,
+      JournalRules rules)
+      throws IOException {
+    Path file = lock.file;
+    JournalFile.Header header = JournalFile.read(channel, file, number);
+    boolean wentDown = !header.clean() && !header.thisBoot();
+    boolean lost = wentDown && !header.allForced();
+    Journal journal =
+        new Journal(
+            lock,
+            durability,
+            number,
+            lost ? Authentication.unique() : header.incarnation(),
+            snapshot,
+            rules);
+    if (lost) {
+      LOG.error(
+          "{}: the system went down before all writes were forced to the disk, so this journal"
+              + " may be incomplete and is discarded; memory {} starts empty",
+          file,
+          number);
+    } else {
+      long end = JournalFile.replay(channel, contents);
+      // If the system went down, the disk may have the end that was noted, but not the last
+      // records.
+      if (!wentDown && end < header.end()) {
+        throw JournalFile.damaged(file, end, number);
+      }
+      if (header.clean() || !rules.writesAnew()) {
+        try {
+          journal.current = new JournalFile(channel, key, end);
+          journal.current.mark(false, journal.isEach());
+        } catch (IOException e) {
+          channel.truncate(end); // drops the room that was added
+          throw JournalLock.explained("cannot write", file, e);
+        }
+        journal.forced = end;
+        return journal;
+      }
+    }
+    // The last host may have ended because a page could not be written. Then the data read here may
+    // exist in the system's cache only, and the system treats it as written.
+    journal.replace();
+    channel.close();
+    return journal;
+  }
+
+  private boolean isEach() {
+    return policy == Durability.Policy.EACH;
+  }
+
+  private JournalFile current() {
+    return Objects.requireNonNull(current);
+  }
+
+  /** The incarnation of the contents: the recorded one, or a new one if they were lost. */
+  public long incarnation() {
+    return incarnation;
+  }
+
+  /**
+   * Reserves room for a record with {@code bytes} bytes of content, so that {@link #put} has it.
+   *
+   * @throws FullException if there is none
+   */
+  public synchronized void reserve(int bytes) throws FullException {
+    String failed = failure;
+    if (failed != null || closed) {
+      throw new FullException(failed == null ? "the memory's journal is closed" : failed);
+    }
+    if (current().fits(bytes)) {
+      return;
+    }
+    if (current().position() > compactAt) {
+      compact();
+      if (current().fits(bytes)) {
+        return;
+      }
+    }
+    MappedByteBuffer former;
+    try {
+      former = current().grow(bytes);
+    } catch (IOException e) {
+      if (!current().channel.isOpen()) {
+        // The calling thread was interrupted, which closes the channel. Only a new file helps.
+        fail(file + " was closed because a thread was interrupted during I/O", e);
+      }
+      throw new FullException(
+          String.valueOf(JournalLock.explained("no room in", file, e).getMessage()));
+    }
+    try {
+      // The rest of the previous window is forced here. After an error nobody knows how much of it
+      // is on the disk.
+      former.force();
+    } catch (RuntimeException | Error e) {
+      fail("forcing " + file + " to the disk failed", e);
+      throw new FullException("the memory's journal could not be forced to the disk");
+    }
+  }
+
+  private void compact() {
+    try {
+      replace();
+    } catch (IOException e) {
+      // The old file stays in use. The next attempt follows when it has doubled in size.
+      compactAt = 2 * current().position();
+      LOG.warn(
+          "memory {}: {} keeps growing because it cannot be compacted: {}",
+          number,
+          file,
+          e.getMessage());
+    }
+  }
+
+  /** Puts a record into the room that was reserved for it. */
+  public synchronized void put(int type, int region, int register, Value value) {
+    try {
+      current().put(type, region, register, value);
+    } catch (RuntimeException | Error e) {
+      // The memory has the write, but the journal does not. No answer may report it until
+      // everything has been written anew.
+      fail("writing to " + file + " failed", e);
+    }
+  }
+
+  /**
+   * Waits until everything that an answer may report is in the journal, and forces it to the disk
+   * if the policy requires that. Called before the answer is sent.
+   *
+   * @throws IOException if that failed, now or before
+   */
+  public void settle() throws IOException {
+    // An answer must not report anything that is lost when this process ends. Another thread may
+    // have changed the memory, and be about to record the change here.
+    synchronized (showing) {
+      String failed = failure;
+      if (failed != null) {
+        throw new IOException(failed);
+      }
+    }
+    if (isEach()) {
+      force();
+    }
+  }
+
+  private void force() throws IOException {
+    long mine;
+    synchronized (this) {
+      mine = current().position();
+    }
+    if (forced >= mine) {
+      return;
+    }
+    // A thread that had to wait here may find that the previous one has forced the file for both.
+    synchronized (forcing) {
+      if (forced >= mine) {
+        return;
+      }
+      MappedByteBuffer now;
+      int filled;
+      int counted;
+      long end;
+      synchronized (this) {
+        counted = files;
+        now = current().window();
+        filled = now.position();
+        end = current().position();
+      }
+      try {
+        now.force(0, filled);
+      } catch (RuntimeException | Error e) {
+        fail("forcing " + file + " to the disk failed", e);
+        throw new IOException("forcing the journal to the disk failed", e);
+      }
+      synchronized (this) {
+        // Of all threads that force a page, only one gets its error. The others succeed, although
+        // the page is not on the disk.
+        String failed = failure;
+        if (failed != null) {
+          throw new IOException(failed);
+        }
+        // A new file was forced as a whole, and its positions count from its own beginning.
+        if (counted == files) {
+          forced = end;
+        }
+      }
+    }
+  }
+
+  private void fail(String why, @Nullable Throwable cause) {
+    if (failure == null) {
+      failure = why;
+      LOG.error(
+          "memory {} does not answer requests until its journal has been rewritten: {}{}",
+          number,
+          why,
+          cause == null ? "" : " (" + cause + ")");
+    }
+  }
+
+  /** Whether nothing may be answered until the file has been written anew. */
+  public boolean hasFailed() {
+    return failure != null;
+  }
+
+  /**
+   * Checks the file. Called regularly. If the file has failed, or somebody has removed it, all
+   * contents of the memory are written anew as soon as possible.
+   */
+  public void inspect() {
+    synchronized (this) {
+      if (closed) {
+        return;
+      }
+      try {
+        if (failure == null && !isInPlace()) {
+          fail(file + " is gone", null);
+        }
+        if (failure != null) {
+          replace();
+          LOG.info(
+              "memory {} has recovered from a journal failure and answers again: {} was rewritten",
+              number,
+              file);
+        }
+      } catch (IOException | RuntimeException e) {
+        fail(String.valueOf(e.getMessage()), null);
+        if (throttle.isDue("")) {
+          LOG.error("memory {} answers nothing: {}", number, e.getMessage());
+        }
+      }
+    }
+  }
+
+  /**
+   * The position at which to compact a file that held {@code bytes} after the last compaction. It
+   * is random: all memories of a group get the same writes, and the group would stand still if they
+   * compacted at the same time.
+   */
+  private static long compactionAfter(long bytes) {
+    long most = Math.max(COMPACTION_BYTES, 3 * bytes);
+    return most - ThreadLocalRandom.current().nextLong(most / 3);
+  }
+
+  /**
+   * Whether the journal's name leads to its file; false if there is no file of that name.
+   *
+   * @throws IOException if the name leads to another file, which this host must not replace
+   */
+  private boolean isInPlace() throws IOException {
+    Object there = keyOf(file);
+    JournalFile mine = current;
+    if (there != null && mine != null && !there.equals(mine.key) && !there.equals(placed)) {
+      throw new IOException("another file has taken the place of the journal " + file);
+    }
+    return there != null;
+  }
+
+  /** Forces everything, and marks the file as complete. */
+  public void close() {
+    closed = true;
+    synchronized (forcing) {
+      synchronized (this) {
+        try {
+          if (failure != null) {
+            replace();
+          }
+          current().end(isEach());
+        } catch (IOException | RuntimeException e) {
+          LOG.error("{}: closing failed; the next start will treat this as a crash", file, e);
+        }
+        try {
+          current().channel.close();
+          lock.release();
+        } catch (IOException e) {
+          LOG.debug("closing {} failed", file, e); // the descriptors are closed all the same
+        }
+      }
+    }
+  }
+
+  private void startForcing() {
+    if (policy != Durability.Policy.INTERVAL) {
+      return;
+    }
+    Thread thread =
+        new Thread(
+            () -> {
+              while (!closed) {
+                try {
+                  TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS);
+                  if (failure == null) {
+                    force();
+                  }
+                } catch (InterruptedException e) {
+                  Thread.currentThread().interrupt();
+                  return;
+                } catch (IOException e) {
+                  LOG.debug("{}", file, e); // reported already, and repaired by inspect()
+                }
+              }
+            },
+            "remora-memory-" + number + "-force");
+    thread.setDaemon(true);
+    thread.start();
+  }
+
+  /**
+   * Writes all present contents into a new file, which then replaces the old one in one step, on
+   * the disk too. That repairs every failure.
+   */
+  private synchronized void replace() throws IOException {
+    isInPlace();
+    Path fresh = file.resolveSibling(file.getFileName() + ".new");
+    FileChannel made = null;
+    boolean moved = false;
+    // The directory is opened before the file is moved, because a failure can still be undone then.
+    try (DirectorySync directory = openDirectory()) {
+      Files.deleteIfExists(fresh);
+      made =
+          FileChannel.open(
+              fresh,
+              StandardOpenOption.CREATE_NEW,
+              StandardOpenOption.READ,
+              StandardOpenOption.WRITE);
+      JournalLock.lock(made, fresh);
+      Object key = Objects.requireNonNull(keyOf(fresh));
+      JournalFile copy = JournalFile.begin(made, key, number, incarnation, isEach());
+      snapshot.writeTo(copy);
+      copy.force();
+      Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      moved = true;
+      placed = key;
+      if (directory != null) {
+        // The new file survives a power failure only when its directory has been forced.
+        rules.forceDirectory(directory);
+      }
+      JournalFile former = current;
+      current = copy;
+      forced = copy.position();
+      files++;
+      compactAt = compactionAfter(copy.position());
+      failure = null;
+      if (former != null) {
+        former.channel.close();
+      }
+    } catch (IOException | RuntimeException | InternalError e) {
+      // An InternalError is thrown when the system cannot provide a page of the mapped file.
+      if (made != null) {
+        made.close();
+      }
+      if (moved) {
+        // The old file has no name any more, so nobody would ever find what is put there now.
+        fail("replacing " + file + " failed", e);
+      } else {
+        Files.deleteIfExists(fresh);
+      }
+      throw JournalLock.explained("cannot write", file, e);
+    }
+  }
+
+  /**
+   * The file's directory, to be forced. Null if access is denied and the policy does not need it.
+   */
+  private @Nullable DirectorySync openDirectory() throws IOException {
+    try {
+      return new DirectorySync(Objects.requireNonNull(file.getParent()));
+    } catch (AccessDeniedException e) {
+      if (isEach()) {
+        throw e;
+      }
+      return null;
+    }
+  }
+
+  private static FileChannel openExisting(Path file) throws IOException {
+    try {
+      return FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE);
+    } catch (IOException e) {
+      throw JournalLock.explained("cannot open", file, e);
+    }
+  }
+
+  /** The system's own identifier of the file with that name; null if there is none. */
+  private static @Nullable Object keyOf(Path file) throws IOException {
+    try {
+      Object key = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
+      return key == null ? file : key;
+    } catch (NoSuchFileException none) {
+      return null;
+    }
+  }
+}

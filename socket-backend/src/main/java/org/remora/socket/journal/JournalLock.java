@@ -1,0 +1,99 @@
+package org.remora.socket.journal;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.remora.memory.files.LockFile;
+
+/**
+ * Locks a {@link Journal}, the file in which a memory host keeps its contents, so that only one
+ * host uses it.
+ *
+ * <p>The lock is a {@link LockFile} beside the journal. A lock on the journal would be lost if
+ * somebody copied the journal within the host's JVM, because that closes a descriptor of the file.
+ * Hosts of earlier releases do not know the lock file, so the journal itself is locked as well.
+ */
+final class JournalLock {
+  /** The path of the journal, without symbolic links. */
+  final Path file;
+
+  private final LockFile beside;
+
+  private JournalLock(Path file, LockFile beside) {
+    this.file = file;
+    this.beside = beside;
+  }
+
+  /**
+   * Excludes other hosts of this JVM.
+   *
+   * @throws IOException if one of them uses the journal, or the file's directory does not exist
+   */
+  static JournalLock ofThisJvm(Path file) throws IOException {
+    Path real;
+    try {
+      Path directory =
+          Objects.requireNonNull(
+              file.toAbsolutePath().getParent(), "the journal's path has no parent directory");
+      real =
+          Files.exists(file)
+              ? file.toRealPath()
+              : directory.toRealPath().resolve(Objects.requireNonNull(file.getFileName()));
+    } catch (IOException e) {
+      throw explained("cannot open", file, e);
+    }
+    LockFile beside = LockFile.claim(lockFileOf(real));
+    if (beside == null) {
+      throw inUse(file);
+    }
+    return new JournalLock(real, beside);
+  }
+
+  private static Path lockFileOf(Path file) {
+    return file.resolveSibling(file.getFileName() + ".lock");
+  }
+
+  /** Excludes the hosts of other JVMs. */
+  void lock() throws IOException {
+    FileChannel channel;
+    try {
+      channel = beside.open();
+    } catch (IOException e) {
+      throw explained("cannot open", lockFileOf(file), e);
+    }
+    lock(channel, file);
+  }
+
+  /** Locks a channel until it is closed. */
+  static void lock(FileChannel channel, Path file) throws IOException {
+    if (!LockFile.tryLock(channel)) {
+      throw inUse(file);
+    }
+  }
+
+  void release() throws IOException {
+    beside.close();
+  }
+
+  private static IOException inUse(Path file) {
+    return new IOException(file + " is in use by another memory host");
+  }
+
+  /** An error whose message names the cause. Messages of the system mostly name the file only. */
+  static IOException explained(String what, Path file, Throwable e) {
+    Path directory = file.toAbsolutePath().getParent();
+    String why = String.valueOf(e.getMessage());
+    if (directory != null && !Files.isDirectory(directory)) {
+      why = "there is no directory " + directory;
+    } else if (e instanceof AccessDeniedException) {
+      why = "permission denied";
+    } else if (e instanceof FileSystemException reasoned && reasoned.getReason() != null) {
+      why = reasoned.getReason();
+    }
+    return new IOException(what + " " + file + ": " + why, e);
+  }
+}
