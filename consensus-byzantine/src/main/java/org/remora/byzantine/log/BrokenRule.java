@@ -1,5 +1,7 @@
 package org.remora.byzantine.log;
 
+import org.remora.memory.Memory;
+
 /**
  * Known-wrong variants of the Byzantine log, each with one safety rule broken. They test the
  * checkers: a checker that finds no violation under such a variant is itself broken.
@@ -217,16 +219,16 @@ public enum BrokenRule {
   READ_IN_ANY_EPOCH(
       new ByzantineLogRules() {
         @Override
-        boolean fencesReads() {
-          return false;
+        Memory forReads(Memory memory, long epoch) {
+          return new AnyEpoch(memory);
         }
       }),
   /** A memory accepts a write in any epoch, whatever its tag. */
   WRITE_IN_ANY_EPOCH(
       new ByzantineLogRules() {
         @Override
-        boolean fencesWrites() {
-          return false;
+        Memory forWrites(Memory memory, long epoch) {
+          return new AnyEpoch(memory);
         }
       }),
   /** In a certificate, a signature over a history also counts for the prefixes of that history. */

@@ -8,7 +8,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Signatures;
 import org.remora.crash.log.SessionEndedException;
 import org.remora.memory.Clock;
 import org.remora.memory.Signer;
@@ -31,10 +30,10 @@ import org.remora.memory.ValueWriter;
  */
 public final class ByzantineClient {
   /** The most unanswered requests of a client. Further ones fail. */
-  public static final int REQUESTS_MAX = 64;
+  public static final int REQUESTS_MAX = Request.UNANSWERED_MAX;
 
   /** How many sessions of each client the replicas remember: those with the highest numbers. */
-  public static final int SESSIONS_MAX = 8;
+  public static final int SESSIONS_MAX = RequestExecutor.SESSIONS_MAX;
 
   private static final int DOUBLINGS_MAX = 5;
 
@@ -122,14 +121,7 @@ public final class ByzantineClient {
     this.clock = Objects.requireNonNull(clock);
     this.connections = Objects.requireNonNull(connections);
     this.rules = rules;
-    Value identity = log.identity(signer.group());
-    proofs =
-        new Proofs(
-            log,
-            new ActiveSets(log.processes(), log.faults()),
-            new Signatures(self, signer, log.number(), identity),
-            identity,
-            rules);
+    proofs = new Proofs(log.config(), self, signer, log.identity(signer.group()), rules);
   }
 
   /**

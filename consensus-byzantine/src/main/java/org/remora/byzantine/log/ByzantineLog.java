@@ -4,12 +4,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Statement;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Machine;
-import org.remora.memory.OwnSlot;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
@@ -87,9 +86,6 @@ public record ByzantineLog(
   private static final int CHECKPOINT_BYTES_DEFAULT = 4 << 20;
   private static final int CHUNK_BYTES_DEFAULT = 64 * 1024;
 
-  /** Upper bound for the numbers of a request and a signature of its own. */
-  private static final int REQUEST_BYTES = 128;
-
   /**
    * Checks the configuration.
    *
@@ -116,11 +112,11 @@ public record ByzantineLog(
               + " processes (2f + 1), but the group has only "
               + processes);
     }
-    if (ring < 2 || entryBytes < 2 * REQUEST_BYTES || patienceNanos < 1 || run.isBottom()) {
+    if (ring < 2 || entryBytes < 2 * Config.REQUEST_BYTES || patienceNanos < 1 || run.isBottom()) {
       throw new IllegalArgumentException(
           "invalid settings of the log: ring (the ring buffer's capacity) must be at least 2;"
               + " entryBytes must be at least "
-              + 2 * REQUEST_BYTES
+              + 2 * Config.REQUEST_BYTES
               + "; patienceNanos (the timeout) must be positive; run (the log's unique name)"
               + " must not be Value.BOTTOM; got ring="
               + ring
@@ -184,78 +180,22 @@ public record ByzantineLog(
 
   /** This log with a ring of {@code entries} entries. */
   public ByzantineLog withRing(int entries) {
-    return new ByzantineLog(
-        number,
-        processes,
-        faults,
-        entries,
-        entryBytes,
-        patienceNanos,
-        run,
-        checkpointEvery,
-        entriesMax,
-        checkpointBytes,
-        chunkBytes,
-        clients,
-        administrator,
-        predecessor);
+    return with(draft -> draft.ring = entries);
   }
 
   /** This log with entries of up to {@code bytes} bytes. */
   public ByzantineLog withEntryBytes(int bytes) {
-    return new ByzantineLog(
-        number,
-        processes,
-        faults,
-        ring,
-        bytes,
-        patienceNanos,
-        run,
-        checkpointEvery,
-        entriesMax,
-        checkpointBytes,
-        chunkBytes,
-        clients,
-        administrator,
-        predecessor);
+    return with(draft -> draft.entryBytes = bytes);
   }
 
   /** This log with another timeout for decisions; see {@link #patienceNanos}. */
   public ByzantineLog withPatienceNanos(long nanos) {
-    return new ByzantineLog(
-        number,
-        processes,
-        faults,
-        ring,
-        entryBytes,
-        nanos,
-        run,
-        checkpointEvery,
-        entriesMax,
-        checkpointBytes,
-        chunkBytes,
-        clients,
-        administrator,
-        predecessor);
+    return with(draft -> draft.patienceNanos = nanos);
   }
 
   /** This log with a name for its run; see {@link #run}. */
   public ByzantineLog withRun(Value name) {
-    return new ByzantineLog(
-        number,
-        processes,
-        faults,
-        ring,
-        entryBytes,
-        patienceNanos,
-        name,
-        checkpointEvery,
-        entriesMax,
-        checkpointBytes,
-        chunkBytes,
-        clients,
-        administrator,
-        predecessor);
+    return with(draft -> draft.run = name);
   }
 
   /**
@@ -263,99 +203,33 @@ public record ByzantineLog(
    * after the last stable one; see {@link #checkpointEvery} and {@link #entriesMax}.
    */
   public ByzantineLog withCheckpoints(int every, int entriesMax) {
-    return new ByzantineLog(
-        number,
-        processes,
-        faults,
-        ring,
-        entryBytes,
-        patienceNanos,
-        run,
-        every,
-        entriesMax,
-        checkpointBytes,
-        chunkBytes,
-        clients,
-        administrator,
-        predecessor);
+    return with(
+        draft -> {
+          draft.checkpointEvery = every;
+          draft.entriesMax = entriesMax;
+        });
   }
 
   /**
    * This log with a checkpoint every {@code bytes} bytes of entries; see {@link #checkpointBytes}.
    */
   public ByzantineLog withCheckpointBytes(int bytes) {
-    return new ByzantineLog(
-        number,
-        processes,
-        faults,
-        ring,
-        entryBytes,
-        patienceNanos,
-        run,
-        checkpointEvery,
-        entriesMax,
-        bytes,
-        chunkBytes,
-        clients,
-        administrator,
-        predecessor);
+    return with(draft -> draft.checkpointBytes = bytes);
   }
 
   /** This log with snapshots in chunks of {@code bytes} bytes. */
   public ByzantineLog withChunkBytes(int bytes) {
-    return new ByzantineLog(
-        number,
-        processes,
-        faults,
-        ring,
-        entryBytes,
-        patienceNanos,
-        run,
-        checkpointEvery,
-        entriesMax,
-        checkpointBytes,
-        bytes,
-        clients,
-        administrator,
-        predecessor);
+    return with(draft -> draft.chunkBytes = bytes);
   }
 
   /** This log with {@code count} clients that trust no single replica; see {@link #clients}. */
   public ByzantineLog withClients(int count) {
-    return new ByzantineLog(
-        number,
-        processes,
-        faults,
-        ring,
-        entryBytes,
-        patienceNanos,
-        run,
-        checkpointEvery,
-        entriesMax,
-        checkpointBytes,
-        chunkBytes,
-        count,
-        administrator,
-        predecessor);
+    return with(draft -> draft.clients = count);
   }
 
   /** This log with an administrator, which may end it; see {@link #administrator}. */
   public ByzantineLog withAdministrator(int client) {
-    return new ByzantineLog(
-        number,
-        processes,
-        faults,
-        ring,
-        entryBytes,
-        patienceNanos,
-        run,
-        checkpointEvery,
-        entriesMax,
-        checkpointBytes,
-        chunkBytes,
-        clients,
-        client,
-        predecessor);
+    return with(draft -> draft.administrator = client);
   }
 
   /**
@@ -367,46 +241,68 @@ public record ByzantineLog(
    * @param group as of {@link org.remora.memory.Signer#group}, of that log's signers
    */
   public ByzantineLog withPredecessor(ByzantineLog old, Value group) {
+    return with(draft -> draft.predecessor = old.identity(group));
+  }
+
+  /** The components that a {@code with…} method may change. */
+  private final class Draft {
+    int ring = ring();
+    int entryBytes = entryBytes();
+    long patienceNanos = patienceNanos();
+    Value run = run();
+    int checkpointEvery = checkpointEvery();
+    int entriesMax = entriesMax();
+    int checkpointBytes = checkpointBytes();
+    int chunkBytes = chunkBytes();
+    int clients = clients();
+    int administrator = administrator();
+    Value predecessor = predecessor();
+  }
+
+  private ByzantineLog with(Consumer<Draft> change) {
+    Draft draft = new Draft();
+    change.accept(draft);
     return new ByzantineLog(
+        number,
+        processes,
+        faults,
+        draft.ring,
+        draft.entryBytes,
+        draft.patienceNanos,
+        draft.run,
+        draft.checkpointEvery,
+        draft.entriesMax,
+        draft.checkpointBytes,
+        draft.chunkBytes,
+        draft.clients,
+        draft.administrator,
+        draft.predecessor);
+  }
+
+  Config config() {
+    return new Config(
         number,
         processes,
         faults,
         ring,
         entryBytes,
         patienceNanos,
-        run,
         checkpointEvery,
         entriesMax,
         checkpointBytes,
         chunkBytes,
         clients,
-        administrator,
-        old.identity(group));
-  }
-
-  /**
-   * The most checkpoints that a correct process signs before one of them becomes stable: those at
-   * regular intervals of entries and of bytes, and one at the end of the log.
-   */
-  int checkpointsMax() {
-    long entries = (long) entriesMax + ring;
-    long regular = entries / checkpointEvery + entries * entryBytes / checkpointBytes;
-    return (int) Math.min(Math.min(entries, regular) + 2, Integer.MAX_VALUE);
-  }
-
-  /** The bytes of waiting requests from one replica or client at which a replica refuses more. */
-  long waitingBytes() {
-    return Math.max(2L * entryBytes, 2L * checkpointBytes / (processes + clients));
+        administrator);
   }
 
   /** The most bytes of a command. */
   public int commandBytes() {
-    return entryBytes - REQUEST_BYTES;
+    return config().commandBytes();
   }
 
   /** The most bytes of a command or question of a {@link ByzantineClient}. */
   public int clientBytes() {
-    return commandBytes() - Operation.HEADER_BYTES;
+    return config().clientBytes();
   }
 
   /**
@@ -414,44 +310,7 @@ public record ByzantineLog(
    * by the registers of its ring.
    */
   public Region region() {
-    int entryBytesMax = RingEntry.HEADER_BYTES + entryBytes + Certificate.SIGNATURE_BYTES_MAX;
-    return Region.fenced(
-        number,
-        "byzantine-log",
-        processes,
-        faults,
-        share(),
-        Math.max(certificateBytes() + stableBytes(), entryBytesMax));
-  }
-
-  /** Upper bound for a certificate, including the head that it proves. */
-  private int certificateBytes() {
-    return 256 + (faults + 1) * (2 * Integer.BYTES + Certificate.SIGNATURE_BYTES_MAX);
-  }
-
-  /** Upper bound for the proof of a stable checkpoint. */
-  private int stableBytes() {
-    return 256 + processes * (2 * Integer.BYTES + Certificate.SIGNATURE_BYTES_MAX);
-  }
-
-  /** Upper bound for the f + 1 reports of an epoch. */
-  int reportsBytes() {
-    return Integer.BYTES + (faults + 1) * (certificateBytes() + stableBytes() + 256);
-  }
-
-  /** The number of registers of each process. */
-  int share() {
-    return OwnSlot.REGISTERS + ring;
-  }
-
-  /** The first register of a process, where its mark begins. */
-  int firstRegister(int process) {
-    return (process - 1) * share();
-  }
-
-  /** The register for an entry in a process's ring. */
-  int ringRegister(int process, long index) {
-    return firstRegister(process) + OwnSlot.REGISTERS + (int) (index % ring);
+    return config().region();
   }
 
   /**
@@ -463,12 +322,7 @@ public record ByzantineLog(
   Value identity(Value group) {
     Value name = Value.of("Remora byzantine log 3".getBytes(StandardCharsets.US_ASCII));
     return Statement.digest(
-        new ValueWriter(
-                ValueWriter.sizeOf(name)
-                    + 11 * Integer.BYTES
-                    + ValueWriter.sizeOf(group)
-                    + ValueWriter.sizeOf(run)
-                    + ValueWriter.sizeOf(predecessor))
+        new ValueWriter()
             .putValue(name)
             .putInt(number)
             .putInt(processes)
@@ -551,14 +405,16 @@ public record ByzantineLog(
               ? "an initial state was given, but this log has no predecessor log to continue"
               : "this log has a predecessor, and must start from the predecessor's final state");
     }
-    if (beginning != null
-        && rules.beginsWhereNamed()
-        && !beginning.names(identity(process.signer().group()))) {
+    Value identity = identity(process.signer().group());
+    if (beginning != null && rules.beginsWhereNamed() && !beginning.names(identity)) {
       throw new IllegalArgumentException(
           "cannot start this log from the given state: the old log that produced the state named"
               + " a different log as its successor");
     }
-    return new ByzantineReplica(process, new Core(this, process, machine, rules, beginning));
+    RequestExecutor.Predecessor state = beginning == null ? null : beginning.state();
+    return new ByzantineReplica(
+        process,
+        new Core(config(), identity, process, rules, machine, ByzantineReplica.FAILURES, state));
   }
 
   /**

@@ -1,5 +1,7 @@
 package org.remora.byzantine.log;
 
+import org.remora.memory.Memory;
+
 /**
  * The safety rules of the Byzantine log, each with its reason. To test the checkers, a {@link
  * BrokenRule} disables exactly one rule. The checkers must then detect a safety violation.
@@ -32,19 +34,20 @@ class ByzantineLogRules {
   }
 
   /**
-   * Whether a memory answers a read only in the reader's epoch. Otherwise a process that begins an
-   * epoch could read a memory that still accepts writes of the previous one, and miss a decision.
+   * A memory as seen by a reader in an epoch: it answers only in that epoch. Otherwise a process
+   * that begins an epoch could read a memory that still accepts writes of the previous one, and
+   * miss a decision.
    */
-  boolean fencesReads() {
-    return true;
+  Memory forReads(Memory memory, long epoch) {
+    return memory.at(epoch);
   }
 
   /**
-   * Whether a memory accepts a write only in the writer's epoch. Otherwise a replaced leader could
-   * decide an entry after the next epoch has read the memories.
+   * A memory as seen by a writer in an epoch: it accepts writes only in that epoch. Otherwise a
+   * replaced leader could decide an entry after the next epoch has read the memories.
    */
-  boolean fencesWrites() {
-    return true;
+  Memory forWrites(Memory memory, long epoch) {
+    return memory.at(epoch);
   }
 
   /**

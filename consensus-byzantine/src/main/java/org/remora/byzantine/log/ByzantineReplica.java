@@ -17,6 +17,19 @@ import org.remora.memory.Value;
  * deadlocks.
  */
 public final class ByzantineReplica {
+  static final Failures FAILURES =
+      new Failures() {
+        @Override
+        public RuntimeException ended(Successor successor) {
+          return new LogEndedException(successor);
+        }
+
+        @Override
+        public RuntimeException threw(String type) {
+          return new FailedCommandException(type);
+        }
+      };
+
   private final ProcessContext process;
   final Core core;
   private final Calls calls;
@@ -24,7 +37,7 @@ public final class ByzantineReplica {
   ByzantineReplica(ProcessContext process, Core core) {
     this.process = process;
     this.core = core;
-    calls = new Calls(process, core::ended, Core::endOf);
+    calls = new Calls(process, core.status::stop, Status::stopped);
     process.execute(core::begin);
   }
 
@@ -43,7 +56,7 @@ public final class ByzantineReplica {
    * @throws IllegalArgumentException if the command is ⊥ or too large
    */
   public CompletableFuture<Value> append(Value command) {
-    int most = core.log.commandBytes();
+    int most = core.context.config().commandBytes();
     if (command.isBottom() || command.length() > most) {
       throw new IllegalArgumentException(
           command.isBottom()
@@ -85,13 +98,13 @@ public final class ByzantineReplica {
 
   /** The reason why this replica has stopped; empty while it runs. */
   public Optional<Throwable> failure() {
-    return Optional.ofNullable(core.end());
+    return Optional.ofNullable(core.status.failure());
   }
 
   /**
    * The processes that this replica has proven to be Byzantine, each with the kind of violation.
    */
   public CompletableFuture<List<Finding>> findings() {
-    return calls.ask(answer -> answer.complete(core.findings()));
+    return calls.ask(answer -> answer.complete(core.peers.findings()));
   }
 }

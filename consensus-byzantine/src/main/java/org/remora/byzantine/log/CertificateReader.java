@@ -21,7 +21,8 @@ import org.remora.memory.Value;
  * memories. A memory that is in another epoch refuses the read, and is asked again later.
  */
 final class CertificateReader {
-  private final Core core;
+  private final Config config;
+  private final Proofs proofs;
 
   /** One reader for each process's mark. */
   private final List<MajorityReader> readers = new ArrayList<>();
@@ -29,10 +30,12 @@ final class CertificateReader {
   /** The last certificate that was found. Its signatures need not be checked again. */
   private @Nullable Certificate valid;
 
-  CertificateReader(Core core, long epoch) {
-    this.core = core;
-    for (int p = 1; p <= core.log.processes(); p++) {
-      readers.add(reader(core, epoch));
+  /** A reader of the marks in one epoch. */
+  CertificateReader(Context context, long epoch) {
+    config = context.config();
+    proofs = context.proofs();
+    for (int p = 1; p <= config.processes(); p++) {
+      readers.add(reader(context, epoch));
     }
   }
 
@@ -40,18 +43,17 @@ final class CertificateReader {
    * A reader whose reads are tagged with an epoch: a memory answers none of them before it has left
    * all lower epochs.
    */
-  static MajorityReader reader(Core core, long epoch) {
+  static MajorityReader reader(Context context, long epoch) {
     List<Memory> memories = new ArrayList<>();
-    for (int memory = 1; memory <= core.process.memories() && epoch > 0; memory++) {
-      Memory untagged = core.process.memory(memory);
-      memories.add(core.rules.fencesReads() ? untagged.at(epoch) : new AnyEpoch(untagged));
+    for (int memory = 1; memory <= context.process().memories() && epoch > 0; memory++) {
+      memories.add(context.rules().forReads(context.process().memory(memory), epoch));
     }
     return new MajorityReader(
         memories,
-        core.process.clock(),
-        core.region,
-        Math.max(1, core.log.patienceNanos() / 32),
-        core.rules.answers(core.majority));
+        context.clock(),
+        context.region(),
+        context.config().pauseNanos(),
+        context.rules().answers(context.majority()));
   }
 
   /** Cancels all reads: they never complete. */
@@ -76,7 +78,7 @@ final class CertificateReader {
       readers
           .get(p - 1)
           .read(
-              core.log.firstRegister(p),
+              config.firstRegister(p),
               OwnSlot.REGISTERS,
               registers -> {
                 registers.forEach(found::addAll);
@@ -91,7 +93,7 @@ final class CertificateReader {
   private Found highest(List<Value> registers) {
     List<CertificateRecord> marks = new ArrayList<>();
     for (Value register : registers) {
-      CertificateRecord mark = CertificateRecord.decode(register, core.log.processes());
+      CertificateRecord mark = CertificateRecord.decode(register, config.processes());
       if (mark != null) {
         marks.add(mark);
       }
@@ -101,11 +103,11 @@ final class CertificateReader {
             one.head().isAbove(other.head()) ? -1 : other.head().isAbove(one.head()) ? 1 : 0);
     for (CertificateRecord mark : marks) {
       Certificate certificate = mark.certificate();
-      if (certificate.equals(valid) || core.proofs.certified(certificate) != null) {
+      if (certificate.equals(valid) || proofs.certified(certificate) != null) {
         valid = certificate;
         return new Found(certificate, mark.head(), marks);
       }
     }
-    return new Found(core.proofs.none(), new LogHead(0, 0, core.history.identity()), marks);
+    return new Found(proofs.none(), new LogHead(0, 0, proofs.identity()), marks);
   }
 }

@@ -38,7 +38,7 @@ record CertificateRecord(Certificate certificate, LogHead head, Value stable) {
       Certificate certificate = Certificate.decode(reader.takeValue(), LogHead.BYTES, processes);
       Value stable = reader.takeValue();
       reader.end();
-      LogHead head = certificate == null ? null : Proofs.claimed(certificate);
+      LogHead head = certificate == null ? null : LogHead.claimed(certificate);
       return certificate == null || head == null || stable.isBottom()
           ? null
           : new CertificateRecord(certificate, head, stable);

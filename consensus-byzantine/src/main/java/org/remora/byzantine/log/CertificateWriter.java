@@ -3,12 +3,15 @@ package org.remora.byzantine.log;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.log.History.Node;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Outcome;
 import org.remora.memory.OwnSlot;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
@@ -41,8 +44,20 @@ import org.remora.memory.Value;
  * still holds the certificate of the last acknowledged write.
  */
 final class CertificateWriter {
-  private final Core core;
+  private final Config config;
+  private final ProcessContext process;
+  private final ByzantineLogRules rules;
+  private final Region region;
+  private final Proofs proofs;
+  private final Status status;
+  private final int self;
+  private final int majority;
+  private final History history;
+  private final Decider decider;
+  private final Checkpoints checkpoints;
   private final FencedWriter writer;
+  private final IntConsumer listener;
+
   private final int first;
 
   /** The newest certificate. */
@@ -62,17 +77,40 @@ final class CertificateWriter {
   private final int[] next;
   private final boolean[] busy;
 
-  CertificateWriter(Core core) {
-    this.core = core;
-    writer = new FencedWriter(core);
-    first = core.log.firstRegister(core.self);
-    shown = new LogHead(0, 0, core.history.identity());
-    int memories = core.process.memories();
+  /**
+   * A writer without a certificate.
+   *
+   * @param listener gets the number of a memory once that holds a new mark of the current epoch
+   */
+  CertificateWriter(
+      Context context,
+      History history,
+      Decider decider,
+      Checkpoints checkpoints,
+      FencedWriter writer,
+      IntConsumer listener) {
+    config = context.config();
+    process = context.process();
+    rules = context.rules();
+    region = context.region();
+    proofs = context.proofs();
+    status = context.status();
+    self = context.self();
+    majority = context.majority();
+    this.history = history;
+    this.decider = decider;
+    this.checkpoints = checkpoints;
+    this.writer = writer;
+    this.listener = listener;
+
+    first = config.firstRegister(self);
+    shown = new LogHead(0, 0, history.identity());
+    int memories = process.memories();
     held = new LogHead[memories + 1];
     proven = new long[memories + 1];
     next = new int[memories + 1];
     busy = new boolean[memories + 1];
-    if (core.process.earlierRuns() == EarlierRuns.NONE || !core.rules.recallsItsMark()) {
+    if (process.earlierRuns() == EarlierRuns.NONE || !rules.recallsItsMark()) {
       Arrays.fill(held, shown);
     }
   }
@@ -92,8 +130,8 @@ final class CertificateWriter {
     }
     newest = certificate;
     shown = head;
-    core.epoch.begun();
-    if (!core.rules.awaitsMarks()) {
+    status.begun(status.epoch());
+    if (!rules.awaitsMarks()) {
       decide(head);
     }
     write();
@@ -103,13 +141,13 @@ final class CertificateWriter {
   long provenStable() {
     long[] indexes = Arrays.copyOfRange(proven, 1, proven.length);
     Arrays.sort(indexes);
-    return indexes[indexes.length - core.majority];
+    return indexes[indexes.length - majority];
   }
 
   /** Whether a memory has a mark of this process of the current epoch. */
   boolean isAt(int memory) {
     LogHead there = held[memory];
-    return there != null && there.epoch() == core.epoch.number;
+    return there != null && there.epoch() == status.epoch();
   }
 
   /**
@@ -122,7 +160,7 @@ final class CertificateWriter {
       indexes[memory - 1] = isAt(memory) ? coveredAt(memory) : -1;
     }
     Arrays.sort(indexes);
-    return indexes[indexes.length - core.majority];
+    return indexes[indexes.length - majority];
   }
 
   long coveredAt(int memory) {
@@ -140,24 +178,23 @@ final class CertificateWriter {
   private void write(int memory) {
     Certificate certificate = newest;
     if (certificate == null
-        || shown.epoch() != core.epoch.number
-        || core.end() != null
-        || (busy[memory] && core.rules.writesOneByOne())) {
+        || shown.epoch() != status.epoch()
+        || status.isStopped()
+        || (busy[memory] && rules.writesOneByOne())) {
       return;
     }
     LogHead known = held[memory];
     if (known == null) {
       recall(memory);
-    } else if (shown.isAbove(known)
-        || (core.epoch.leading != null && core.checkpoints.index() > proven[memory])) {
+    } else if (shown.isAbove(known) || (status.leads() && checkpoints.index() > proven[memory])) {
       LogHead writing = shown;
-      long stable = core.checkpoints.index();
+      long stable = checkpoints.index();
       busy[memory] = true;
       writer.write(
           memory,
           writing.epoch(),
-          first + (core.rules.alternatesRegisters() ? next[memory] : 0),
-          new CertificateRecord(certificate, writing, core.checkpoints.proof()).encode(),
+          first + (rules.alternatesRegisters() ? next[memory] : 0),
+          new CertificateRecord(certificate, writing, checkpoints.proof()).encode(),
           done -> {
             busy[memory] = false;
             if (done) {
@@ -179,12 +216,12 @@ final class CertificateWriter {
    */
   private void recall(int memory) {
     busy[memory] = true;
-    long epoch = core.epoch.number;
-    core.process
+    long epoch = status.epoch();
+    process
         .memory(memory)
         .at(epoch)
         .readRange(
-            core.region,
+            region,
             first,
             OwnSlot.REGISTERS,
             (outcome, values) -> {
@@ -201,17 +238,17 @@ final class CertificateWriter {
   }
 
   private void recalled(int memory, List<Value> registers) {
-    LogHead highest = new LogHead(0, 0, core.history.identity());
+    LogHead highest = new LogHead(0, 0, history.identity());
     long newest = 0;
-    List<Value> proofs = new ArrayList<>();
+    List<Value> stables = new ArrayList<>();
     for (int register = 0; register < OwnSlot.REGISTERS; register++) {
       CertificateRecord there =
-          CertificateRecord.decode(registers.get(register), core.log.processes());
+          CertificateRecord.decode(registers.get(register), config.processes());
       if (there == null) {
         continue;
       }
-      proofs.add(there.stable());
-      Checkpoint stable = core.proofs.stable(there.stable());
+      stables.add(there.stable());
+      Checkpoint stable = proofs.stable(there.stable());
       long index = stable == null ? 0 : stable.index();
       boolean newer = there.head().equals(highest) && index > newest;
       if (newer || there.head().isAbove(highest)) {
@@ -222,12 +259,12 @@ final class CertificateWriter {
     }
     held[memory] = highest;
     proven[memory] = newest;
-    proofs.forEach(core.checkpoints::found);
+    stables.forEach(checkpoints::found);
   }
 
   private void marked(int memory) {
     LogHead written = held[memory];
-    if (written == null || written.epoch() != core.epoch.number) {
+    if (written == null || written.epoch() != status.epoch()) {
       return;
     }
     long covered = covered();
@@ -239,15 +276,13 @@ final class CertificateWriter {
         }
       }
     }
-    if (core.epoch.leading != null) {
-      core.epoch.leading.marked(memory);
-    }
+    listener.accept(memory);
   }
 
   private void decide(LogHead head) {
-    Node node = core.history.find(head.hash());
+    Node node = history.find(head.hash());
     if (node != null) {
-      core.decide(node);
+      decider.decide(node);
     }
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.byzantine.log;
 
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Statement;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -11,7 +12,7 @@ import org.remora.memory.ValueWriter;
  * entry, and a hash of the state's snapshot. Replicas sign this record.
  */
 record Checkpoint(long index, Value history, int chunks, Value root) {
-  static final int BYTES = Long.BYTES + Integer.BYTES + 2 * History.HASH_BYTES;
+  static final int BYTES = Long.BYTES + Integer.BYTES + 2 * Statement.DIGEST_BYTES;
 
   Value encode() {
     return new ValueWriter(BYTES)
@@ -31,14 +32,14 @@ record Checkpoint(long index, Value history, int chunks, Value root) {
       ValueReader reader = new ValueReader(bytes);
       long index = reader.takeLong();
       int chunks = reader.takeInt();
-      int hashes = BYTES - 2 * History.HASH_BYTES;
+      int hashes = BYTES - 2 * Statement.DIGEST_BYTES;
       return index < 1 || chunks < 1
           ? null
           : new Checkpoint(
               index,
-              bytes.slice(hashes, History.HASH_BYTES),
+              bytes.slice(hashes, Statement.DIGEST_BYTES),
               chunks,
-              bytes.slice(hashes + History.HASH_BYTES, History.HASH_BYTES));
+              bytes.slice(hashes + Statement.DIGEST_BYTES, Statement.DIGEST_BYTES));
     } catch (MalformedValueException garbage) {
       return null;
     }

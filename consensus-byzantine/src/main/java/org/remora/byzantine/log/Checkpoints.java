@@ -4,11 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.History.Node;
 import org.remora.byzantine.log.Message.Kind;
+import org.remora.memory.Clock;
 import org.remora.memory.Value;
 
 /**
@@ -27,7 +29,17 @@ import org.remora.memory.Value;
  * checkpoints at the same entries.
  */
 final class Checkpoints {
-  private final Core core;
+  private final Config config;
+  private final Clock clock;
+  private final ByzantineLogRules rules;
+  private final Proofs proofs;
+  private final Status status;
+  private final Peers peers;
+  private final int self;
+  private final History history;
+  private final Decider decider;
+  private final RequestExecutor executor;
+  private final LongConsumer stabilized;
 
   /**
    * The newest known stable checkpoint, whether or not its state is held here; null if there is
@@ -72,10 +84,30 @@ final class Checkpoints {
    */
   private long stableBytes;
 
-  Checkpoints(Core core) {
-    this.core = core;
-    interval = core.log.checkpointBytes();
-    for (int p = 0; p <= core.log.processes(); p++) {
+  /**
+   * The checkpoints of a replica that has applied nothing.
+   *
+   * @param stabilized gets the index of each newer stable checkpoint
+   */
+  Checkpoints(
+      Context context,
+      History history,
+      Decider decider,
+      RequestExecutor executor,
+      LongConsumer stabilized) {
+    config = context.config();
+    clock = context.clock();
+    rules = context.rules();
+    proofs = context.proofs();
+    status = context.status();
+    peers = context.peers();
+    self = context.self();
+    this.history = history;
+    this.decider = decider;
+    this.executor = executor;
+    this.stabilized = stabilized;
+    interval = config.checkpointBytes();
+    for (int p = 0; p <= config.processes(); p++) {
       signed.add(new TreeMap<>());
     }
     lied = new boolean[signed.size()];
@@ -110,7 +142,7 @@ final class Checkpoints {
    * The highest index that may be signed if the checkpoint after entry {@code stable} is stable.
    */
   long limit(long stable) {
-    return core.rules.staysNear() ? stable + core.log.entriesMax() : Long.MAX_VALUE;
+    return rules.staysNear() ? stable + config.entriesMax() : Long.MAX_VALUE;
   }
 
   /**
@@ -144,7 +176,7 @@ final class Checkpoints {
   private void reached(Snapshot snapshot) {
     keep(snapshot);
     appliedBytes = 0;
-    interval = Math.max(core.log.checkpointBytes(), snapshot.bytes());
+    interval = Math.max(config.checkpointBytes(), snapshot.bytes());
   }
 
   /** This process has applied all entries up to this one. */
@@ -153,11 +185,11 @@ final class Checkpoints {
     // A process that skips snapshots, below, does not know the intervals. It learns them again at
     // the stable checkpoint.
     boolean isDue =
-        node.index % core.log.checkpointEvery() == 0
+        node.index % config.checkpointEvery() == 0
             || appliedBytes >= interval
             || node.index == index()
-            || node.index == core.executor.end();
-    if (!isDue || core.end() != null) {
+            || node.index == executor.end();
+    if (!isDue || status.isStopped()) {
       return;
     }
     if (node.index < index()) {
@@ -168,19 +200,19 @@ final class Checkpoints {
     }
     Snapshot snapshot;
     try {
-      snapshot = Snapshot.of(node.index, node.hash, core.executor.capture(), core.log.chunkBytes());
+      snapshot = Snapshot.of(node.index, node.hash, executor.capture(), config.chunkBytes());
     } catch (Throwable thrown) { // user code: without snapshots the log cannot continue
-      core.stop(new IllegalStateException("the state machine failed to make a snapshot", thrown));
+      status.stop(new IllegalStateException("the state machine failed to make a snapshot", thrown));
       return;
     }
     reached(snapshot);
-    if (!core.rules.forgetsOnlyStable()) {
-      core.history.forget(core.decided, node.index);
+    if (!rules.forgetsOnlyStable()) {
+      history.forget(node.index);
     }
     if (node.index > index()) {
-      Value signature = core.proofs.sign(snapshot.checkpoint);
-      core.broadcast(Message.of(Kind.CHECKPOINT, 0, snapshot.checkpoint.encode(), signature));
-      add(core.self, snapshot.checkpoint, signature);
+      Value signature = proofs.sign(snapshot.checkpoint);
+      peers.broadcast(Message.of(Kind.CHECKPOINT, 0, snapshot.checkpoint.encode(), signature));
+      add(self, snapshot.checkpoint, signature);
     }
   }
 
@@ -188,8 +220,8 @@ final class Checkpoints {
   void signed(int from, Message message) {
     Checkpoint checkpoint = Checkpoint.decode(message.body());
     if (checkpoint == null) {
-      core.guilty(from, Finding.Guilt.MALFORMED_MESSAGE);
-    } else if (from != core.self) {
+      peers.guilty(from, Finding.Guilt.MALFORMED_MESSAGE);
+    } else if (from != self) {
       add(from, checkpoint, message.signature());
     }
   }
@@ -201,7 +233,7 @@ final class Checkpoints {
     TreeMap<Long, Signed> known = signed.get(from);
     known.putIfAbsent(checkpoint.index(), new Signed(checkpoint, signature));
     // A correct process signs at most this many before one becomes stable.
-    if (known.size() > core.log.checkpointsMax()) {
+    if (known.size() > config.checkpointsMax()) {
       known.pollFirstEntry();
     }
     SortedMap<Integer, Value> alike = new TreeMap<>();
@@ -211,17 +243,17 @@ final class Checkpoints {
         alike.put(p, other.signature);
       }
     }
-    if (alike.size() < core.proofs.checkpointSigners()) {
+    if (alike.size() < proofs.checkpointSigners()) {
       return;
     }
     for (var each : List.copyOf(alike.entrySet())) {
-      if (!core.proofs.isSigned(each.getKey(), checkpoint, each.getValue())) {
-        core.guilty(each.getKey(), Finding.Guilt.FALSE_STEP);
+      if (!proofs.isSigned(each.getKey(), checkpoint, each.getValue())) {
+        peers.guilty(each.getKey(), Finding.Guilt.FALSE_STEP);
         signed.get(each.getKey()).remove(checkpoint.index());
         alike.remove(each.getKey());
       }
     }
-    if (alike.size() >= core.proofs.checkpointSigners()) {
+    if (alike.size() >= proofs.checkpointSigners()) {
       adopt(new Certificate(checkpoint.encode(), alike).encode(), checkpoint);
     }
   }
@@ -230,13 +262,13 @@ final class Checkpoints {
   void shown(int from, Value body) {
     if (!lied[from] && !isOld(body) && !found(body)) {
       lied[from] = true;
-      core.guilty(from, Finding.Guilt.FALSE_STEP);
+      peers.guilty(from, Finding.Guilt.FALSE_STEP);
     }
   }
 
   /** Whether a proof claims to be for a checkpoint that is not newer than the known one. */
   private boolean isOld(Value proven) {
-    Certificate certificate = Certificate.decode(proven, Checkpoint.BYTES, core.log.processes());
+    Certificate certificate = Certificate.decode(proven, Checkpoint.BYTES, config.processes());
     Checkpoint checkpoint = certificate == null ? null : Checkpoint.decode(certificate.content());
     return checkpoint != null && checkpoint.index() <= index();
   }
@@ -248,7 +280,7 @@ final class Checkpoints {
    * @return whether it was adopted
    */
   boolean found(Value proven) {
-    Checkpoint checkpoint = isOld(proven) ? null : core.proofs.stable(proven);
+    Checkpoint checkpoint = isOld(proven) ? null : proofs.stable(proven);
     if (checkpoint != null) {
       adopt(proven, checkpoint);
     }
@@ -258,7 +290,7 @@ final class Checkpoints {
   /** Sends the newest stable checkpoint to a process that asks for data that may be discarded. */
   void show(int to) {
     if (proof.length() > 0) {
-      core.send(to, Message.of(Kind.STABLE, 0, proof));
+      peers.send(to, Message.of(Kind.STABLE, 0, proof));
     }
   }
 
@@ -268,7 +300,7 @@ final class Checkpoints {
    */
   void showAll() {
     if (proof.length() > 0) {
-      core.broadcast(Message.of(Kind.STABLE, 0, proof));
+      peers.broadcast(Message.of(Kind.STABLE, 0, proof));
     }
   }
 
@@ -281,20 +313,19 @@ final class Checkpoints {
       Signed other = signed.get(p).get(checkpoint.index());
       if (other != null
           && !other.checkpoint.equals(checkpoint)
-          && core.proofs.isSigned(p, other.checkpoint, other.signature)) {
-        core.guilty(p, Finding.Guilt.FALSE_STEP); // Its state differs from that of the others.
+          && proofs.isSigned(p, other.checkpoint, other.signature)) {
+        peers.guilty(p, Finding.Guilt.FALSE_STEP); // Its state differs from that of the others.
       }
       signed.get(p).headMap(checkpoint.index(), true).clear();
     }
-    Node node = core.history.find(checkpoint.history());
+    Node node = history.find(checkpoint.history());
     if (node != null) {
-      core.decide(node); // A correct process has decided it.
+      decider.decide(node); // A correct process has decided it.
     }
     // This also discards entries while this process is behind the checkpoint, which may last.
-    forgetBefore(Math.min(core.decided.index, checkpoint.index()));
+    forgetBefore(Math.min(history.decided().index, checkpoint.index()));
     forget();
-    core.timer.expectsDecided(checkpoint.index());
-    core.epoch.stable();
+    stabilized.accept(checkpoint.index());
   }
 
   /**
@@ -303,13 +334,13 @@ final class Checkpoints {
    */
   void forget() {
     Checkpoint newest = stable;
-    if (!due || newest == null || core.decided.index < newest.index() || core.end() != null) {
+    if (!due || newest == null || history.decided().index < newest.index() || status.isStopped()) {
       return;
     }
     due = false;
     Snapshot own = snapshots.get(newest.index());
     if (own != null && !own.checkpoint.equals(newest)) {
-      core.stop(
+      status.stop(
           new IllegalStateException(
               "the state after entry "
                   + newest.index()
@@ -318,8 +349,8 @@ final class Checkpoints {
       return;
     }
     // A replica that fetches a state asks the others in turns, and returns to this one after them.
-    long round = core.log.processes() * StateTransfer.turnNanos(core.log);
-    long since = core.process.clock().now() - Math.max(core.log.patienceNanos(), round);
+    long round = config.processes() * config.turnNanos();
+    long since = clock.now() - Math.max(config.patienceNanos(), round);
     snapshots.headMap(newest.index()).keySet().removeIf(index -> !isFetched(index, since));
     forgetBefore(newest.index());
   }
@@ -330,15 +361,15 @@ final class Checkpoints {
    * whole state.
    */
   private void forgetBefore(long index) {
-    Node node = core.decided.upTo(index);
+    Node node = history.decided().upTo(index);
     stableBytes = Math.max(stableBytes, node.bytes);
     long bytes = node.bytes - 2 * interval;
-    while (node.parent != null
-        && node.index > index - core.log.entriesMax()
-        && node.parent.bytes >= bytes) {
-      node = node.parent;
+    while (node.parent() != null
+        && node.index > index - config.entriesMax()
+        && node.parent().bytes >= bytes) {
+      node = node.parent();
     }
-    core.history.forget(node, node.index);
+    history.forget(node.index);
   }
 
   private boolean isFetched(long index, long since) {
@@ -360,8 +391,8 @@ final class Checkpoints {
     Snapshot snapshot = newest == null ? null : snapshots.get(newest.index());
     if (newest == null
         || snapshot == null
-        || core.executor.successor() == null
-        || newest.index() < core.executor.end()
+        || executor.successor() == null
+        || newest.index() < executor.end()
         || number < 0
         || number > newest.chunks()) {
       return Value.EMPTY;
@@ -378,12 +409,12 @@ final class Checkpoints {
         && snapshot.checkpoint.root().equals(wanted.hash())
         && number < snapshot.checkpoint.chunks()) {
       fetched[from] = wanted.index();
-      asked[from] = core.process.clock().now();
+      asked[from] = clock.now();
       body = snapshot.proven((int) number);
     } else {
       show(from);
     }
-    core.send(
+    peers.send(
         from, new Message(Kind.CHUNK, number, wanted.index(), wanted.hash(), body, Value.EMPTY));
   }
 }

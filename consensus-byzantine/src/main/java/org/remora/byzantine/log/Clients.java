@@ -1,6 +1,7 @@
 package org.remora.byzantine.log;
 
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.Operation.Kind;
 import org.remora.memory.MalformedValueException;
@@ -12,7 +13,12 @@ import org.remora.memory.ValueReader;
  * ByzantineClient}. A malformed or forged request is refused, and changes no state.
  */
 final class Clients {
-  private final Core core;
+  private final Config config;
+  private final Proofs proofs;
+  private final Status status;
+  private final RequestPool requests;
+  private final Reads reads;
+  private final IntFunction<Value> finalParts;
 
   /** By client, how many of its questions this replica is answering. */
   private final int[] reading;
@@ -20,9 +26,20 @@ final class Clients {
   /** By client, the bytes of those questions. */
   private final long[] readingBytes;
 
-  Clients(Core core) {
-    this.core = core;
-    reading = new int[core.log.clients() + 1];
+  /**
+   * The service for the clients at one replica.
+   *
+   * @param finalParts supplies the parts of the final state by number; empty if there is no such
+   *     part
+   */
+  Clients(Context context, RequestPool requests, Reads reads, IntFunction<Value> finalParts) {
+    config = context.config();
+    proofs = context.proofs();
+    status = context.status();
+    this.requests = requests;
+    this.reads = reads;
+    this.finalParts = finalParts;
+    reading = new int[config.clients() + 1];
     readingBytes = new long[reading.length];
   }
 
@@ -32,9 +49,9 @@ final class Clients {
    * @param reply gets the {@link Reply}
    */
   void received(Value bytes, CompletableFuture<Value> reply) {
-    Throwable end = core.end();
+    Throwable end = status.failure();
     if (end != null) {
-      reply.completeExceptionally(Core.endOf(end));
+      reply.completeExceptionally(Status.stopped(end));
       return;
     }
     Request request;
@@ -44,31 +61,31 @@ final class Clients {
       reply.complete(Reply.refused("the request is malformed").encode());
       return;
     }
-    String refusal = refusal(core.log, core.proofs, request);
+    String refusal = refusal(config, proofs, request);
     if (refusal != null) {
       reply.complete(Reply.refused(refusal).encode());
     } else if (request.number() == 0) {
       ask(request, reply);
     } else {
-      core.requests.order(request, reply);
+      requests.order(request, reply);
     }
   }
 
   /** The reason why a request is invalid; null if it is valid. */
-  static @Nullable String refusal(ByzantineLog log, Proofs proofs, Request request) {
-    int client = request.client() - log.processes();
-    if (client < 1 || client > log.clients()) {
-      return "the client number must be from 1 to " + log.clients() + ", not " + client;
+  static @Nullable String refusal(Config config, Proofs proofs, Request request) {
+    int client = request.client() - config.processes();
+    if (client < 1 || client > config.clients()) {
+      return "the client number must be from 1 to " + config.clients() + ", not " + client;
     }
-    if (request.command().length() > log.commandBytes()) {
-      return "the request is too large: the limit is " + log.clientBytes() + " bytes";
+    if (request.command().length() > config.commandBytes()) {
+      return "the request is too large: the limit is " + config.clientBytes() + " bytes";
     }
     Operation operation = Operation.decode(request.command());
     if (operation == null || request.number() < 0 || !isPossible(operation, request.number())) {
       return "the request is malformed";
     }
     boolean manages = operation.kind() == Kind.END || operation.kind() == Kind.FETCH;
-    if (manages && client != log.administrator()) {
+    if (manages && client != config.administrator()) {
       return "only the administrator may close the log permanently or fetch its final state";
     }
     return proofs.isProven(request) ? null : "client " + client + " has not signed this request";
@@ -85,10 +102,10 @@ final class Clients {
 
   private void ask(Request request, CompletableFuture<Value> reply) {
     Operation operation = Operation.decode(request.command());
-    int client = request.client() - core.log.processes();
+    int client = request.client() - config.processes();
     if (operation == null
-        || reading[client] >= ByzantineClient.REQUESTS_MAX
-        || readingBytes[client] >= core.log.waitingBytes()) {
+        || reading[client] >= Request.UNANSWERED_MAX
+        || readingBytes[client] >= config.waitingBytes()) {
       reply.complete(Reply.LATER.encode());
       return;
     }
@@ -96,7 +113,7 @@ final class Clients {
       Value number = operation.content();
       Value part =
           number.length() == Integer.BYTES
-              ? core.checkpoints.finalPart(new ValueReader(number).takeInt())
+              ? finalParts.apply(new ValueReader(number).takeInt())
               : Value.EMPTY;
       reply.complete(new Reply(Reply.Kind.RESULT, part).encode());
       return;
@@ -115,6 +132,6 @@ final class Clients {
               reply.complete(
                   (thrown == null ? new Reply(Reply.Kind.RESULT, result) : Reply.LATER).encode());
             });
-    core.reads.read(operation.content(), found);
+    reads.read(operation.content(), found);
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.byzantine.log;
 
 import java.util.Arrays;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.History.Node;
 import org.remora.memory.Value;
@@ -11,30 +12,43 @@ import org.remora.memory.Value;
  * prefix too.
  */
 final class CommitVotes {
-  private final Core core;
+  private final Config config;
+  private final int self;
+  private final History history;
+  private final Decider decider;
+  private final LongConsumer decidedElsewhere;
 
   /** The highest index that each process has reported, and the history up to there. */
   private final long[] indexes;
 
   private final Value[] histories;
 
-  CommitVotes(Core core) {
-    this.core = core;
-    indexes = new long[core.log.processes() + 1];
+  /**
+   * A collector without reports.
+   *
+   * @param decidedElsewhere gets an index that a correct process has decided
+   */
+  CommitVotes(Context context, History history, Decider decider, LongConsumer decidedElsewhere) {
+    config = context.config();
+    self = context.self();
+    this.history = history;
+    this.decider = decider;
+    this.decidedElsewhere = decidedElsewhere;
+    indexes = new long[config.processes() + 1];
     histories = new Value[indexes.length];
-    Arrays.fill(histories, core.history.identity());
+    Arrays.fill(histories, history.identity());
   }
 
-  void add(int from, long index, Value history) {
-    if (from != core.self && index > indexes[from]) {
+  void add(int from, long index, Value hash) {
+    if (from != self && index > indexes[from]) {
       indexes[from] = index;
-      histories[from] = history;
+      histories[from] = hash;
       count();
       long[] ascending = indexes.clone();
       Arrays.sort(ascending);
       // One of the f + 1 processes that report this index is correct, so there is an entry to
       // decide.
-      core.timer.expectsDecided(ascending[ascending.length - 1 - core.log.faults()]);
+      decidedElsewhere.accept(ascending[ascending.length - 1 - config.faults()]);
     }
   }
 
@@ -48,7 +62,7 @@ final class CommitVotes {
       }
     }
     if (highest != null) {
-      core.decide(highest);
+      decider.decide(highest);
     }
   }
 
@@ -60,12 +74,12 @@ final class CommitVotes {
         processes++;
       }
     }
-    return processes > core.log.faults();
+    return processes > config.faults();
   }
 
   private @Nullable Node held(int process) {
     Node node =
-        indexes[process] <= core.decided.index ? null : core.history.find(histories[process]);
-    return node == null || node.index <= core.decided.index ? null : node;
+        indexes[process] <= history.decided().index ? null : history.find(histories[process]);
+    return node == null || node.index <= history.decided().index ? null : node;
   }
 }

@@ -3,20 +3,16 @@ package org.remora.byzantine.log;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
-import org.remora.byzantine.Findings;
-import org.remora.byzantine.Signatures;
 import org.remora.byzantine.log.History.Node;
 import org.remora.byzantine.log.Message.Kind;
 import org.remora.crash.log.StateMachine;
-import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
-import org.remora.memory.Quorum;
-import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
- * One replica of a Byzantine log: the state that its parts share, its current epoch, and the last
- * decided entry. Up to f replicas may be Byzantine.
+ * One replica of a Byzantine log. This class makes the parts and connects them: it passes each
+ * message to its part, and each decision, new epoch and installed state to all parts that it
+ * concerns. No part knows this class. Up to f replicas may be Byzantine.
  *
  * <p>The leader and the other replicas decide by different rules:
  *
@@ -39,88 +35,105 @@ import org.remora.memory.Value;
  * for that read.
  */
 final class Core {
-  static final int CHANNEL = 1;
+  /** The settings, the process and the keys. */
+  final Context context;
 
-  final ByzantineLog log;
-  final ProcessContext process;
-  final Region region;
-  final ByzantineLogRules rules;
-  final int self;
-  final int majority;
-  final ActiveSets sets;
-  final Proofs proofs;
+  /** The current epoch, and whether the replica has stopped. */
+  final Status status;
+
+  /** The links to the other replicas. */
+  final Peers peers;
+
+  /** The entries that are held. */
   final History history;
-  private final Links links;
+
+  /** The state after the decided entries. */
   final RequestExecutor executor;
-  final RequestPool requests;
-  final Reads reads;
-  final Clients clients;
+
+  /** The votes for later epochs. */
   final EpochVotes votes;
-  final CertificateWriter mark;
-  final RingWriter ring;
-  final HistoryFetcher fetcher;
-  final CommitVotes commits;
+
+  /** The stable checkpoint, and the states that are kept. */
   final Checkpoints checkpoints;
+
+  /** Fetches a state when the entries before it are gone. */
   final StateTransfer transfer;
-  final EpochTimer timer;
+
+  /** The highest certificate of this process. */
+  final CertificateWriter mark;
+
+  /** The requests that are not applied yet. */
+  final RequestPool requests;
+
+  /** The linearizable reads. */
+  final Reads reads;
+
+  /** The requests and questions of clients. */
+  final Clients clients;
+
+  /** Votes against a slow leader. */
   final LeaderSpeed speed;
+
+  private final EpochTimer timer;
+  private final HistoryFetcher fetcher;
+  private final CommitVotes commits;
   private final EarlyMessages early;
-  private final Findings findings = new Findings();
+  private final Epoch.Parts parts;
 
-  /** The last entry that is decided here. All entries before it are applied. */
-  Node decided;
-
-  /** The current epoch of this process. */
-  Epoch epoch;
-
-  /** The highest epoch in which an earlier run of this process may have signed something. */
-  private long signedBefore = Long.MAX_VALUE;
+  private Epoch epoch;
 
   /** The state with which the log begins; null if there is none, and once it was restored. */
-  private @Nullable FinalState beginning;
+  private RequestExecutor.@Nullable Predecessor beginning;
 
-  private volatile @Nullable Throwable end;
-
+  /**
+   * Makes the parts, each from those before it. They do nothing until {@link #begin}.
+   *
+   * @param identity the hash that every signature of this log covers
+   * @param beginning the final state of the predecessor; null if the log has none
+   */
   Core(
-      ByzantineLog log,
+      Config config,
+      Value identity,
       ProcessContext process,
-      StateMachine machine,
       ByzantineLogRules rules,
-      @Nullable FinalState beginning) {
+      StateMachine machine,
+      Failures failures,
+      RequestExecutor.@Nullable Predecessor beginning) {
     this.beginning = beginning;
-    this.log = log;
-    this.process = process;
-    this.rules = rules;
-    self = process.self();
-    region = log.region();
-    majority = Quorum.majority(process.memories());
-    sets = new ActiveSets(log.processes(), log.faults());
-    Value identity = log.identity(process.signer().group());
+    Decider decider = this::decide;
     history = new History(identity);
-    proofs =
-        new Proofs(
-            log,
-            sets,
-            new Signatures(self, process.signer(), log.number(), identity),
+    context = Context.of(config, process, rules, history, this::stopped);
+    status = context.status();
+    peers = context.peers();
+    executor = new RequestExecutor(config, rules, machine, new Results());
+    checkpoints = new Checkpoints(context, history, decider, executor, this::stabilized);
+    transfer = new StateTransfer(context, history, decider, checkpoints::stable, this::install);
+    votes = new EpochVotes(context, this::enter);
+    FencedWriter writer = new FencedWriter(context, votes::ask);
+    mark = new CertificateWriter(context, history, decider, checkpoints, writer, this::marked);
+    RingWriter ring = new RingWriter(context, mark, writer);
+    requests = new RequestPool(context, executor, failures, new Waiting());
+    reads = new Reads(context, history, executor, requests, failures);
+    clients = new Clients(context, requests, reads, checkpoints::finalPart);
+    timer = new EpochTimer(context, history, requests::since, mark::covered, new Timeouts());
+    speed = new LeaderSpeed(context, requests::since, requests::spread, votes::leave);
+    fetcher =
+        new HistoryFetcher(context, history, timer::nanos, checkpoints::show, transfer::begin);
+    commits = new CommitVotes(context, history, decider, timer::expectsDecided);
+    early = new EarlyMessages(config);
+    parts =
+        new Epoch.Parts(
             history,
-            rules);
-    decided = history.root();
-    links = process.links(CHANNEL, Message::notation);
-    executor = new RequestExecutor(log, rules, machine, new Results());
-    requests = new RequestPool(this);
-    reads = new Reads(this);
-    clients = new Clients(this);
-    votes = new EpochVotes(this);
-    mark = new CertificateWriter(this);
-    ring = new RingWriter(this);
-    fetcher = new HistoryFetcher(this);
-    commits = new CommitVotes(this);
-    checkpoints = new Checkpoints(this);
-    transfer = new StateTransfer(this);
-    timer = new EpochTimer(this);
-    speed = new LeaderSpeed(this);
-    early = new EarlyMessages(log);
-    epoch = new Epoch(this, 0);
+            decider,
+            checkpoints,
+            fetcher,
+            commits,
+            votes,
+            mark,
+            ring,
+            timer,
+            requests::take);
+    epoch = new Epoch(context, parts);
   }
 
   private final class Results implements RequestExecutor.Listener {
@@ -136,14 +149,67 @@ final class Core {
 
     @Override
     public void failed(Error thrown) {
-      stop(thrown);
+      status.stop(thrown);
     }
   }
 
+  private final class Waiting implements RequestPool.Listener {
+    @Override
+    public boolean spreadsAtOnce(boolean own) {
+      return speed.spreads(own);
+    }
+
+    @Override
+    public void added() {
+      epoch.requested();
+      timer.watch();
+      speed.watch();
+    }
+  }
+
+  private final class Timeouts implements EpochTimer.Listener {
+    @Override
+    public void expired() {
+      votes.leave();
+    }
+
+    @Override
+    public void late() {
+      epoch.signatures.show();
+      requests.spread();
+    }
+
+    @Override
+    public void behind() {
+      epoch.catchUp();
+      transfer.begin();
+    }
+  }
+
+  private void stabilized(long index) {
+    timer.expectsDecided(index);
+    epoch.stable();
+  }
+
+  private void marked(int memory) {
+    epoch.marked(memory);
+  }
+
+  private void stopped(Throwable why) {
+    requests.fail(Status.stopped(why));
+    reads.fail(Status.stopped(why));
+  }
+
+  /** The role of this process in the current epoch. */
+  Epoch epoch() {
+    return epoch;
+  }
+
+  /** Starts to take part. The first call on the event loop. */
   void begin() {
     // First, because messages pile up without a receiver, even if this replica has stopped.
-    links.onReceive(this::received);
-    FinalState before = beginning;
+    peers.onReceive(this::received);
+    RequestExecutor.Predecessor before = beginning;
     beginning = null;
     if (before != null && !isDone(() -> executor.succeed(before))) {
       return;
@@ -152,28 +218,21 @@ final class Core {
     timer.entered();
     votes.findEpoch(
         highest -> {
-          signedBefore = highest;
+          status.signedUpTo(highest);
           votes.want(Math.max(1, highest));
           epoch.maySign();
         });
   }
 
-  /**
-   * Whether this process may sign in an epoch. It may not if an earlier run may have signed there:
-   * those signatures are lost with its state, and new ones could contradict them.
-   */
-  boolean maySignIn(long number) {
-    return number > signedBefore;
-  }
-
   /** Enters an epoch that some memory has reached, if it is higher than the current one. */
-  void enter(long number) {
-    if (number <= epoch.number || end != null) {
+  private void enter(long number) {
+    if (number <= status.epoch() || status.isStopped()) {
       return;
     }
     epoch.leave();
     fetcher.clear();
-    epoch = new Epoch(this, number);
+    status.enter(number);
+    epoch = new Epoch(context, parts);
     votes.entered(number);
     timer.entered();
     requests.entered();
@@ -183,21 +242,13 @@ final class Core {
     early.replay(number, this::handle);
   }
 
-  void broadcast(Message message) {
-    links.broadcast(message.encode());
-  }
-
-  void send(int to, Message message) {
-    links.send(to, message.encode());
-  }
-
   private void received(int from, Value bytes) {
-    if (end != null) {
+    if (status.isStopped()) {
       return;
     }
     Message message = Message.decode(bytes);
     if (message == null || message.body().length() > bodyBytes(message.kind())) {
-      guilty(from, Finding.Guilt.MALFORMED_MESSAGE);
+      peers.guilty(from, Finding.Guilt.MALFORMED_MESSAGE);
       return;
     }
     handle(from, message);
@@ -206,8 +257,8 @@ final class Core {
   /** The most bytes in the body of a message, for the kinds of which something is kept here. */
   private int bodyBytes(Message.Kind kind) {
     return switch (kind) {
-      case PROPOSE -> log.entryBytes();
-      case INPUT, START -> log.reportsBytes();
+      case PROPOSE -> context.config().entryBytes();
+      case INPUT, START -> context.config().reportsBytes();
       case SIGNED, DECIDED -> 0;
       default -> Integer.MAX_VALUE;
     };
@@ -225,9 +276,9 @@ final class Core {
       case FETCH -> checkpoints.serve(from, message);
       case CHUNK -> transfer.received(from, message);
       case INPUT, START, PROPOSE, SIGNED -> {
-        if (message.epoch() == epoch.number) {
+        if (message.epoch() == status.epoch()) {
           epoch.received(from, message);
-        } else if (message.epoch() > epoch.number) {
+        } else if (message.epoch() > status.epoch()) {
           early.keep(from, message);
         }
       }
@@ -235,22 +286,22 @@ final class Core {
   }
 
   /** Decides a history: applies its new entries, and notifies the other processes. */
-  void decide(Node node) {
-    if (node.index <= decided.index || end != null) {
+  private void decide(Node node) {
+    Node decided = history.decided();
+    if (node.index <= decided.index || status.isStopped()) {
       return;
     }
     if (!node.continues(decided)) {
-      stop(
+      status.stop(
           new IllegalStateException(
               "two conflicting histories were decided: too many replicas are faulty"));
       return;
     }
     List<Node> entries = node.since(decided);
-    decided = node;
-    history.decided(node);
+    history.decide(node);
     tellDecided();
     for (Node entry : entries) {
-      if (end != null) {
+      if (status.isStopped()) {
         return; // The state machine has failed.
       }
       executor.apply(entry.index, entry.entry);
@@ -262,17 +313,19 @@ final class Core {
   }
 
   private void tellDecided() {
-    broadcast(new Message(Kind.DECIDED, 0, decided.index, decided.hash, Value.EMPTY, Value.EMPTY));
+    Node decided = history.decided();
+    peers.broadcast(
+        new Message(Kind.DECIDED, 0, decided.index, decided.hash, Value.EMPTY, Value.EMPTY));
     timer.decided();
   }
 
   /** Installs the snapshot of a stable checkpoint that is ahead of this process. */
-  void install(Snapshot snapshot) {
-    if (!isDone(() -> executor.restore(snapshot.parts()))) {
+  private void install(Snapshot snapshot) {
+    if (!isDone(() -> executor.restore(snapshot))) {
       return;
     }
     Checkpoint checkpoint = snapshot.checkpoint;
-    decided = history.restart(checkpoint.index(), checkpoint.history());
+    history.restart(checkpoint.index(), checkpoint.history());
     checkpoints.installed(snapshot);
     checkpoints.forget();
     tellDecided();
@@ -290,40 +343,9 @@ final class Core {
       restoring.run();
       return true;
     } catch (Throwable thrown) { // user code: the state is unknown after an exception
-      stop(new IllegalStateException("the state machine failed to restore a snapshot", thrown));
+      status.stop(
+          new IllegalStateException("the state machine failed to restore a snapshot", thrown));
       return false;
     }
-  }
-
-  /** Records that a process is proven Byzantine. */
-  void guilty(int from, Finding.Guilt guilt) {
-    findings.record(from, guilt, epoch.number);
-  }
-
-  List<Finding> findings() {
-    return findings.list();
-  }
-
-  /** Stops this replica. */
-  void stop(Throwable why) {
-    if (end == null) {
-      end = why;
-      requests.fail(endOf(why));
-      reads.fail(endOf(why));
-    }
-  }
-
-  /** Called on any thread when the process has ended: its event loop runs nothing after that. */
-  void ended(Throwable why) {
-    stop(why);
-  }
-
-  /** The reason why this replica has stopped; null while it runs. */
-  @Nullable Throwable end() {
-    return end;
-  }
-
-  static RuntimeException endOf(Throwable why) {
-    return new IllegalStateException("the replica has stopped: " + why.getMessage(), why);
   }
 }

@@ -5,6 +5,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.History.Node;
 import org.remora.byzantine.log.Message.Kind;
+import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
@@ -17,8 +18,18 @@ import org.remora.memory.Value;
  * the certified histories of the epoch never conflict: of any two, one is a prefix of the other.
  */
 final class Cosigner {
-  private final Core core;
-  private final Epoch epoch;
+  private final Config config;
+  private final ProcessContext process;
+  private final ByzantineLogRules rules;
+  private final Proofs proofs;
+  private final Status status;
+  private final Peers peers;
+  private final int self;
+  private final EpochState epoch;
+  private final NewEpoch newEpoch;
+  private final SignatureCollector signatures;
+  private final Proposals proposals;
+  private final Checkpoints checkpoints;
   private @Nullable Message start;
   private boolean arrived;
   private boolean checking;
@@ -35,9 +46,25 @@ final class Cosigner {
   /** Whether it is unsigned because the entries since the stable checkpoint are too large. */
   private boolean full;
 
-  Cosigner(Core core, Epoch epoch) {
-    this.core = core;
+  Cosigner(
+      Context context,
+      EpochState epoch,
+      NewEpoch newEpoch,
+      SignatureCollector signatures,
+      Proposals proposals,
+      Checkpoints checkpoints) {
+    config = context.config();
+    process = context.process();
+    rules = context.rules();
+    proofs = context.proofs();
+    status = context.status();
+    peers = context.peers();
+    self = context.self();
     this.epoch = epoch;
+    this.newEpoch = newEpoch;
+    this.signatures = signatures;
+    this.proposals = proposals;
+    this.checkpoints = checkpoints;
   }
 
   /** A majority of the memories refuses all operations of lower epochs. */
@@ -56,37 +83,37 @@ final class Cosigner {
 
   void beginIfReady() {
     Message proposed = start;
-    if (proposed == null || !arrived || checking || !core.maySignIn(epoch.number)) {
+    if (proposed == null || !arrived || checking || !status.maySignIn(epoch.number)) {
       return;
     }
     checking = true;
-    List<EpochReport> reports = EpochReport.decode(proposed.body(), core.log.processes());
+    List<EpochReport> reports = EpochReport.decode(proposed.body(), config.processes());
     if (reports == null
-        || reports.size() != core.rules.reports(core.log.faults())
-        || !reports.stream().allMatch(report -> core.proofs.isGood(report, epoch.number))) {
-      core.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
+        || reports.size() != rules.reports(config.faults())
+        || !reports.stream().allMatch(report -> proofs.isGood(report, epoch.number))) {
+      peers.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
       return;
     }
-    reports.forEach(report -> core.checkpoints.found(report.stable()));
-    NewEpoch.hold(core, reports, epoch.leader, () -> begin(proposed, reports));
+    reports.forEach(report -> checkpoints.found(report.stable()));
+    newEpoch.hold(reports, epoch.leader, () -> begin(proposed, reports));
   }
 
   private void begin(Message proposed, List<EpochReport> reports) {
     LogHead head = proposed.head();
-    Node beginning = NewEpoch.of(core, reports);
+    Node beginning = newEpoch.of(reports);
     if (beginning == null) {
       return; // The reports are older than the decided history: the epoch is over, or soon will be.
     }
     if (!beginning.hash.equals(head.hash())
         || beginning.index != head.index()
-        || !core.proofs.isSigned(epoch.leader, head, proposed.signature())) {
-      core.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
+        || !proofs.isSigned(epoch.leader, head, proposed.signature())) {
+      peers.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
       return;
     }
     epoch.beginsAt(beginning.index);
-    epoch.signatures.add(epoch.leader, head, proposed.signature());
+    signatures.add(epoch.leader, head, proposed.signature());
     sign(beginning);
-    epoch.proposals.retry();
+    proposals.retry();
     retry();
   }
 
@@ -115,7 +142,7 @@ final class Cosigner {
     }
     if (signed != null && !due) {
       due = true;
-      core.process.execute(this::signNewest);
+      process.execute(this::signNewest);
     }
   }
 
@@ -123,38 +150,38 @@ final class Cosigner {
     due = false;
     Node last = signed;
     Node node = newest;
-    if (core.epoch != epoch
-        || core.end() != null
+    if (status.epoch() != epoch.number
+        || status.isStopped()
         || last == null
         || node == null
         || node == last
-        || node.index > core.checkpoints.limit()
+        || node.index > checkpoints.limit()
         || !node.continues(last)) {
       return;
     }
-    full = !core.checkpoints.hasRoomAfter(last);
+    full = !checkpoints.hasRoomAfter(last);
     if (full) {
       return;
     }
     List<Node> nodes = node.since(last);
     for (Node each : nodes) {
-      if (!core.proofs.isProven(each.entry, epoch.leader)) {
-        core.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
+      if (!proofs.isProven(each.entry, epoch.leader)) {
+        peers.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
         return;
       }
     }
     // With more than two actives every index is signed, because a certificate needs signatures for
     // the same index.
-    for (Node each : core.log.faults() == 1 ? List.of(node) : nodes) {
+    for (Node each : config.faults() == 1 ? List.of(node) : nodes) {
       LogHead head = new LogHead(epoch.number, each.index, each.hash);
-      Value proposed = epoch.signatures.signature(epoch.leader, head);
+      Value proposed = signatures.signature(epoch.leader, head);
       if (proposed == null) {
         // No proof of a lie: a later proposal may have overtaken this one, if its entry was held
         // from an earlier epoch. The signature over the later history covers it.
         continue;
       }
-      if (!core.proofs.isSigned(epoch.leader, head, proposed)) {
-        core.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
+      if (!proofs.isSigned(epoch.leader, head, proposed)) {
+        peers.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
         return;
       }
       sign(each);
@@ -164,8 +191,8 @@ final class Cosigner {
   private void sign(Node node) {
     signed = node;
     LogHead head = new LogHead(epoch.number, node.index, node.hash);
-    Value signature = core.proofs.sign(head);
-    core.broadcast(Message.about(Kind.SIGNED, head, Value.EMPTY, signature));
-    epoch.signatures.add(core.self, head, signature);
+    Value signature = proofs.sign(head);
+    peers.broadcast(Message.about(Kind.SIGNED, head, Value.EMPTY, signature));
+    signatures.add(self, head, signature);
   }
 }

@@ -22,9 +22,9 @@ final class EarlyMessages {
   private final int most;
   private final List<List<Message>> bySender = new ArrayList<>();
 
-  EarlyMessages(ByzantineLog log) {
-    most = 2 * log.ring() + 2;
-    for (int p = 0; p <= log.processes(); p++) {
+  EarlyMessages(Config config) {
+    most = 2 * config.ring() + 2;
+    for (int p = 0; p <= config.processes(); p++) {
       bySender.add(new ArrayList<>());
     }
   }

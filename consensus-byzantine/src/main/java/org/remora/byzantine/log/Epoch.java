@@ -1,7 +1,9 @@
 package org.remora.byzantine.log;
 
+import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.ProcessSet;
+import org.remora.byzantine.log.History.Node;
 
 /**
  * Holds one process's state for one epoch. In each epoch the process has one of three roles: it is
@@ -9,37 +11,123 @@ import org.remora.memory.ProcessSet;
  * This class passes the epoch's messages to the object for that role. The role ends with the epoch.
  */
 final class Epoch {
-  private final Core core;
-  final long number;
+  /**
+   * The parts of the replica that outlast an epoch. Each role gets those that it needs.
+   *
+   * @param batches supplies the requests for the next entry
+   */
+  record Parts(
+      History history,
+      Decider decider,
+      Checkpoints checkpoints,
+      HistoryFetcher fetcher,
+      CommitVotes commits,
+      EpochVotes votes,
+      CertificateWriter mark,
+      RingWriter ring,
+      EpochTimer timer,
+      Supplier<List<Request>> batches) {}
 
-  /** The leader; 0 in epoch 0, which has none. */
-  final int leader;
-
-  final ProcessSet actives;
+  /** The signatures that have arrived in this epoch. */
   final SignatureCollector signatures;
-  final Proposals proposals;
-  private final EpochChange change;
-  private boolean begun;
 
-  /** The index with which the epoch begins; 0 until this process has determined it. */
-  private long beginning;
+  /** The proposals that have arrived in this epoch. */
+  final Proposals proposals;
+
+  private final Status status;
+  private final Peers peers;
+  private final int self;
+  private final Parts parts;
+  private final EpochState state;
+  private final EpochChange change;
 
   /** Null unless this process signs as an active and does not lead. */
-  final @Nullable Cosigner cosigner;
+  private final @Nullable Cosigner cosigner;
 
   /** Null unless this process leads. */
-  final @Nullable Leader leading;
+  private final @Nullable Leader leading;
 
-  Epoch(Core core, long number) {
-    this.core = core;
-    this.number = number;
-    leader = number == 0 ? 0 : core.sets.leader(number);
-    actives = number == 0 ? ProcessSet.none() : core.sets.actives(number);
-    signatures = new SignatureCollector(core, this);
-    proposals = new Proposals(core, this);
-    change = new EpochChange(core, this);
-    leading = leader == core.self ? new Leader(core, this) : null;
-    cosigner = leading == null && actives.contains(core.self) ? new Cosigner(core, this) : null;
+  /** The epoch that the status of {@code context} names. */
+  Epoch(Context context, Parts parts) {
+    this.parts = parts;
+    status = context.status();
+    peers = context.peers();
+    self = context.self();
+    History history = parts.history;
+    state = new EpochState(context, history, parts.mark::shown);
+    signatures = new SignatureCollector(context, state, history, parts.mark, this::signatureAdded);
+    proposals =
+        new Proposals(context, state, history, signatures, this::accepted, parts.votes::leave);
+    change =
+        new EpochChange(
+            context, state, history, parts.fetcher, parts.checkpoints, parts.mark, new Changed());
+    NewEpoch newEpoch = new NewEpoch(context, history, parts.fetcher);
+    leading =
+        status.leads()
+            ? new Leader(
+                context,
+                state,
+                newEpoch,
+                signatures,
+                history,
+                parts.decider,
+                parts.checkpoints,
+                parts.mark,
+                parts.ring,
+                parts.batches,
+                parts.timer::expects)
+            : null;
+    cosigner =
+        leading == null && state.actives.contains(self)
+            ? new Cosigner(context, state, newEpoch, signatures, proposals, parts.checkpoints)
+            : null;
+  }
+
+  private final class Changed implements EpochChange.Listener {
+    @Override
+    public void overtaken(long later) {
+      parts.votes.want(later);
+    }
+
+    @Override
+    public void arrived() {
+      if (cosigner != null) {
+        cosigner.arrived();
+      }
+      if (leading != null) {
+        leading.arrived();
+      }
+    }
+
+    @Override
+    public void followed() {
+      proposals.retry();
+    }
+
+    @Override
+    public void report(Message message) {
+      if (leading == null) {
+        peers.send(state.leader, message);
+      } else if (!status.isStopped()) {
+        leading.report(self, message); // A message to itself would take a delay.
+      }
+    }
+  }
+
+  private void signatureAdded() {
+    if (cosigner != null) {
+      signatures.show();
+    } else if (leading != null) {
+      leading.signed();
+    }
+  }
+
+  private void accepted(Node proposal) {
+    parts.timer.expects(proposal.index);
+    if (cosigner != null) {
+      cosigner.accepted(proposal);
+    }
+    parts.commits.count();
   }
 
   void begin() {
@@ -48,16 +136,6 @@ final class Epoch {
 
   void leave() {
     change.cancel();
-  }
-
-  /** The marks were read at a majority of memories, all of them in this epoch. */
-  void arrived() {
-    if (cosigner != null) {
-      cosigner.arrived();
-    }
-    if (leading != null) {
-      leading.arrived();
-    }
   }
 
   /** This process has found out in which epochs it may sign. */
@@ -70,30 +148,23 @@ final class Epoch {
     }
   }
 
-  /** This process, an active, has determined the history with which the epoch begins. */
-  void beginsAt(long index) {
-    beginning = index;
-  }
-
-  /**
-   * The index up to which the history is settled in this epoch: by a decision, by a certificate, or
-   * because the epoch begins with it. Later entries are limited relative to this index. The last
-   * decided one may be far behind: this process may have missed decisions, and earlier epochs may
-   * have ended before theirs.
-   */
+  /** The index up to which the history is decided, certified, or taken from earlier epochs. */
   long settled() {
-    LogHead shown = core.mark.shown();
-    long certified = shown.epoch() == number ? shown.index() : 0;
-    return Math.max(core.decided.index, Math.max(beginning, certified));
+    return state.settled();
   }
 
-  /** A certificate of this epoch was seen. */
-  void begun() {
-    begun = true;
+  /** A request is waiting. */
+  void requested() {
+    if (leading != null) {
+      leading.requested();
+    }
   }
 
-  boolean hasBegun() {
-    return begun;
+  /** A memory has a new mark of this process in this epoch. */
+  void marked(int memory) {
+    if (leading != null) {
+      leading.marked(memory);
+    }
   }
 
   /** Looks for decided entries in the marks, without the leader's help. */
@@ -109,17 +180,17 @@ final class Epoch {
         }
       }
       case START -> {
-        if (cosigner != null && from == leader) {
+        if (cosigner != null && from == state.leader) {
           cosigner.start(message);
         }
       }
       case PROPOSE -> {
-        if (leading == null && from == leader) {
+        if (leading == null && from == state.leader) {
           proposals.add(message);
         }
       }
       case SIGNED -> {
-        if (actives.contains(from) && from != leader) {
+        if (state.actives.contains(from) && from != state.leader) {
           signatures.add(from, message.head(), message.signature());
         }
       }
@@ -131,7 +202,7 @@ final class Epoch {
   /** A newer checkpoint is stable, so more entries may be signed. */
   void stable() {
     if (leading != null) {
-      core.mark.write();
+      parts.mark.write();
       leading.append();
     }
     if (cosigner != null) {

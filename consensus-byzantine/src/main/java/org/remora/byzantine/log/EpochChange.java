@@ -24,18 +24,60 @@ import org.remora.memory.Value;
  * majority too. Any two majorities share a memory, so the process misses no decision.
  */
 final class EpochChange {
-  private final Core core;
-  private final Epoch epoch;
+  /** Gets what the reads have found. */
+  interface Listener {
+    /** A later epoch has begun already. */
+    void overtaken(long later);
+
+    /** The marks were read at a majority of memories, all of them in this epoch. */
+    void arrived();
+
+    /** A certified history of this epoch is now held. */
+    void followed();
+
+    /** The report for the leader is ready. */
+    void report(Message message);
+  }
+
+  private final Config config;
+  private final ByzantineLogRules rules;
+  private final ActiveSets sets;
+  private final Proofs proofs;
+  private final Status status;
+  private final int self;
+  private final EpochState epoch;
+  private final History history;
+  private final HistoryFetcher fetcher;
+  private final Checkpoints checkpoints;
+  private final CertificateWriter mark;
+  private final Listener listener;
 
   private final CertificateReader marks;
   private final MajorityReader ring;
   private boolean reading;
 
-  EpochChange(Core core, Epoch epoch) {
-    this.core = core;
+  EpochChange(
+      Context context,
+      EpochState epoch,
+      History history,
+      HistoryFetcher fetcher,
+      Checkpoints checkpoints,
+      CertificateWriter mark,
+      Listener listener) {
+    config = context.config();
+    rules = context.rules();
+    sets = context.sets();
+    proofs = context.proofs();
+    status = context.status();
+    self = context.self();
     this.epoch = epoch;
-    marks = new CertificateReader(core, epoch.number);
-    ring = CertificateReader.reader(core, epoch.number);
+    this.history = history;
+    this.fetcher = fetcher;
+    this.checkpoints = checkpoints;
+    this.mark = mark;
+    this.listener = listener;
+    marks = new CertificateReader(context, epoch.number);
+    ring = CertificateReader.reader(context, epoch.number);
   }
 
   void begin() {
@@ -55,7 +97,8 @@ final class EpochChange {
     if (!reading && epoch.number > 0) {
       readMarks(
           marks -> {
-            if (marks.head().epoch() == epoch.number && marks.head().index() > core.decided.index) {
+            if (marks.head().epoch() == epoch.number
+                && marks.head().index() > history.decided().index) {
               follow(marks.certificate(), marks.head());
             }
           });
@@ -67,9 +110,9 @@ final class EpochChange {
     marks.read(
         found -> {
           reading = false;
-          found.marks().forEach(mark -> core.checkpoints.found(mark.stable()));
+          found.marks().forEach(mark -> checkpoints.found(mark.stable()));
           if (found.head().epoch() == epoch.number) {
-            epoch.begun();
+            status.begun(epoch.number);
           }
           completion.accept(found);
         });
@@ -78,10 +121,10 @@ final class EpochChange {
   private void found(Certificate certificate, LogHead head) {
     if (head.epoch() > epoch.number) {
       // That epoch has begun, so a majority of the memories has reached it.
-      core.votes.want(head.epoch());
+      listener.overtaken(head.epoch());
       return;
     }
-    epoch.arrived();
+    listener.arrived();
     if (head.epoch() == epoch.number) {
       follow(certificate, head);
       return;
@@ -90,9 +133,9 @@ final class EpochChange {
       tell(certificate, head, Value.EMPTY);
       return;
     }
-    core.fetcher.hold(
+    fetcher.hold(
         head,
-        core.sets.actives(head.epoch()),
+        sets.actives(head.epoch()),
         node -> {
           if (node != null) {
             readRing(certificate, head, node);
@@ -101,22 +144,22 @@ final class EpochChange {
   }
 
   private void follow(Certificate certificate, LogHead head) {
-    core.fetcher.hold(
+    fetcher.hold(
         head,
         epoch.actives,
         node -> {
           if (node != null) {
-            core.mark.show(certificate, head);
-            epoch.proposals.retry();
+            mark.show(certificate, head);
+            listener.followed();
           }
         });
   }
 
   private void readRing(Certificate certificate, LogHead certified, Node node) {
-    int leader = core.sets.leader(certified.epoch());
+    int leader = sets.leader(certified.epoch());
     ring.read(
-        core.log.ringRegister(leader, 0),
-        core.log.ring(),
+        config.ringRegister(leader, 0),
+        config.ring(),
         positions -> {
           Node longest = node;
           LogHead last = certified;
@@ -125,11 +168,11 @@ final class EpochChange {
           // checkpoint that allowed its entries, and the marks were read before. Without the limit,
           // each Byzantine leader could make the history longer that the next one begins with.
           long most =
-              core.rules.cutsTheTail()
-                  ? Math.min(certified.index() + core.log.ring(), core.checkpoints.limit())
-                  : certified.index() + core.log.ring();
+              rules.cutsTheTail()
+                  ? Math.min(certified.index() + config.ring(), checkpoints.limit())
+                  : certified.index() + config.ring();
           while (last.index() < most) {
-            int position = (int) ((last.index() + 1) % core.log.ring());
+            int position = (int) ((last.index() + 1) % config.ring());
             RingEntry next = next(positions.get(position), last, leader);
             if (next == null) {
               break;
@@ -137,7 +180,7 @@ final class EpochChange {
             // If the certified entries were discarded here, the run leads through entries that are
             // held.
             if (longest.hash.equals(last.hash())) {
-              longest = core.history.extend(longest, next.entry());
+              longest = history.extend(longest, next.entry());
             }
             last =
                 new LogHead(
@@ -158,11 +201,11 @@ final class EpochChange {
       if (entry != null
           && entry.epoch() == last.epoch()
           && entry.index() == last.index() + 1
-          && core.proofs.isSigned(
+          && proofs.isSigned(
               leader,
               new LogHead(last.epoch(), entry.index(), History.hash(last.hash(), entry.entry())),
               entry.signature())
-          && core.proofs.isProven(entry.entry(), leader)) {
+          && proofs.isProven(entry.entry(), leader)) {
         return entry;
       }
     }
@@ -171,13 +214,7 @@ final class EpochChange {
 
   private void tell(Certificate certificate, LogHead last, Value proof) {
     EpochReport report =
-        core.proofs.report(
-            core.self, epoch.number, certificate, last, proof, core.checkpoints.proof());
-    Message message = Message.of(Kind.INPUT, epoch.number, EpochReport.encode(List.of(report)));
-    if (epoch.leading == null) {
-      core.send(epoch.leader, message);
-    } else if (core.end() == null) {
-      epoch.leading.report(core.self, message); // A message to itself would take a delay.
-    }
+        proofs.report(self, epoch.number, certificate, last, proof, checkpoints.proof());
+    listener.report(Message.of(Kind.INPUT, epoch.number, EpochReport.encode(List.of(report))));
   }
 }

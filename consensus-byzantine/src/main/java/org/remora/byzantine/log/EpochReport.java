@@ -45,9 +45,8 @@ record EpochReport(
     Value signature) {
   /** The content that the process signs. */
   Value content() {
-    Value shown = certificate.encode();
-    return new ValueWriter(ValueWriter.sizeOf(shown) + LogHead.BYTES + ValueWriter.sizeOf(stable))
-        .putValue(shown)
+    return new ValueWriter()
+        .putValue(certificate.encode())
         .putBytes(last.encode())
         .putValue(stable)
         .toValue();
@@ -55,17 +54,7 @@ record EpochReport(
 
   /** Encodes several reports, as the message that starts an epoch contains them. */
   static Value encode(List<EpochReport> reports) {
-    int bytes = Integer.BYTES;
-    for (EpochReport report : reports) {
-      bytes +=
-          Integer.BYTES
-              + ValueWriter.sizeOf(report.certificate.encode())
-              + ValueWriter.sizeOf(report.last.encode())
-              + ValueWriter.sizeOf(report.proof)
-              + ValueWriter.sizeOf(report.stable)
-              + ValueWriter.sizeOf(report.signature);
-    }
-    ValueWriter writer = new ValueWriter(bytes).putInt(reports.size());
+    ValueWriter writer = new ValueWriter().putInt(reports.size());
     for (EpochReport report : reports) {
       writer
           .putInt(report.process)

@@ -29,7 +29,25 @@ import org.remora.memory.Clock;
 final class EpochTimer {
   private static final int DOUBLINGS_MAX = 10;
 
-  private final Core core;
+  /** Acts when this process has waited too long. */
+  interface Listener {
+    /** The whole timeout has passed. */
+    void expired();
+
+    /** At least half of the timeout has passed. */
+    void late();
+
+    /** Follows {@link #late} if this process may have missed decisions or the epoch's beginning. */
+    void behind();
+  }
+
+  private final Config config;
+  private final Clock clock;
+  private final ActiveSets sets;
+  private final Status status;
+  private final History history;
+  private final LongSupplier oldestRequest;
+  private final Listener listener;
   private final Goal decided;
   private final Goal covered;
 
@@ -47,10 +65,28 @@ final class EpochTimer {
 
   private Clock.@Nullable Timer timer;
 
-  EpochTimer(Core core) {
-    this.core = core;
-    decided = new Goal(() -> core.decided.index);
-    covered = new Goal(core.mark::covered);
+  /**
+   * A timer that is idle until {@link #entered}.
+   *
+   * @param oldestRequest supplies the time since which the oldest request has been waiting, or
+   *     {@link Long#MAX_VALUE}
+   * @param marked supplies the index up to which the marks of this process cover the history
+   */
+  EpochTimer(
+      Context context,
+      History history,
+      LongSupplier oldestRequest,
+      LongSupplier marked,
+      Listener listener) {
+    config = context.config();
+    clock = context.clock();
+    sets = context.sets();
+    status = context.status();
+    this.history = history;
+    this.oldestRequest = oldestRequest;
+    this.listener = listener;
+    decided = new Goal(() -> history.decided().index);
+    covered = new Goal(marked);
   }
 
   /**
@@ -78,7 +114,7 @@ final class EpochTimer {
       long now = reached.getAsLong();
       if (index <= now && last > now) {
         index = last;
-        since = core.process.clock().now();
+        since = clock.now();
       }
       return index > now ? since : Long.MAX_VALUE;
     }
@@ -93,7 +129,7 @@ final class EpochTimer {
   /** There is an entry to decide. A leader also waits until the other actives have signed it. */
   void expects(long index) {
     decided.raise(index);
-    if (core.epoch.leading != null) {
+    if (status.leads()) {
       covered.raise(index);
     }
     watch();
@@ -110,8 +146,8 @@ final class EpochTimer {
 
   /** Something was decided here. A timer that was set for a longer timeout is set again. */
   void decided() {
-    if (lastUseful < core.epoch.number) {
-      lastUseful = core.epoch.number;
+    if (lastUseful < status.epoch()) {
+      lastUseful = status.epoch();
       if (timer != null) {
         timer.cancel();
         timer = null;
@@ -122,9 +158,9 @@ final class EpochTimer {
 
   void entered() {
     if (lastUseful == 0) {
-      lastUseful = core.epoch.number;
+      lastUseful = status.epoch();
     }
-    entered = core.process.clock().now();
+    entered = clock.now();
     decided.restart(decidedElsewhere);
     covered.restart(0);
     watch();
@@ -133,16 +169,16 @@ final class EpochTimer {
   /** Starts the timer if this process waits for something and no timer is set. */
   void watch() {
     long since = since();
-    if (timer == null && since < Long.MAX_VALUE && core.end() == null) {
+    if (timer == null && since < Long.MAX_VALUE && !status.isStopped()) {
       long half = nanos() / 2 + 1;
-      long waited = core.process.clock().now() - since;
-      timer = core.process.clock().after(half - waited % half, this::expired);
+      long waited = clock.now() - since;
+      timer = clock.after(half - waited % half, this::expired);
     }
   }
 
   private long since() {
-    long leaders = core.epoch.leading == null ? Long.MAX_VALUE : covered.since();
-    long beginning = core.epoch.hasBegun() ? Long.MAX_VALUE : entered;
+    long leaders = status.leads() ? covered.since() : Long.MAX_VALUE;
+    long beginning = status.hasBegun() ? Long.MAX_VALUE : entered;
     return Math.min(Math.min(beginning, leaders), missing());
   }
 
@@ -151,31 +187,29 @@ final class EpochTimer {
    * if there is nothing.
    */
   private long missing() {
-    return Math.min(core.requests.since(), decided.since());
+    return Math.min(oldestRequest.getAsLong(), decided.since());
   }
 
   /** The current timeout. */
   long nanos() {
-    long cycles = (core.epoch.number - lastUseful) / core.sets.cycle();
-    return core.log.patienceNanos() << Math.min(cycles, DOUBLINGS_MAX);
+    long cycles = (status.epoch() - lastUseful) / sets.cycle();
+    return config.patienceNanos() << Math.min(cycles, DOUBLINGS_MAX);
   }
 
   private void expired() {
     timer = null;
     long since = since();
-    if (since == Long.MAX_VALUE || core.end() != null) {
+    if (since == Long.MAX_VALUE || status.isStopped()) {
       return;
     }
-    long waited = core.process.clock().now() - since;
+    long waited = clock.now() - since;
     if (waited >= nanos()) {
-      core.votes.leave();
+      listener.expired();
     }
     if (waited >= nanos() / 2) {
-      core.epoch.signatures.show();
-      core.requests.spread();
-      if (missing() < Long.MAX_VALUE || !core.epoch.hasBegun()) {
-        core.epoch.catchUp();
-        core.transfer.begin();
+      listener.late();
+      if (missing() < Long.MAX_VALUE || !status.hasBegun()) {
+        listener.behind();
       }
     }
     watch();

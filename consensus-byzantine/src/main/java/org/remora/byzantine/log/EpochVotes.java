@@ -3,9 +3,12 @@ package org.remora.byzantine.log;
 import java.util.Arrays;
 import java.util.function.LongConsumer;
 import org.remora.byzantine.log.Message.Kind;
+import org.remora.memory.Clock;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
@@ -16,7 +19,16 @@ import org.remora.memory.Value;
  * their own. This process stays in its current epoch until it sees a higher number at some memory.
  */
 final class EpochVotes {
-  private final Core core;
+  private final Config config;
+  private final ProcessContext process;
+  private final Clock clock;
+  private final ByzantineLogRules rules;
+  private final Region region;
+  private final Status status;
+  private final Peers peers;
+  private final int self;
+  private final int majority;
+  private final LongConsumer reached;
 
   /** By process, the highest epoch that it has wished for. */
   private final long[] told;
@@ -30,14 +42,25 @@ final class EpochVotes {
   /** By memory, whether a timer is set to ask it again. */
   private final boolean[] again;
 
-  private final long pauseNanos;
-
-  EpochVotes(Core core) {
-    this.core = core;
-    told = new long[core.log.processes() + 1];
-    asked = new int[core.process.memories() + 1];
+  /**
+   * Votes of a process that has wished for nothing yet.
+   *
+   * @param reached gets the epoch of each memory that answers
+   */
+  EpochVotes(Context context, LongConsumer reached) {
+    config = context.config();
+    process = context.process();
+    clock = context.clock();
+    rules = context.rules();
+    region = context.region();
+    status = context.status();
+    peers = context.peers();
+    self = context.self();
+    majority = context.majority();
+    this.reached = reached;
+    told = new long[config.processes() + 1];
+    asked = new int[process.memories() + 1];
     again = new boolean[asked.length];
-    pauseNanos = Math.max(1, core.log.patienceNanos() / 32);
   }
 
   /**
@@ -45,17 +68,17 @@ final class EpochVotes {
    * something. That run signed in an epoch only after a majority of the memories had reached it.
    */
   void findEpoch(LongConsumer highest) {
-    if (core.process.earlierRuns() == EarlierRuns.NONE || !core.rules.forgoesEarlierEpochs()) {
+    if (process.earlierRuns() == EarlierRuns.NONE || !rules.forgoesEarlierEpochs()) {
       highest.accept(0);
       return;
     }
     long[] found = {0, 0};
     for (int number = 1; number < asked.length; number++) {
       find(
-          core.process.memory(number),
+          process.memory(number),
           epoch -> {
             found[0] = Math.max(found[0], epoch);
-            if (++found[1] == core.majority) {
+            if (++found[1] == majority) {
               highest.accept(found[0]);
             }
           });
@@ -64,22 +87,22 @@ final class EpochVotes {
 
   private void find(Memory memory, LongConsumer answer) {
     memory.wish(
-        core.region,
+        region,
         0,
         (outcome, epoch) -> {
           if (outcome == Outcome.ACK) {
             answer.accept(epoch);
           } else {
-            core.process.clock().after(pauseNanos, () -> find(memory, answer));
+            clock.after(config.pauseNanos(), () -> find(memory, answer));
           }
         });
   }
 
   /** Wishes for an epoch, or repeats the wish, at all memories and processes. */
   void want(long epoch) {
-    if (epoch >= told[core.self]) {
-      told[core.self] = epoch;
-      core.broadcast(Message.of(Kind.WISH, epoch, Value.EMPTY));
+    if (epoch >= told[self]) {
+      told[self] = epoch;
+      peers.broadcast(Message.of(Kind.WISH, epoch, Value.EMPTY));
       askAll();
     }
   }
@@ -89,7 +112,7 @@ final class EpochVotes {
    * a lower epoch.
    */
   void entered(long epoch) {
-    if (epoch > told[core.self]) {
+    if (epoch > told[self]) {
       want(epoch);
     } else {
       askAll();
@@ -98,25 +121,25 @@ final class EpochVotes {
 
   /** The highest epoch that this process has wished for. */
   long own() {
-    return told[core.self];
+    return told[self];
   }
 
   /** Wishes to leave the current epoch, or repeats that wish. */
   void leave() {
-    want(Math.max(told[core.self], core.epoch.number + 1));
+    want(Math.max(told[self], status.epoch() + 1));
   }
 
   /** Another process wishes for an epoch. */
   void told(int from, long epoch) {
-    if (from == core.self || epoch <= told[from]) {
+    if (from == self || epoch <= told[from]) {
       return;
     }
     told[from] = epoch;
     long joint = joint();
-    if (joint > told[core.self]) {
+    if (joint > told[self]) {
       // One of these f + 1 processes is correct, and f + 1 wishes must reach every memory.
       want(joint);
-    } else if (joint > core.epoch.number) {
+    } else if (joint > status.epoch()) {
       askAll();
     }
   }
@@ -125,7 +148,7 @@ final class EpochVotes {
   private long joint() {
     long[] ascending = told.clone();
     Arrays.sort(ascending);
-    return ascending[ascending.length - 1 - core.log.faults()];
+    return ascending[ascending.length - 1 - config.faults()];
   }
 
   private void askAll() {
@@ -136,25 +159,25 @@ final class EpochVotes {
 
   /** Sends this process's wish to a memory, which answers with its epoch. */
   void ask(int number) {
-    long wish = told[core.self];
-    if (asked[number] == 2 || core.end() != null) {
+    long wish = told[self];
+    if (asked[number] == 2 || status.isStopped()) {
       return;
     }
     asked[number]++;
-    core.process
+    process
         .memory(number)
         .wish(
-            core.region,
+            region,
             wish,
             (outcome, epoch) -> {
               asked[number]--;
               if (outcome == Outcome.ACK) {
-                core.enter(epoch);
+                reached.accept(epoch);
               }
-              boolean behind = outcome != Outcome.ACK || epoch < core.epoch.number;
-              if (told[core.self] > wish) {
+              boolean behind = outcome != Outcome.ACK || epoch < status.epoch();
+              if (told[self] > wish) {
                 ask(number);
-              } else if (behind || joint() > core.epoch.number) {
+              } else if (behind || joint() > status.epoch()) {
                 askLater(number);
               }
             });
@@ -163,14 +186,12 @@ final class EpochVotes {
   private void askLater(int number) {
     if (!again[number]) {
       again[number] = true;
-      core.process
-          .clock()
-          .after(
-              pauseNanos,
-              () -> {
-                again[number] = false;
-                ask(number);
-              });
+      clock.after(
+          config.pauseNanos(),
+          () -> {
+            again[number] = false;
+            ask(number);
+          });
     }
   }
 }

@@ -1,7 +1,11 @@
 package org.remora.byzantine.log;
 
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import org.remora.memory.Clock;
 import org.remora.memory.Memory;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Region;
 import org.remora.memory.Value;
 
 /**
@@ -10,12 +14,28 @@ import org.remora.memory.Value;
  * write until it succeeds or this process leaves the epoch.
  */
 final class FencedWriter {
-  private final Core core;
-  private final long pauseNanos;
+  private final Config config;
+  private final ProcessContext process;
+  private final Clock clock;
+  private final ByzantineLogRules rules;
+  private final Region region;
+  private final Status status;
+  private final IntConsumer refused;
 
-  FencedWriter(Core core) {
-    this.core = core;
-    pauseNanos = Math.max(1, core.log.patienceNanos() / 32);
+  /**
+   * A writer for all epochs of a replica.
+   *
+   * @param refused gets the number of a memory that has refused an operation, to ask it for its
+   *     epoch
+   */
+  FencedWriter(Context context, IntConsumer refused) {
+    config = context.config();
+    process = context.process();
+    clock = context.clock();
+    rules = context.rules();
+    region = context.region();
+    status = context.status();
+    this.refused = refused;
   }
 
   /**
@@ -24,14 +44,13 @@ final class FencedWriter {
    * @param ended gets whether the write took effect. No attempt is in flight after that
    */
   void write(int memory, long epoch, int register, Value value, Consumer<Boolean> ended) {
-    if (core.epoch.number != epoch || core.end() != null) {
+    if (status.epoch() != epoch || status.isStopped()) {
       ended.accept(false);
       return;
     }
-    Memory untagged = core.process.memory(memory);
-    Memory tagged = core.rules.fencesWrites() ? untagged.at(epoch) : new AnyEpoch(untagged);
+    Memory tagged = rules.forWrites(process.memory(memory), epoch);
     tagged.write(
-        core.region,
+        region,
         register,
         value,
         outcome -> {
@@ -47,7 +66,7 @@ final class FencedWriter {
 
   /** Asks a memory that has refused an operation for its epoch, and runs the task after a pause. */
   void later(int memory, Runnable task) {
-    core.votes.ask(memory);
-    core.process.clock().after(pauseNanos, task);
+    refused.accept(memory);
+    clock.after(config.pauseNanos(), task);
   }
 }

@@ -1,10 +1,8 @@
 package org.remora.byzantine.log;
 
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Signatures;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 
@@ -50,21 +48,12 @@ public final class FinalState {
    *     continued after it
    */
   public static FinalState of(ByzantineLog log, Signer signer, List<Value> parts) {
-    Value identity = log.identity(signer.group());
+    ByzantineLogRules rules = ByzantineLogRules.KEPT;
+    Proofs proofs = new Proofs(log.config(), 0, signer, log.identity(signer.group()), rules);
     FinalState state =
         parts.isEmpty()
             ? null
-            : of(
-                log,
-                new Proofs(
-                    log,
-                    new ActiveSets(log.processes(), log.faults()),
-                    new Signatures(0, signer, log.number(), identity),
-                    identity,
-                    ByzantineLogRules.KEPT),
-                parts.get(0),
-                parts.subList(1, parts.size()),
-                ByzantineLogRules.KEPT);
+            : of(log, proofs, parts.get(0), parts.subList(1, parts.size()), rules);
     if (state == null) {
       throw new IllegalArgumentException(
           "these bytes are not the signed final snapshot of the given log: they are"
@@ -102,11 +91,6 @@ public final class FinalState {
     return parts;
   }
 
-  /** The log that has ended. */
-  ByzantineLog log() {
-    return log;
-  }
-
   /** The identity of the log that has ended. */
   Value identity() {
     return identity;
@@ -117,8 +101,8 @@ public final class FinalState {
     return successor != null && successor.identity().equals(log);
   }
 
-  /** The parts of the state, as of {@link RequestExecutor#capture}. */
-  Iterator<Value> state() {
-    return snapshot.parts();
+  /** The state, for the replicas of the successor. */
+  RequestExecutor.Predecessor state() {
+    return new RequestExecutor.Predecessor(log.config(), snapshot);
   }
 }

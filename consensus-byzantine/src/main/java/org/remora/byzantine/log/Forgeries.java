@@ -22,27 +22,29 @@ final class Forgeries {
 
   /** Shows a false state and false claims, and asks for entries and chunks that do not exist. */
   static void showFalseState(Core liar) {
-    Coin coin = liar.process.coin();
-    long index = (1L + coin.below(12)) * liar.log.checkpointEvery();
-    Value history = coin.flip() ? liar.decided.hash : Statement.digest(Value.ofWord(index));
+    Coin coin = liar.context.process().coin();
+    long index = (1L + coin.below(12)) * liar.context.config().checkpointEvery();
+    Value history =
+        coin.flip() ? liar.history.decided().hash : Statement.digest(Value.ofWord(index));
     List<Value> parts = List.of(liar.executor.capture().next(), Value.of("forged"));
-    Snapshot snapshot = Snapshot.of(index, history, parts.iterator(), liar.log.chunkBytes());
+    Snapshot snapshot =
+        Snapshot.of(index, history, parts.iterator(), liar.context.config().chunkBytes());
     Checkpoint forged = snapshot.checkpoint;
     liar.checkpoints.keep(snapshot);
-    Value signature = liar.proofs.sign(forged);
-    liar.broadcast(Message.of(Kind.CHECKPOINT, 0, forged.encode(), signature));
+    Value signature = liar.context.proofs().sign(forged);
+    liar.peers.broadcast(Message.of(Kind.CHECKPOINT, 0, forged.encode(), signature));
     SortedMap<Integer, Value> signatures = new TreeMap<>();
-    for (int p = 1; p <= liar.log.processes(); p++) {
-      if (p == liar.self || coin.below(4) == 0) {
+    for (int p = 1; p <= liar.context.config().processes(); p++) {
+      if (p == liar.context.self() || coin.below(4) == 0) {
         signatures.put(p, signature);
       }
     }
     Certificate proof = new Certificate(forged.encode(), signatures);
-    liar.broadcast(Message.of(Kind.STABLE, 0, proof.encode()));
+    liar.peers.broadcast(Message.of(Kind.STABLE, 0, proof.encode()));
     long far = coin.below(Long.MAX_VALUE);
-    liar.broadcast(new Message(Kind.DECIDED, 0, far, history, Value.EMPTY, Value.EMPTY));
-    liar.broadcast(new Message(Kind.FETCH, far, index, history, Value.EMPTY, Value.EMPTY));
-    liar.broadcast(new Message(Kind.WANT, 0, 0, history, Value.EMPTY, Value.EMPTY));
+    liar.peers.broadcast(new Message(Kind.DECIDED, 0, far, history, Value.EMPTY, Value.EMPTY));
+    liar.peers.broadcast(new Message(Kind.FETCH, far, index, history, Value.EMPTY, Value.EMPTY));
+    liar.peers.broadcast(new Message(Kind.WANT, 0, 0, history, Value.EMPTY, Value.EMPTY));
   }
 
   /**
@@ -50,8 +52,8 @@ final class Forgeries {
    * to the leader.
    */
   static void orderFalseRequest(Core liar) {
-    int victim = 1 + liar.self % liar.log.processes();
-    Value signature = liar.process.signer().sign(Value.EMPTY);
+    int victim = 1 + liar.context.self() % liar.context.config().processes();
+    Value signature = liar.context.process().signer().sign(Value.EMPTY);
     liar.requests.order(
         request(victim, liar.executor.appliedUpTo(victim) + 1, signature),
         new CompletableFuture<>());
@@ -61,18 +63,19 @@ final class Forgeries {
    * Sends requests whose signatures take time to refute, and a proposal that takes room until its
    * epoch.
    */
-  static void flood(ByzantineLog log, ProcessContext liar, int to, Message decided) {
-    Links links = liar.links(Core.CHANNEL, Message::notation);
+  static void flood(Config config, ProcessContext liar, int to, Message decided) {
+    Links links = liar.links(Message.CHANNEL, Message::notation);
     Value signature = liar.signer().sign(decided.hash());
     for (int i = 0; i < FLOOD_REQUESTS; i++) {
       Request forged =
           request(liar.self(), 1 + liar.coin().below(RequestExecutor.AHEAD_MAX), signature);
       links.send(to, Message.of(Kind.REQUEST, 0, forged.encode()).encode());
     }
-    long epoch = liar.self() + (1_000 + decided.index()) * log.processes();
+    long epoch = liar.self() + (1_000 + decided.index()) * config.processes();
     links.send(
         to,
-        Message.of(Kind.PROPOSE, epoch, Value.of(new byte[log.entryBytes()]), signature).encode());
+        Message.of(Kind.PROPOSE, epoch, Value.of(new byte[config.entryBytes()]), signature)
+            .encode());
   }
 
   private static Request request(int sender, long number, Value signature) {

@@ -37,24 +37,26 @@ final class History {
    */
   private Node root;
 
+  private Node decided;
+
   /** A tree that holds only the empty history, whose hash is the log's identity. */
   History(Value identity) {
     this.identity = identity;
-    root = restart(0, identity);
+    restart(0, identity);
   }
 
   /** Discards everything, and then holds only one decided history, without its entries. */
-  Node restart(long index, Value hash) {
+  void restart(long index, Value hash) {
     byHash.clear();
     undecided.clear();
     root = new Node(index, hash, null, Value.BOTTOM);
     root.settled = true;
     byHash.put(hash, root);
-    return root;
+    decided = root;
   }
 
   /** Discards the entries up to an index, all of which are decided. */
-  void forget(Node decided, long index) {
+  void forget(long index) {
     Node node = decided;
     while (node != null && node.index > index) {
       node = node.parent;
@@ -88,10 +90,7 @@ final class History {
     final long index;
     final Value hash;
 
-    /**
-     * The history without its last entry; null if this history is empty or that one was discarded.
-     */
-    @Nullable Node parent;
+    private @Nullable Node parent;
 
     /** Whether it is decided here. */
     private boolean settled;
@@ -107,6 +106,11 @@ final class History {
       this.parent = parent;
       this.entry = entry;
       bytes = parent == null ? 0 : parent.bytes + entry.length();
+    }
+
+    /** The history without its last entry; null if this one is empty or that one was discarded. */
+    @Nullable Node parent() {
+      return parent;
     }
 
     /** The prefix that ends at an index; the shortest one that is held if that one is not. */
@@ -158,6 +162,11 @@ final class History {
     return root;
   }
 
+  /** The longest history that is decided here. */
+  Node decided() {
+    return decided;
+  }
+
   /** The history with that hash; null if it is not held. */
   @Nullable Node find(Value hash) {
     return byHash.get(hash);
@@ -185,7 +194,8 @@ final class History {
   }
 
   /** Marks a history as decided, and discards the histories that contradict it. */
-  void decided(Node node) {
+  void decide(Node node) {
+    decided = node;
     Map<Long, List<Node>> settled = undecided.headMap(node.index, true);
     for (List<Node> rivals : settled.values()) {
       for (Node rival : rivals) {

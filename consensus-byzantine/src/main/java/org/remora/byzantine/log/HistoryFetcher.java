@@ -6,6 +6,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.History.Node;
 import org.remora.byzantine.log.Message.Kind;
@@ -28,11 +30,37 @@ final class HistoryFetcher {
 
   private static final int DOUBLINGS_MAX = 3;
 
-  private final Core core;
+  private final Config config;
+  private final Clock clock;
+  private final Peers peers;
+  private final int self;
+  private final History history;
+  private final LongSupplier timeout;
+  private final IntConsumer discarded;
+  private final Runnable unavailable;
   private final List<Want> wants = new ArrayList<>();
 
-  HistoryFetcher(Core core) {
-    this.core = core;
+  /**
+   * A fetcher that adds entries to {@code history}, and serves those of it.
+   *
+   * @param timeout supplies the current timeout of the epoch
+   * @param discarded gets a process that has asked for entries that are not held here
+   * @param unavailable runs when a process has answered without entries
+   */
+  HistoryFetcher(
+      Context context,
+      History history,
+      LongSupplier timeout,
+      IntConsumer discarded,
+      Runnable unavailable) {
+    config = context.config();
+    clock = context.clock();
+    peers = context.peers();
+    self = context.self();
+    this.history = history;
+    this.timeout = timeout;
+    this.discarded = discarded;
+    this.unavailable = unavailable;
   }
 
   /** Cancels all requests. */
@@ -84,8 +112,8 @@ final class HistoryFetcher {
    * The history at a head; the shortest one that is held if the head is older than that; else null.
    */
   @Nullable Node find(LogHead head) {
-    Node known = core.history.find(head.hash());
-    Node root = core.history.root();
+    Node known = history.find(head.hash());
+    Node root = history.root();
     return known == null && head.index() < root.index ? root : known;
   }
 
@@ -105,26 +133,26 @@ final class HistoryFetcher {
   void serve(int from, Message wanted) {
     List<Node> nodes = new ArrayList<>();
     int bytes = 0;
-    Node node = core.history.find(wanted.hash());
+    Node node = history.find(wanted.hash());
     while (node != null
-        && node.parent != null
+        && node.parent() != null
         && node.index > wanted.index()
         && (nodes.isEmpty() || bytes + node.entry.length() <= ANSWER_BYTES)) {
       nodes.add(node);
-      bytes += ValueWriter.sizeOf(node.parent.hash) + ValueWriter.sizeOf(node.entry);
-      node = node.parent;
+      bytes += ValueWriter.sizeOf(node.parent().hash) + ValueWriter.sizeOf(node.entry);
+      node = node.parent();
     }
-    if (node == null || (node.parent == null && node.index > wanted.index())) {
-      core.checkpoints.show(from);
+    if (node == null || (node.parent() == null && node.index > wanted.index())) {
+      discarded.accept(from);
     }
     ValueWriter body = new ValueWriter(bytes);
     for (Node each : nodes) {
-      Node parent = each.parent;
+      Node parent = each.parent();
       if (parent != null) {
         body.putValue(parent.hash).putValue(each.entry);
       }
     }
-    core.send(
+    peers.send(
         from,
         new Message(Kind.HISTORY, 0, wanted.index(), wanted.hash(), body.toValue(), Value.EMPTY));
   }
@@ -167,7 +195,7 @@ final class HistoryFetcher {
     }
 
     void add(ProcessSet more, Consumer<@Nullable Node> held) {
-      more.stream().filter(p -> p != core.self).forEach(holders::add);
+      more.stream().filter(p -> p != self).forEach(holders::add);
       waiting.add(held);
     }
 
@@ -182,17 +210,15 @@ final class HistoryFetcher {
       // Each request causes a long answer. On overloaded links, requests at a fixed rate would pile
       // up answers until none arrives in time.
       int doublings = Math.min(DOUBLINGS_MAX, silentTurns / holders.size());
-      long turn = Math.max(1, core.timer.nanos() / 8) << doublings;
+      long turn = Math.max(1, timeout.getAsLong() / 8) << doublings;
       int before = entries.size();
       timer =
-          core.process
-              .clock()
-              .after(
-                  turn,
-                  () -> {
-                    silentTurns += entries.size() == before ? 1 : 0;
-                    ask();
-                  });
+          clock.after(
+              turn,
+              () -> {
+                silentTurns += entries.size() == before ? 1 : 0;
+                ask();
+              });
       askOn();
     }
 
@@ -200,9 +226,9 @@ final class HistoryFetcher {
       // Every relevant history contains the entries that are decided here, so normally only later
       // ones are missing. An abandoned history may contradict them. Then earlier entries are
       // missing, too.
-      long decided = core.decided.index;
-      long from = left() > decided ? decided : core.history.root().index;
-      core.send(asked, new Message(Kind.WANT, 0, from, missing, Value.EMPTY, Value.EMPTY));
+      long decided = history.decided().index;
+      long from = left() > decided ? decided : history.root().index;
+      peers.send(asked, new Message(Kind.WANT, 0, from, missing, Value.EMPTY, Value.EMPTY));
     }
 
     /** The index of the last entry that is missing. */
@@ -212,19 +238,19 @@ final class HistoryFetcher {
 
     /** Whether the entries that have arrived reach back as far as they may. */
     private boolean isComplete() {
-      return left() <= Math.max(after, core.history.root().index);
+      return left() <= Math.max(after, history.root().index);
     }
 
     void received(Value body) {
       int before = entries.size();
       try {
         ValueReader reader = new ValueReader(body);
-        while (!reader.isAtEnd() && core.history.find(missing) == null) {
+        while (!reader.isAtEnd() && history.find(missing) == null) {
           Value parent = reader.takeValue();
           Value entry = reader.takeValue();
           // A correct process signs no longer entry.
           if (parent.length() != History.HASH_BYTES
-              || entry.length() > core.log.entryBytes()
+              || entry.length() > config.entryBytes()
               || isComplete()
               || !History.hash(parent, entry).equals(missing)) {
             break;
@@ -243,8 +269,8 @@ final class HistoryFetcher {
         askOn();
       } else {
         end();
-        core.transfer.begin();
-        timer = core.process.clock().after(Math.max(1, core.log.patienceNanos() / 32), this::ask);
+        unavailable.run();
+        timer = clock.after(config.pauseNanos(), this::ask);
       }
     }
 
@@ -258,7 +284,7 @@ final class HistoryFetcher {
      * Completes this request if nothing is missing, or if the missing entries were discarded here.
      */
     private boolean isEnded() {
-      Node node = core.history.find(missing);
+      Node node = history.find(missing);
       if (node == null && !isComplete()) {
         return false;
       }
@@ -266,7 +292,7 @@ final class HistoryFetcher {
       for (Value entry : entries) {
         // A snapshot that was installed meanwhile may cover the first of these entries.
         reached = History.hash(reached, entry);
-        node = node == null ? core.history.find(reached) : core.history.extend(node, entry);
+        node = node == null ? history.find(reached) : history.extend(node, entry);
       }
       if (node == null) {
         node = find(head);

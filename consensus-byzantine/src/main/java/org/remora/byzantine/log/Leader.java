@@ -5,10 +5,13 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.History.Node;
 import org.remora.byzantine.log.Message.Kind;
+import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
@@ -24,8 +27,23 @@ final class Leader {
    */
   private static final int WINDOW = 8;
 
-  private final Core core;
-  private final Epoch epoch;
+  private final Config config;
+  private final ProcessContext process;
+  private final ByzantineLogRules rules;
+  private final Proofs proofs;
+  private final Status status;
+  private final Peers peers;
+  private final int self;
+  private final EpochState epoch;
+  private final NewEpoch newEpoch;
+  private final SignatureCollector signatures;
+  private final History history;
+  private final Decider decider;
+  private final Checkpoints checkpoints;
+  private final CertificateWriter mark;
+  private final RingWriter ring;
+  private final Supplier<List<Request>> batches;
+  private final LongConsumer proposed;
   private final TreeSet<Integer> heard = new TreeSet<>();
   private final SortedMap<Integer, EpochReport> reports = new TreeMap<>();
   private boolean arrived;
@@ -42,9 +60,41 @@ final class Leader {
   /** Entries not yet known to be at a majority of the memories, by index. */
   private final TreeMap<Long, Node> underWay = new TreeMap<>();
 
-  Leader(Core core, Epoch epoch) {
-    this.core = core;
+  /**
+   * The leader of one epoch.
+   *
+   * @param batches supplies the requests for the next entry; empty if none is waiting
+   * @param proposed gets the index of each new entry
+   */
+  Leader(
+      Context context,
+      EpochState epoch,
+      NewEpoch newEpoch,
+      SignatureCollector signatures,
+      History history,
+      Decider decider,
+      Checkpoints checkpoints,
+      CertificateWriter mark,
+      RingWriter ring,
+      Supplier<List<Request>> batches,
+      LongConsumer proposed) {
+    config = context.config();
+    process = context.process();
+    rules = context.rules();
+    proofs = context.proofs();
+    status = context.status();
+    peers = context.peers();
+    self = context.self();
     this.epoch = epoch;
+    this.newEpoch = newEpoch;
+    this.signatures = signatures;
+    this.history = history;
+    this.decider = decider;
+    this.checkpoints = checkpoints;
+    this.mark = mark;
+    this.ring = ring;
+    this.batches = batches;
+    this.proposed = proposed;
   }
 
   void arrived() {
@@ -57,18 +107,17 @@ final class Leader {
     if (beginning != null || !heard.add(from)) {
       return;
     }
-    List<EpochReport> shown = EpochReport.decode(message.body(), core.log.processes());
+    List<EpochReport> shown = EpochReport.decode(message.body(), config.processes());
     if (shown == null
         || shown.size() != 1
         || shown.get(0).process() != from
-        || !core.proofs.isGood(shown.get(0), epoch.number)) {
-      core.guilty(from, Finding.Guilt.FALSE_STEP);
+        || !proofs.isGood(shown.get(0), epoch.number)) {
+      peers.guilty(from, Finding.Guilt.FALSE_STEP);
       return;
     }
     EpochReport report = shown.get(0);
-    core.checkpoints.found(report.stable());
-    NewEpoch.hold(
-        core,
+    checkpoints.found(report.stable());
+    newEpoch.hold(
         report,
         () -> {
           reports.put(from, report);
@@ -77,27 +126,30 @@ final class Leader {
   }
 
   void beginIfReady() {
-    int needed = core.rules.reports(core.log.faults());
-    if (beginning != null || !arrived || reports.size() < needed || !core.maySignIn(epoch.number)) {
+    int needed = rules.reports(config.faults());
+    if (beginning != null
+        || !arrived
+        || reports.size() < needed
+        || !status.maySignIn(epoch.number)) {
       return;
     }
     List<EpochReport> chosen = new ArrayList<>(reports.values()).subList(0, needed);
-    Node node = NewEpoch.of(core, chosen);
+    Node node = newEpoch.of(chosen);
     if (node == null) {
       return;
     }
     beginning = node;
     epoch.beginsAt(node.index);
-    core.checkpoints.showAll();
+    checkpoints.showAll();
     LogHead head = new LogHead(epoch.number, node.index, node.hash);
-    Value signature = core.proofs.sign(head);
+    Value signature = proofs.sign(head);
     Message start = Message.about(Kind.START, head, EpochReport.encode(chosen), signature);
     epoch.actives.stream()
-        .filter(active -> active != core.self)
-        .forEach(active -> core.send(active, start));
-    core.ring.begin(epoch);
-    epoch.signatures.add(core.self, head, signature);
-    if (!core.rules.marksFirst()) {
+        .filter(active -> active != self)
+        .forEach(active -> peers.send(active, start));
+    ring.begin(epoch.number, this::acknowledged);
+    signatures.add(self, head, signature);
+    if (!rules.marksFirst()) {
       last = node;
       append();
     }
@@ -106,14 +158,14 @@ final class Leader {
   /** Another active has signed. */
   void signed() {
     if (last == null || isHeldUp()) {
-      epoch.signatures.show();
+      signatures.show();
     }
   }
 
   /** Whether more than half of the ring holds entries that no mark covers. */
   private boolean isHeldUp() {
     Node node = last;
-    return node != null && node.index - core.mark.covered() > core.log.ring() / 2;
+    return node != null && node.index - mark.covered() > config.ring() / 2;
   }
 
   /** A memory has a new mark of this process in this epoch. */
@@ -121,12 +173,12 @@ final class Leader {
     // The first certificate must be at a majority before any entry is written. This process may
     // have led an earlier epoch and decided entries alone. New entries would overwrite those in the
     // ring, and processes that look for them would find no higher mark.
-    if (last == null && core.mark.covered() >= 0) {
+    if (last == null && mark.covered() >= 0) {
       last = beginning;
     }
     if (last != null) {
-      core.ring.covered(core.mark.covered());
-      core.ring.write(memory);
+      ring.covered(mark.covered());
+      ring.write(memory);
       acknowledged();
       append();
     }
@@ -136,10 +188,10 @@ final class Leader {
   void requested() {
     if (!due) {
       due = true;
-      core.process.execute(
+      process.execute(
           () -> {
             due = false;
-            if (core.epoch == epoch) {
+            if (status.epoch() == epoch.number) {
               append();
             }
           });
@@ -148,33 +200,32 @@ final class Leader {
 
   /** Appends the waiting requests, as far as the limits allow. */
   void append() {
-    while (last != null && core.end() == null && mayAppend(last)) {
-      List<Request> requests = core.requests.take();
+    while (last != null && !status.isStopped() && mayAppend(last)) {
+      List<Request> requests = batches.get();
       if (requests.isEmpty()) {
         return;
       }
       Node before = last;
-      Node node = core.history.extend(before, new Entry(core.self, requests).encode());
+      Node node = history.extend(before, new Entry(self, requests).encode());
       last = node;
       underWay.put(node.index, node);
       LogHead head = new LogHead(epoch.number, node.index, node.hash);
-      Value signature = core.proofs.sign(head);
-      core.broadcast(
+      Value signature = proofs.sign(head);
+      peers.broadcast(
           new Message(Kind.PROPOSE, epoch.number, node.index, before.hash, node.entry, signature));
-      core.ring.write(
+      ring.write(
           node.index, new RingEntry(epoch.number, node.index, node.entry, signature).encode());
-      core.timer.expects(node.index);
-      epoch.signatures.add(core.self, head, signature);
+      proposed.accept(node.index);
+      signatures.add(self, head, signature);
     }
   }
 
   private boolean mayAppend(Node node) {
-    boolean free =
-        node.index + 1 - core.log.ring() <= core.mark.covered() || !core.rules.keepsUncovered();
+    boolean free = node.index + 1 - config.ring() <= mark.covered() || !rules.keepsUncovered();
     return free
         && node.index < limit()
-        && node.index - core.decided.index < WINDOW
-        && core.checkpoints.hasRoomAfter(node);
+        && node.index - history.decided().index < WINDOW
+        && checkpoints.hasRoomAfter(node);
   }
 
   /**
@@ -183,20 +234,18 @@ final class Leader {
    * must not decide others there alone.
    */
   private long limit() {
-    return core.rules.marksCheckpoints()
-        ? core.checkpoints.limit(core.mark.provenStable())
-        : core.checkpoints.limit();
+    return rules.marksCheckpoints() ? checkpoints.limit(mark.provenStable()) : checkpoints.limit();
   }
 
   /** Decides, in order, the entries that a majority of the memories has. */
-  void acknowledged() {
-    underWay.headMap(core.decided.index, true).clear();
+  private void acknowledged() {
+    underWay.headMap(history.decided().index, true).clear();
     Node decided = null;
-    while (!underWay.isEmpty() && core.ring.isAtMajority(underWay.firstKey())) {
+    while (!underWay.isEmpty() && ring.isAtMajority(underWay.firstKey())) {
       decided = underWay.pollFirstEntry().getValue();
     }
     if (decided != null) {
-      core.decide(decided);
+      decider.decide(decided);
     }
   }
 }

@@ -1,7 +1,11 @@
 package org.remora.byzantine.log;
 
 import java.util.Arrays;
+import java.util.function.LongSupplier;
+import org.remora.memory.Clock;
 import org.remora.memory.Outcome;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Region;
 
 /**
  * Votes to replace a leader that stays within the timeout ({@link EpochTimer}), but is much slower
@@ -51,7 +55,16 @@ final class LeaderSpeed {
 
   private static final long IDLE = Long.MAX_VALUE;
 
-  private final Core core;
+  private final Config config;
+  private final ProcessContext process;
+  private final Clock clock;
+  private final Region region;
+  private final ActiveSets sets;
+  private final Status status;
+  private final int majority;
+  private final LongSupplier oldestRequest;
+  private final Runnable spread;
+  private final Runnable vote;
 
   /** By memory, from 0: the duration of the last round trip, and the start of the current one. */
   private final long[] took;
@@ -72,9 +85,26 @@ final class LeaderSpeed {
   private boolean voted;
   private boolean sampling;
 
-  LeaderSpeed(Core core) {
-    this.core = core;
-    took = new long[core.process.memories()];
+  /**
+   * A judge that allows the shortest delay.
+   *
+   * @param oldestRequest supplies the time since which the oldest request has been waiting, or
+   *     {@link Long#MAX_VALUE}
+   * @param spread forwards the waiting requests
+   * @param vote votes to leave the epoch
+   */
+  LeaderSpeed(Context context, LongSupplier oldestRequest, Runnable spread, Runnable vote) {
+    config = context.config();
+    process = context.process();
+    clock = context.clock();
+    region = context.region();
+    sets = context.sets();
+    status = context.status();
+    majority = context.majority();
+    this.oldestRequest = oldestRequest;
+    this.spread = spread;
+    this.vote = vote;
+    took = new long[process.memories()];
     started = new long[took.length];
     Arrays.fill(started, IDLE);
   }
@@ -103,16 +133,16 @@ final class LeaderSpeed {
   void watch() {
     if (!sampling && isWaiting()) {
       sampling = true;
-      core.process.clock().after(Math.max(1, core.log.patienceNanos() / SAMPLES), this::sample);
+      clock.after(Math.max(1, config.patienceNanos() / SAMPLES), this::sample);
     }
   }
 
   private boolean isWaiting() {
-    return follows() && core.requests.since() < Long.MAX_VALUE;
+    return follows() && oldestRequest.getAsLong() < Long.MAX_VALUE;
   }
 
   private boolean follows() {
-    return core.epoch.number > 0 && core.epoch.leading == null && core.end() == null;
+    return status.epoch() > 0 && !status.leads() && !status.isStopped();
   }
 
   private void sample() {
@@ -120,8 +150,8 @@ final class LeaderSpeed {
     if (!follows()) {
       return;
     }
-    long age = isWaiting() ? core.process.clock().now() - core.requests.since() : 0;
-    long least = core.log.patienceNanos() >> DOUBLINGS_MAX;
+    long age = isWaiting() ? clock.now() - oldestRequest.getAsLong() : 0;
+    long least = config.patienceNanos() >> DOUBLINGS_MAX;
     long allowed = Math.max(least, ROUND_TRIPS * roundTrip()) << doublings;
     if (age > least << doublings) {
       measure();
@@ -135,7 +165,7 @@ final class LeaderSpeed {
     } else if (late < LEAD_TO_VOTE) {
       late++;
       if (late == LEAD_TO_SPREAD && !voted) {
-        core.requests.spread();
+        spread.run();
       } else if (late == LEAD_TO_VOTE && !voted) {
         tooSlow();
       }
@@ -144,16 +174,16 @@ final class LeaderSpeed {
   }
 
   private void tooSlow() {
-    if (firstVote > 0 && core.epoch.number - firstVote >= core.sets.cycle()) {
+    if (firstVote > 0 && status.epoch() - firstVote >= sets.cycle()) {
       allow(doublings + 1);
       late = 0;
       return;
     }
     if (firstVote == 0) {
-      firstVote = core.epoch.number;
+      firstVote = status.epoch();
     }
     voted = true;
-    core.votes.leave();
+    vote.run();
   }
 
   private void allow(int times) {
@@ -167,15 +197,15 @@ final class LeaderSpeed {
     for (int i = 0; i < started.length; i++) {
       int memory = i;
       if (started[memory] == IDLE) {
-        started[memory] = core.process.clock().now();
-        core.process
+        started[memory] = clock.now();
+        process
             .memory(memory + 1)
             .wish(
-                core.region,
+                region,
                 0,
                 (outcome, epoch) -> {
-                  long nanos = core.process.clock().now() - started[memory];
-                  took[memory] = outcome == Outcome.ACK ? nanos : core.log.patienceNanos();
+                  long nanos = clock.now() - started[memory];
+                  took[memory] = outcome == Outcome.ACK ? nanos : config.patienceNanos();
                   started[memory] = IDLE;
                 });
       }
@@ -184,7 +214,7 @@ final class LeaderSpeed {
 
   /** The duration of a round trip to a majority of the memories; 0 before the first one. */
   private long roundTrip() {
-    long now = core.process.clock().now();
+    long now = clock.now();
     long[] ascending = took.clone();
     for (int memory = 0; memory < ascending.length; memory++) {
       if (started[memory] != IDLE) {
@@ -192,6 +222,6 @@ final class LeaderSpeed {
       }
     }
     Arrays.sort(ascending);
-    return ascending[core.majority - 1];
+    return ascending[majority - 1];
   }
 }

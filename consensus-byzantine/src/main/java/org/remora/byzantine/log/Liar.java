@@ -70,7 +70,7 @@ public enum Liar {
       ByzantineLog log, ProcessContext process, Supplier<? extends StateMachine> machines) {
     List<ByzantineReplica> replicas =
         replicas(log, process, machines, () -> ByzantineLogRules.KEPT);
-    Calls calls = new Calls(process, why -> {}, Core::endOf);
+    Calls calls = new Calls(process, why -> {}, Status::stopped);
     return switch (this) {
       case SILENT, CENSORS -> request -> new CompletableFuture<>();
       case LIES_TO_CLIENTS ->
@@ -152,7 +152,7 @@ public enum Liar {
                   process,
                   (from, to, message, send) -> {
                     if (message.kind() == Kind.DECIDED) {
-                      Forgeries.flood(log, process, to, message);
+                      Forgeries.flood(log.config(), process, to, message);
                     }
                     return message;
                   }));
@@ -168,7 +168,7 @@ public enum Liar {
       case FORGES_REQUESTS -> repeat(core, () -> Forgeries.orderFalseRequest(core));
       case WISHES_FAR -> core.votes.want(FAR_EPOCH);
       case CENSORS -> {
-        for (int p = 1; p <= core.log.processes(); p++) {
+        for (int p = 1; p <= core.context.config().processes(); p++) {
           core.requests.ignore(p);
         }
       }
@@ -179,10 +179,11 @@ public enum Liar {
   }
 
   private static void repeat(Core core, Runnable step) {
-    core.process
+    core.context
+        .process()
         .clock()
         .after(
-            1 + core.process.coin().below(core.log.patienceNanos()),
+            1 + core.context.process().coin().below(core.context.config().patienceNanos()),
             () -> {
               step.run();
               repeat(core, step);

@@ -1,5 +1,8 @@
 package org.remora.byzantine.log;
 
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Certificate;
+import org.remora.byzantine.Statement;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -13,7 +16,7 @@ import org.remora.memory.ValueWriter;
  * ({@link CertificateRecord}).
  */
 record LogHead(long epoch, long index, Value hash) {
-  static final int BYTES = 2 * Long.BYTES + History.HASH_BYTES;
+  static final int BYTES = 2 * Long.BYTES + Statement.DIGEST_BYTES;
 
   /** Whether this head is of a higher epoch, or of the same epoch with a higher index. */
   boolean isAbove(LogHead other) {
@@ -37,6 +40,16 @@ record LogHead(long epoch, long index, Value hash) {
     return new LogHead(
         reader.takeLong(),
         reader.takeLong(),
-        bytes.slice(BYTES - History.HASH_BYTES, History.HASH_BYTES));
+        bytes.slice(BYTES - Statement.DIGEST_BYTES, Statement.DIGEST_BYTES));
+  }
+
+  /** The head that a certificate claims, without a check of its signatures; null if it has none. */
+  static @Nullable LogHead claimed(Certificate certificate) {
+    try {
+      LogHead head = LogHead.decode(certificate.content());
+      return head.epoch() < 0 || head.index() < 0 ? null : head;
+    } catch (MalformedValueException garbage) {
+      return null;
+    }
   }
 }

@@ -2,6 +2,7 @@ package org.remora.byzantine.log;
 
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
+import org.remora.byzantine.Statement;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -12,10 +13,13 @@ import org.remora.memory.ValueWriter;
  * kind does not use are 0 or empty.
  */
 record Message(Kind kind, long epoch, long index, Value hash, Value body, Value signature) {
+  /** The channel of the links between replicas. */
+  static final int CHANNEL = 1;
+
   private static final Kind[] KINDS = Kind.values();
 
   /** The hash in messages that are not about a history. */
-  private static final Value NO_HASH = Value.of(new byte[History.HASH_BYTES]);
+  private static final Value NO_HASH = Value.of(new byte[Statement.DIGEST_BYTES]);
 
   enum Kind {
     /** The sender wishes for {@code epoch}. */
@@ -127,7 +131,7 @@ record Message(Kind kind, long epoch, long index, Value hash, Value body, Value 
               reader.takeValue(),
               reader.takeValue());
       reader.end();
-      return message.hash.length() == History.HASH_BYTES
+      return message.hash.length() == Statement.DIGEST_BYTES
               && !message.body.isBottom()
               && !message.signature.isBottom()
               && message.signature.length() <= Certificate.SIGNATURE_BYTES_MAX

@@ -29,7 +29,21 @@ import org.remora.memory.ProcessSet;
  * the same prefix.
  */
 final class NewEpoch {
-  private NewEpoch() {}
+  private final ByzantineLogRules rules;
+  private final ActiveSets sets;
+  private final Proofs proofs;
+  private final Peers peers;
+  private final History history;
+  private final HistoryFetcher fetcher;
+
+  NewEpoch(Context context, History history, HistoryFetcher fetcher) {
+    rules = context.rules();
+    sets = context.sets();
+    proofs = context.proofs();
+    peers = context.peers();
+    this.history = history;
+    this.fetcher = fetcher;
+  }
 
   /**
    * For the leader: fetches the histories that a report names, from the process that sent it. The
@@ -39,18 +53,18 @@ final class NewEpoch {
    *     every request in it is proven. Otherwise the leader must not use the report, because the
    *     actives could not check it
    */
-  static void hold(Core core, EpochReport report, Runnable held) {
+  void hold(EpochReport report, Runnable held) {
     LogHead certified = certified(report);
     LogHead last = report.last();
     ProcessSet holders = ProcessSet.of(report.process());
-    core.fetcher.hold(
+    fetcher.hold(
         certified,
         holders,
         from -> {
           if (from == null) {
             return; // The epoch is over: a later one has decided something else.
           }
-          core.fetcher.hold(
+          fetcher.hold(
               last,
               from.index,
               holders,
@@ -59,8 +73,8 @@ final class NewEpoch {
                   return;
                 }
                 if (to.hash.equals(last.hash()) && to.index != last.index()) {
-                  core.guilty(report.process(), Finding.Guilt.FALSE_STEP);
-                } else if (to.continues(from) && isProven(core, from, to, last)) {
+                  peers.guilty(report.process(), Finding.Guilt.FALSE_STEP);
+                } else if (to.continues(from) && isProven(from, to, last)) {
                   held.run();
                 }
               });
@@ -76,8 +90,8 @@ final class NewEpoch {
    * @param held runs once {@link #of} can be called: each of those histories is held with every
    *     request proven, or does not continue the certified one
    */
-  static void hold(Core core, List<EpochReport> reports, int leader, Runnable held) {
-    LogHead highest = highest(core, reports);
+  void hold(List<EpochReport> reports, int leader, Runnable held) {
+    LogHead highest = highest(reports);
     ProcessSet holders = ProcessSet.of(leader);
     Set<LogHead> missing = new LinkedHashSet<>();
     for (EpochReport report : reports) {
@@ -86,7 +100,7 @@ final class NewEpoch {
         missing.add(last);
       }
     }
-    core.fetcher.hold(
+    fetcher.hold(
         highest,
         holders,
         from -> {
@@ -97,12 +111,12 @@ final class NewEpoch {
             held.run();
           }
           for (LogHead last : List.copyOf(missing)) {
-            core.fetcher.hold(
+            fetcher.hold(
                 last,
                 from.index,
                 holders,
                 to -> {
-                  if (to == null || !to.continues(from) || isProven(core, from, to, last)) {
+                  if (to == null || !to.continues(from) || isProven(from, to, last)) {
                     missing.remove(last);
                     if (missing.isEmpty()) {
                       held.run();
@@ -114,18 +128,18 @@ final class NewEpoch {
   }
 
   /** Whether the leader that signed a history could add all its entries after {@code from}. */
-  private static boolean isProven(Core core, Node from, Node to, LogHead last) {
-    int leader = core.sets.leader(last.epoch());
-    return to.since(from).stream().allMatch(node -> core.proofs.isProven(node.entry, leader));
+  private boolean isProven(Node from, Node to, LogHead last) {
+    int leader = sets.leader(last.epoch());
+    return to.since(from).stream().allMatch(node -> proofs.isProven(node.entry, leader));
   }
 
   private static LogHead certified(EpochReport report) {
-    return Objects.requireNonNull(Proofs.claimed(report.certificate()));
+    return Objects.requireNonNull(LogHead.claimed(report.certificate()));
   }
 
   /** The head of the highest certificate. */
-  private static LogHead highest(Core core, List<EpochReport> reports) {
-    LogHead highest = new LogHead(0, 0, core.history.identity());
+  private LogHead highest(List<EpochReport> reports) {
+    LogHead highest = new LogHead(0, 0, history.identity());
     for (EpochReport report : reports) {
       LogHead certified = certified(report);
       if (certified.isAbove(highest)) {
@@ -144,9 +158,9 @@ final class NewEpoch {
    *     it contradicts entries that were decided meanwhile
    * @return null if the reports are older than the decided history
    */
-  static @Nullable Node of(Core core, List<EpochReport> reports) {
-    LogHead highest = highest(core, reports);
-    Node certified = core.fetcher.find(highest);
+  @Nullable Node of(List<EpochReport> reports) {
+    LogHead highest = highest(reports);
+    Node certified = fetcher.find(highest);
     if (certified == null) {
       return null;
     }
@@ -154,7 +168,7 @@ final class NewEpoch {
     // decided. In that case one of the reports also contains those later entries.
     Node longest = certified.index > highest.index() ? null : certified;
     for (EpochReport report : reports) {
-      Node last = core.history.find(report.last().hash());
+      Node last = history.find(report.last().hash());
       // A Byzantine leader can sign a history with a wrong index. Processes that do not hold it yet
       // cannot fetch it, so those that hold it must ignore it, too.
       if (last == null || last.index != report.last().index()) {
@@ -163,8 +177,8 @@ final class NewEpoch {
       // Entries signed in a lower epoch were abandoned, or are part of the history with which the
       // highest epoch began.
       boolean counts =
-          !core.rules.prefersHigherEpochs()
-              || (core.rules.adoptsTheTail()
+          !rules.prefersHigherEpochs()
+              || (rules.adoptsTheTail()
                   && report.last().epoch() == highest.epoch()
                   && last.continues(certified));
       if (counts && (longest == null || last.index > longest.index)) {

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Signatures;
 import org.remora.byzantine.Statement.Kind;
-import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
@@ -18,7 +18,7 @@ import org.remora.memory.ValueWriter;
  * them, even if another process has forwarded them.
  */
 final class Proofs {
-  private final ByzantineLog log;
+  private final Config config;
   private final ActiveSets sets;
   private final Signatures signatures;
   private final Value identity;
@@ -28,29 +28,24 @@ final class Proofs {
   /** The histories that are held. Only {@link BrokenRule#CERTIFY_PREFIXES} needs them. */
   private final History history;
 
-  /** For a process that holds no histories. */
-  Proofs(
-      ByzantineLog log,
-      ActiveSets sets,
-      Signatures signatures,
-      Value identity,
-      ByzantineLogRules rules) {
-    this(log, sets, signatures, new History(identity), rules);
+  /** For a process that holds no histories. It signs as process {@code self}. */
+  Proofs(Config config, int self, Signer signer, Value identity, ByzantineLogRules rules) {
+    this(config, self, signer, new History(identity), rules);
   }
 
-  Proofs(
-      ByzantineLog log,
-      ActiveSets sets,
-      Signatures signatures,
-      History history,
-      ByzantineLogRules rules) {
-    this.log = log;
-    this.sets = sets;
-    this.signatures = signatures;
+  Proofs(Config config, int self, Signer signer, History history, ByzantineLogRules rules) {
+    this.config = config;
     this.history = history;
-    identity = history.identity();
     this.rules = rules;
+    identity = history.identity();
+    sets = new ActiveSets(config.processes(), config.faults());
+    signatures = new Signatures(self, signer, config.number(), identity);
     trees = new SignedTrees(signatures);
+  }
+
+  /** Signs and checks other statements under the identity of this log. */
+  Signatures signatures() {
+    return signatures;
   }
 
   /**
@@ -100,7 +95,7 @@ final class Proofs {
    * certificates of an epoch lie on one chain.
    */
   @Nullable LogHead certified(Certificate certificate) {
-    LogHead head = claimed(certificate);
+    LogHead head = LogHead.claimed(certificate);
     if (head == null) {
       return null;
     }
@@ -129,22 +124,12 @@ final class Proofs {
             .anyMatch(longer -> isSigned(process, longer, signature));
   }
 
-  /** The head that a certificate claims, without a check of its signatures; null if it has none. */
-  static @Nullable LogHead claimed(Certificate certificate) {
-    try {
-      LogHead head = LogHead.decode(certificate.content());
-      return head.epoch() < 0 || head.index() < 0 ? null : head;
-    } catch (MalformedValueException garbage) {
-      return null;
-    }
-  }
-
   /**
    * The checkpoint that a certificate proves to be stable; null if it proves none, as an empty
    * value does. Any input is safe.
    */
   @Nullable Checkpoint stable(Value proof) {
-    Certificate certificate = Certificate.decode(proof, Checkpoint.BYTES, log.processes());
+    Certificate certificate = Certificate.decode(proof, Checkpoint.BYTES, config.processes());
     Checkpoint checkpoint = certificate == null ? null : Checkpoint.decode(certificate.content());
     return certificate != null
             && checkpoint != null
@@ -157,7 +142,7 @@ final class Proofs {
 
   /** How many processes must sign a checkpoint before it is stable. */
   int checkpointSigners() {
-    return rules.checkpointSigners(log.processes() - log.faults());
+    return rules.checkpointSigners(config.processes() - config.faults());
   }
 
   /** This process's report for an epoch. */
@@ -176,14 +161,14 @@ final class Proofs {
         || certified.epoch() >= epoch
         || last.epoch() != certified.epoch()
         || last.index() < certified.index()
-        || last.index() > certified.index() + log.ring()) {
+        || last.index() > certified.index() + config.ring()) {
       return false;
     }
     Checkpoint stable = stable(report.stable());
     if (stable == null && report.stable().length() > 0) {
       return false;
     }
-    long limit = (stable == null ? 0 : stable.index()) + log.entriesMax();
+    long limit = (stable == null ? 0 : stable.index()) + config.entriesMax();
     if (rules.cutsTheTail() && last.index() > Math.max(certified.index(), limit)) {
       return false;
     }
@@ -231,7 +216,7 @@ final class Proofs {
   }
 
   private boolean fits(Request request) {
-    return Entry.HEADER_BYTES + request.bytes() <= log.entryBytes();
+    return Entry.HEADER_BYTES + request.bytes() <= config.entryBytes();
   }
 
   /** Whether a request is signed by its client, and fits in an entry. */
@@ -239,7 +224,7 @@ final class Proofs {
     int client = request.client();
     RequestSignature signed = RequestSignature.decode(request.signature());
     if (client < 1
-        || client > log.processes() + log.clients()
+        || client > config.processes() + config.clients()
         || signed == null
         || !fits(request)) {
       return false;
@@ -271,7 +256,7 @@ final class Proofs {
    * own.
    */
   boolean isProven(Value encoded, int leader) {
-    Entry entry = encoded.length() > log.entryBytes() ? null : Entry.decode(encoded);
+    Entry entry = encoded.length() > config.entryBytes() ? null : Entry.decode(encoded);
     if (entry == null || entry.leader() != leader) {
       return false;
     }

@@ -2,6 +2,7 @@ package org.remora.byzantine.log;
 
 import java.util.List;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.History.Node;
 
@@ -12,16 +13,40 @@ import org.remora.byzantine.log.History.Node;
  * Otherwise the proposal waits until the prefix arrives.
  */
 final class Proposals {
-  private final Core core;
-  private final Epoch epoch;
+  private final Config config;
+  private final Proofs proofs;
+  private final Peers peers;
+  private final EpochState epoch;
+  private final History history;
+  private final SignatureCollector signatures;
+  private final Consumer<Node> listener;
+  private final Runnable vote;
   private final TreeMap<Long, Message> waiting = new TreeMap<>();
 
   /** The accepted proposals of undecided entries, by index, to detect contradicting ones. */
   private final TreeMap<Long, LogHead> accepted = new TreeMap<>();
 
-  Proposals(Core core, Epoch epoch) {
-    this.core = core;
+  /**
+   * The proposals of one epoch.
+   *
+   * @param listener gets each history that a proposal has added
+   * @param vote votes to leave the epoch
+   */
+  Proposals(
+      Context context,
+      EpochState epoch,
+      History history,
+      SignatureCollector signatures,
+      Consumer<Node> listener,
+      Runnable vote) {
+    config = context.config();
+    proofs = context.proofs();
+    peers = context.peers();
     this.epoch = epoch;
+    this.history = history;
+    this.signatures = signatures;
+    this.listener = listener;
+    this.vote = vote;
   }
 
   /** The number of proposals that wait for earlier ones. */
@@ -40,7 +65,7 @@ final class Proposals {
   private boolean isAccepted(Message proposal) {
     long index = proposal.index();
     long settled = epoch.settled();
-    if (index <= core.decided.index || index > settled + 3L * core.log.ring()) {
+    if (index <= history.decided().index || index > settled + 3L * config.ring()) {
       return false; // Late, or so far ahead that catching up by the marks is faster.
     }
     LogHead known = accepted.get(index);
@@ -51,14 +76,14 @@ final class Proposals {
     if (index <= settled) {
       return false; // Late.
     }
-    Node parent = core.history.find(proposal.hash());
+    Node parent = history.find(proposal.hash());
     if (parent == null) {
       waiting.headMap(settled, true).clear();
       waiting.putIfAbsent(index, proposal);
     } else if (parent.index != index - 1) {
-      core.guilty(epoch.leader, Finding.Guilt.MALFORMED_MESSAGE);
+      peers.guilty(epoch.leader, Finding.Guilt.MALFORMED_MESSAGE);
     } else {
-      accept(core.history.extend(parent, proposal.body()), proposal);
+      accept(history.extend(parent, proposal.body()), proposal);
       return true;
     }
     return false;
@@ -66,22 +91,17 @@ final class Proposals {
 
   private void accept(Node node, Message proposal) {
     LogHead head = new LogHead(epoch.number, node.index, node.hash);
-    accepted.headMap(core.decided.index, true).clear();
+    accepted.headMap(history.decided().index, true).clear();
     accepted.put(node.index, head);
-    epoch.signatures.add(epoch.leader, head, proposal.signature());
-    core.timer.expects(node.index);
-    if (epoch.cosigner != null) {
-      epoch.cosigner.accepted(node);
-    }
-    core.commits.count();
+    signatures.add(epoch.leader, head, proposal.signature());
+    listener.accept(node);
   }
 
   /** More histories are held. Accepts the proposals that were waiting for them. */
   void retry() {
-    waiting.headMap(core.decided.index, true).clear();
+    waiting.headMap(history.decided().index, true).clear();
     for (Message proposal : List.copyOf(waiting.values())) {
-      if (core.history.find(proposal.hash()) != null
-          && waiting.remove(proposal.index(), proposal)) {
+      if (history.find(proposal.hash()) != null && waiting.remove(proposal.index(), proposal)) {
         add(proposal);
       }
     }
@@ -91,9 +111,9 @@ final class Proposals {
   private void compare(LogHead known, Message proposal) {
     LogHead other =
         new LogHead(epoch.number, proposal.index(), History.hash(proposal.hash(), proposal.body()));
-    if (!other.equals(known) && core.proofs.isSigned(epoch.leader, other, proposal.signature())) {
-      core.guilty(epoch.leader, Finding.Guilt.EQUIVOCATION);
-      core.votes.leave();
+    if (!other.equals(known) && proofs.isSigned(epoch.leader, other, proposal.signature())) {
+      peers.guilty(epoch.leader, Finding.Guilt.EQUIVOCATION);
+      vote.run();
     }
   }
 }

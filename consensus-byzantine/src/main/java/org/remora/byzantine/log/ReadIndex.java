@@ -34,8 +34,11 @@ final class ReadIndex {
   /** The result if no certificate of the epoch was found. */
   static final long NOTHING = -1;
 
-  private final Core core;
-  private final Epoch epoch;
+  private final Config config;
+  private final ByzantineLogRules rules;
+  private final History history;
+  private final long epoch;
+  private final int leader;
   private final CertificateReader marks;
   private final MajorityReader ring;
 
@@ -48,26 +51,30 @@ final class ReadIndex {
   /** The highest index in the part of the ring that was read. */
   private long written;
 
-  ReadIndex(Core core, Epoch epoch) {
-    this.core = core;
-    this.epoch = epoch;
-    marks = new CertificateReader(core, epoch.number);
-    ring = CertificateReader.reader(core, epoch.number);
+  /** For looks in the current epoch, which must not be 0. */
+  ReadIndex(Context context, History history) {
+    config = context.config();
+    rules = context.rules();
+    this.history = history;
+    epoch = context.status().epoch();
+    leader = context.status().leader();
+    marks = new CertificateReader(context, epoch);
+    ring = CertificateReader.reader(context, epoch);
   }
 
   /** Starts a new look; {@code found} gets the index, or {@link #NOTHING}. */
   void begin(LongConsumer found) {
-    long decided = core.decided.index;
+    long decided = history.decided().index;
     left = 2;
     marks.read(
         marks -> {
           LogHead head = marks.head();
-          marked = head.epoch() == epoch.number ? head.index() : NOTHING;
+          marked = head.epoch() == epoch ? head.index() : NOTHING;
           looked(decided, found);
         });
     // The leader decides in order. If the next entry was not decided, none after it was.
     ring.read(
-        core.log.ringRegister(epoch.leader, decided + 1),
+        config.ringRegister(leader, decided + 1),
         1,
         registers -> {
           written = highest(registers);
@@ -85,14 +92,14 @@ final class ReadIndex {
     if (--left > 0) {
       return;
     }
-    if (marked == NOTHING || !core.rules.looksAtTheRing()) {
+    if (marked == NOTHING || !rules.looksAtTheRing()) {
       found.accept(marked);
     } else if (Math.max(marked, written) <= decided) {
       found.accept(decided);
     } else {
       ring.read(
-          core.log.ringRegister(epoch.leader, 0),
-          core.log.ring(),
+          config.ringRegister(leader, 0),
+          config.ring(),
           registers -> found.accept(Math.max(marked, highest(registers))));
     }
   }
@@ -106,7 +113,7 @@ final class ReadIndex {
     for (List<Value> register : registers) {
       for (Value value : register) {
         RingEntry entry = RingEntry.decode(value);
-        if (entry != null && entry.epoch() == epoch.number) {
+        if (entry != null && entry.epoch() == epoch) {
           highest = Math.max(highest, entry.index());
         }
       }

@@ -19,7 +19,15 @@ import org.remora.memory.Value;
  * log like commands.
  */
 final class Reads {
-  private final Core core;
+  private final Context context;
+  private final Config config;
+  private final Clock clock;
+  private final ByzantineLogRules rules;
+  private final Status status;
+  private final History history;
+  private final RequestExecutor executor;
+  private final RequestPool requests;
+  private final Failures failures;
 
   /** Questions that arrived after the current round began. */
   private final List<Question> waiting = new ArrayList<>();
@@ -38,18 +46,32 @@ final class Reads {
   /** The timer after which the current round is ordered in the log; null once it was. */
   private Clock.@Nullable Timer timer;
 
-  Reads(Core core) {
-    this.core = core;
+  /** The reads of one replica. It orders late ones through {@code requests}. */
+  Reads(
+      Context context,
+      History history,
+      RequestExecutor executor,
+      RequestPool requests,
+      Failures failures) {
+    this.context = context;
+    config = context.config();
+    clock = context.clock();
+    rules = context.rules();
+    status = context.status();
+    this.history = history;
+    this.executor = executor;
+    this.requests = requests;
+    this.failures = failures;
   }
 
   private record Question(Value question, CompletableFuture<Value> answer) {}
 
   void read(Value question, CompletableFuture<Value> answer) {
-    Throwable end = core.end();
+    Throwable end = status.failure();
     if (end != null) {
-      answer.completeExceptionally(Core.endOf(end));
-    } else if (!core.rules.looksBeforeAnswering()) {
-      core.executor.query(question, answer);
+      answer.completeExceptionally(Status.stopped(end));
+    } else if (!rules.looksBeforeAnswering()) {
+      executor.query(question, answer);
     } else {
       waiting.add(new Question(question, answer));
       begin();
@@ -57,20 +79,20 @@ final class Reads {
   }
 
   private void begin() {
-    if (!asked.isEmpty() || waiting.isEmpty() || core.end() != null) {
+    if (!asked.isEmpty() || waiting.isEmpty() || status.isStopped()) {
       return;
     }
     asked.addAll(waiting);
     waiting.clear();
     round++;
     reach = Long.MAX_VALUE;
-    timer = core.process.clock().after(Math.max(1, core.log.patienceNanos() / 2), this::order);
-    if (core.epoch.number == 0) {
+    timer = clock.after(Math.max(1, config.patienceNanos() / 2), this::order);
+    if (status.epoch() == 0) {
       order();
       return;
     }
     if (readIndex == null) {
-      readIndex = new ReadIndex(core, core.epoch);
+      readIndex = new ReadIndex(context, history);
     }
     readIndex.begin(
         index -> {
@@ -85,7 +107,7 @@ final class Reads {
 
   /** More entries are decided and applied here. */
   void decided() {
-    if (!asked.isEmpty() && core.decided.index >= reach) {
+    if (!asked.isEmpty() && history.decided().index >= reach) {
       answer();
     }
   }
@@ -126,16 +148,16 @@ final class Reads {
                 begin();
               }
             });
-    core.requests.append(Value.BOTTOM, placed);
+    requests.append(Value.BOTTOM, placed);
   }
 
   private void answer() {
-    Successor successor = core.executor.successor();
+    Successor successor = executor.successor();
     for (Question each : end()) {
-      if (successor != null && core.rules.leavesReadsToTheSuccessor()) {
-        each.answer.completeExceptionally(new LogEndedException(successor));
+      if (successor != null && rules.leavesReadsToTheSuccessor()) {
+        each.answer.completeExceptionally(failures.ended(successor));
       } else {
-        core.executor.query(each.question, each.answer);
+        executor.query(each.question, each.answer);
       }
     }
     begin();

@@ -32,9 +32,9 @@ public final class ReplicatedApplication {
   /** How many snapshots are kept besides the newest stable one and later ones. */
   private static final int OLD_SNAPSHOTS = 1;
 
-  private final ByzantineLog log;
+  private final Config config;
   private final Clock clock;
-  private final Signatures signatures;
+
   private final Proofs proofs;
   private final RequestExecutor executor;
 
@@ -85,18 +85,11 @@ public final class ReplicatedApplication {
       throw new IllegalArgumentException(
           "PBFT and Hybster do not support the settings 'administrator' and 'predecessor'");
     }
-    this.log = log;
+    config = log.config();
     clock = process.clock();
     Value identity = log.identity(process.signer().group());
-    signatures = new Signatures(process.self(), process.signer(), log.number(), identity);
-    proofs =
-        new Proofs(
-            log,
-            new ActiveSets(log.processes(), log.faults()),
-            signatures,
-            identity,
-            ByzantineLogRules.KEPT);
-    executor = new RequestExecutor(log, ByzantineLogRules.KEPT, machine, new Results(failed));
+    proofs = new Proofs(config, process.self(), process.signer(), identity, ByzantineLogRules.KEPT);
+    executor = new RequestExecutor(config, ByzantineLogRules.KEPT, machine, new Results(failed));
     counts = new int[log.clients() + 1];
     history = identity;
   }
@@ -126,11 +119,11 @@ public final class ReplicatedApplication {
 
   /** Signs with this log's identity, which no other log has. */
   public Signatures signatures() {
-    return signatures;
+    return proofs.signatures();
   }
 
   private RequestId id(Request request) {
-    return RequestId.of(request, log);
+    return RequestId.of(request, config);
   }
 
   /**
@@ -147,7 +140,7 @@ public final class ReplicatedApplication {
       reply.complete(Reply.refused("the request is malformed").encode());
       return false;
     }
-    String refusal = Clients.refusal(log, proofs, request);
+    String refusal = Clients.refusal(config, proofs, request);
     if (refusal != null) {
       reply.complete(Reply.refused(refusal).encode());
       return false;
@@ -158,7 +151,7 @@ public final class ReplicatedApplication {
       return false;
     }
     if (executor.isApplied(id)) {
-      reply.complete(Reply.of(executor.answer(id)).encode());
+      reply.complete(executor.reply(id).encode());
       return false;
     }
     if (executor.hasEnded(id)) {
@@ -189,7 +182,7 @@ public final class ReplicatedApplication {
       Request request = Request.decode(bytes);
       return request.number() > 0
           && !waiting.containsKey(id(request))
-          && Clients.refusal(log, proofs, request) == null
+          && Clients.refusal(config, proofs, request) == null
           && add(request);
     } catch (MalformedValueException garbage) {
       return false;
@@ -197,7 +190,7 @@ public final class ReplicatedApplication {
   }
 
   private boolean add(Request request) {
-    int client = request.client() - log.processes();
+    int client = request.client() - config.processes();
     RequestId id = id(request);
     if (waiting.containsKey(id)
         || !executor.isOpen(id)
@@ -239,7 +232,7 @@ public final class ReplicatedApplication {
     for (Waiting each : waiting.values()) {
       if (!each.taken) {
         bytes += each.request.bytes();
-        if (bytes > log.entryBytes()) {
+        if (bytes > config.entryBytes()) {
           break;
         }
         each.taken = true;
@@ -251,10 +244,10 @@ public final class ReplicatedApplication {
 
   /** Whether a batch has at least one request, and each is signed by its client. */
   public boolean isValid(Value batch) {
-    Entry entry = batch.length() > log.entryBytes() ? null : Entry.decode(batch);
+    Entry entry = batch.length() > config.entryBytes() ? null : Entry.decode(batch);
     return entry != null
         && !entry.requests().isEmpty()
-        && entry.requests().stream().allMatch(r -> Clients.refusal(log, proofs, r) == null);
+        && entry.requests().stream().allMatch(r -> Clients.refusal(config, proofs, r) == null);
   }
 
   /** The index of the last batch that was applied; 0 if there is none. */
@@ -276,10 +269,10 @@ public final class ReplicatedApplication {
       waiting.values().iterator().next().since = clock.now();
     }
     if (each != null) {
-      counts[id.sender() - log.processes()]--;
+      counts[id.sender() - config.processes()]--;
       CompletableFuture<Value> reply = each.reply;
       if (reply != null) {
-        reply.complete(Reply.of(executor.answer(id)).encode());
+        reply.complete(executor.reply(id).encode());
       }
     }
   }
@@ -310,7 +303,7 @@ public final class ReplicatedApplication {
    * @throws RuntimeException that of the state machine
    */
   public Value checkpoint() {
-    Snapshot snapshot = Snapshot.of(applied, history, executor.capture(), log.chunkBytes());
+    Snapshot snapshot = Snapshot.of(applied, history, executor.capture(), config.chunkBytes());
     snapshots.put(applied, snapshot);
     return snapshot.checkpoint.encode();
   }
@@ -381,7 +374,7 @@ public final class ReplicatedApplication {
       throw new IllegalArgumentException("the checkpoint to install is malformed");
     }
     Snapshot snapshot = Snapshot.of(decoded, chunks);
-    executor.restore(snapshot.parts());
+    executor.restore(snapshot);
     applied = decoded.index();
     history = decoded.history();
     snapshots.put(applied, snapshot);

@@ -47,16 +47,6 @@ record Reply(Kind kind, Value content) {
     return new Reply(Kind.REFUSED, Value.of(why));
   }
 
-  /** The reply for the result of an applied request; null if that result is no longer kept. */
-  static Reply of(RequestExecutor.@Nullable Answer answer) {
-    if (answer == null) {
-      return ENDED;
-    }
-    return answer.failure().isEmpty()
-        ? new Reply(Kind.RESULT, answer.result())
-        : new Reply(Kind.FAILURE, Value.of(answer.failure()));
-  }
-
   Value encode() {
     return new ValueWriter(1 + ValueWriter.sizeOf(content))
         .putByte(kind.code)

@@ -23,6 +23,9 @@ import org.remora.memory.ValueWriter;
  *     sender is the leader that makes the log entry, because that leader signs the whole entry
  */
 record Request(int client, long run, long number, long answered, Value command, Value signature) {
+  /** The most unanswered requests of a client. */
+  static final int UNANSWERED_MAX = 64;
+
   /** This request with a signature. */
   Request signed(RequestSignature with) {
     return new Request(client, run, number, answered, command, with.encode());

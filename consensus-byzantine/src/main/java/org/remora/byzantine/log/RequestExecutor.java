@@ -26,16 +26,19 @@ final class RequestExecutor {
    */
   static final int AHEAD_MAX = 1024;
 
-  private final ByzantineLog log;
+  /** How many sessions of each client are remembered. */
+  static final int SESSIONS_MAX = 8;
+
+  private final Config config;
   private final ByzantineLogRules rules;
   private final StateMachine machine;
   private final Listener listener;
 
   /**
    * By sender, its sessions in ascending order. A replica has one. A client has at most {@value
-   * ByzantineClient#SESSIONS_MAX}: the first request of another session ends the lowest one. An
-   * ended session is lower than all that remain, so it cannot begin again. Otherwise an old request
-   * would take effect a second time if somebody sent it again.
+   * #SESSIONS_MAX}: the first request of another session ends the lowest one. An ended session is
+   * lower than all that remain, so it cannot begin again. Otherwise an old request would take
+   * effect a second time if somebody sent it again.
    */
   private final List<TreeMap<Long, Applied>> bySender = new ArrayList<>();
 
@@ -63,15 +66,14 @@ final class RequestExecutor {
     void failed(Error thrown);
   }
 
-  RequestExecutor(
-      ByzantineLog log, ByzantineLogRules rules, StateMachine machine, Listener listener) {
-    this.log = log;
+  RequestExecutor(Config config, ByzantineLogRules rules, StateMachine machine, Listener listener) {
+    this.config = config;
     this.rules = rules;
     this.machine = machine;
     this.listener = listener;
-    for (int sender = 0; sender <= log.processes() + log.clients(); sender++) {
+    for (int sender = 0; sender <= config.processes() + config.clients(); sender++) {
       bySender.add(new TreeMap<>());
-      if (sender <= log.processes()) {
+      if (sender <= config.processes()) {
         bySender.get(sender).put(0L, new Applied(AHEAD_MAX));
       }
     }
@@ -84,11 +86,10 @@ final class RequestExecutor {
    * @param result the result of the state machine; ⊥ if it threw
    * @param failure the class of the exception that the state machine threw; empty if none
    */
-  record Answer(long run, Value result, String failure) {
-    private int bytes() {
-      return 2 * Long.BYTES + ValueWriter.sizeOf(result) + ValueWriter.sizeOf(Value.of(failure));
-    }
-  }
+  record Answer(long run, Value result, String failure) {}
+
+  /** The settings and the final state of the log that this one succeeds. */
+  record Predecessor(Config config, Snapshot snapshot) {}
 
   /** The applied requests of one session: all up to some number, and a few after it. */
   private static final class Applied {
@@ -125,15 +126,7 @@ final class RequestExecutor {
   /** The whole state, in parts: first the table of requests, then the application's state. */
   Iterator<Value> capture() {
     Value next = successor == null ? Value.BOTTOM : successor.encode();
-    int bytes = ValueWriter.sizeOf(next) + 2 * Long.BYTES;
-    for (TreeMap<Long, Applied> sessions : bySender) {
-      bytes += Integer.BYTES;
-      for (Applied applied : sessions.values()) {
-        bytes += 2 * Long.BYTES + Integer.BYTES;
-        bytes += applied.answers.values().stream().mapToInt(Answer::bytes).sum();
-      }
-    }
-    ValueWriter writer = new ValueWriter(bytes).putValue(next).putLong(end).putLong(before);
+    ValueWriter writer = new ValueWriter().putValue(next).putLong(end).putLong(before);
     for (TreeMap<Long, Applied> sessions : bySender) {
       writer.putInt(sessions.size());
       sessions.forEach(
@@ -155,7 +148,8 @@ final class RequestExecutor {
   }
 
   /** Replaces the whole state. */
-  void restore(Iterator<Value> parts) {
+  void restore(Snapshot snapshot) {
+    Iterator<Value> parts = snapshot.parts();
     Value first = parts.next();
     ValueReader reader = new ValueReader(first);
     reader.takeValue();
@@ -191,13 +185,14 @@ final class RequestExecutor {
    * a request that has taken effect there does not take effect again. Requests of replicas begin
    * anew: each replica knows which of its own have taken effect.
    */
-  void succeed(FinalState from) {
-    RequestExecutor old = new RequestExecutor(from.log(), rules, machine, listener);
-    old.restore(from.state());
+  void succeed(Predecessor from) {
+    RequestExecutor old = new RequestExecutor(from.config(), rules, machine, listener);
+    old.restore(from.snapshot());
     before = old.before + old.end;
     if (rules.keepsSessions()) {
-      for (int client = Math.min(log.clients(), old.log.clients()); client > 0; client--) {
-        bySender.set(log.processes() + client, old.bySender.get(old.log.processes() + client));
+      for (int client = Math.min(config.clients(), old.config.clients()); client > 0; client--) {
+        bySender.set(
+            config.processes() + client, old.bySender.get(old.config.processes() + client));
       }
     }
   }
@@ -213,7 +208,7 @@ final class RequestExecutor {
   }
 
   private int aheadMax(int sender) {
-    return sender <= log.processes() ? AHEAD_MAX : AHEAD_MAX / ByzantineClient.SESSIONS_MAX;
+    return sender <= config.processes() ? AHEAD_MAX : AHEAD_MAX / SESSIONS_MAX;
   }
 
   private @Nullable Applied applied(RequestId id) {
@@ -226,6 +221,19 @@ final class RequestExecutor {
   @Nullable Answer answer(RequestId id) {
     Applied applied = applied(id);
     return applied == null ? null : applied.answers.get(id.number());
+  }
+
+  /**
+   * The reply to a request that was applied; {@link Reply#ENDED} if its result is no longer kept.
+   */
+  Reply reply(RequestId id) {
+    Answer answer = answer(id);
+    if (answer == null) {
+      return Reply.ENDED;
+    }
+    return answer.failure().isEmpty()
+        ? new Reply(Reply.Kind.RESULT, answer.result())
+        : new Reply(Reply.Kind.FAILURE, Value.of(answer.failure()));
   }
 
   /** The number up to which all requests of a replica were applied. */
@@ -242,7 +250,7 @@ final class RequestExecutor {
   boolean hasEnded(RequestId id) {
     TreeMap<Long, Applied> sessions = bySender.get(id.sender());
     return rules.endsSessionsForGood()
-        && sessions.size() >= ByzantineClient.SESSIONS_MAX
+        && sessions.size() >= SESSIONS_MAX
         && id.session() < sessions.firstKey();
   }
 
@@ -268,7 +276,7 @@ final class RequestExecutor {
       return;
     }
     for (Request request : entry.requests()) {
-      if (isOpen(RequestId.of(request, log))) {
+      if (isOpen(RequestId.of(request, config))) {
         apply(index, request);
       }
     }
@@ -287,13 +295,13 @@ final class RequestExecutor {
     }
     // Only the class: the message of an exception may differ between replicas.
     String failure = thrown == null ? "" : thrown.getClass().getName();
-    RequestId id = RequestId.of(request, log);
+    RequestId id = RequestId.of(request, config);
     TreeMap<Long, Applied> sessions = bySender.get(id.sender());
     boolean opens = !sessions.containsKey(id.session());
     sessions
         .computeIfAbsent(id.session(), session -> new Applied(aheadMax(id.sender())))
         .add(request, new Answer(request.run(), result, failure));
-    if (sessions.size() > ByzantineClient.SESSIONS_MAX) {
+    if (sessions.size() > SESSIONS_MAX) {
       sessions.pollFirstEntry();
     }
     listener.applied(request, result, thrown);
@@ -303,7 +311,7 @@ final class RequestExecutor {
   }
 
   private Value result(long index, Request request) {
-    if (request.client() <= log.processes()) {
+    if (request.client() <= config.processes()) {
       return request.command().isBottom() ? Value.EMPTY : execute(index, request.command());
     }
     Operation operation = Operation.decode(request.command());
@@ -313,7 +321,7 @@ final class RequestExecutor {
     return switch (operation.kind()) {
       case QUESTION -> machine.query(operation.content());
       case COMMAND -> execute(index, operation.content());
-      case END -> end(index, request.client() - log.processes(), operation.content());
+      case END -> end(index, request.client() - config.processes(), operation.content());
       case FETCH ->
           throw new MalformedValueException(
               "invalid log entry: it contains a FETCH request, and such requests must never be"
@@ -328,7 +336,7 @@ final class RequestExecutor {
 
   private Value end(long index, int client, Value content) {
     Successor next = Successor.decode(content);
-    if (next == null || (client != log.administrator() && rules.endsForTheAdministrator())) {
+    if (next == null || (client != config.administrator() && rules.endsForTheAdministrator())) {
       throw new MalformedValueException(
           "a request to close the log permanently must come from the administrator client,"
               + " and must name a successor log");

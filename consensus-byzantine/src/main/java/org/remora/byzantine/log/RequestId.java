@@ -12,8 +12,8 @@ package org.remora.byzantine.log;
  * @param number the request's number in that session, from 1
  */
 record RequestId(int sender, long session, long number) {
-  static RequestId of(Request request, ByzantineLog log) {
-    long session = request.client() > log.processes() ? request.run() : 0;
+  static RequestId of(Request request, Config config) {
+    long session = request.client() > config.processes() ? request.run() : 0;
     return new RequestId(request.client(), session, request.number());
   }
 }

@@ -13,7 +13,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.Message.Kind;
+import org.remora.memory.Clock;
 import org.remora.memory.MalformedValueException;
+import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
@@ -37,7 +39,25 @@ import org.remora.memory.Value;
 final class RequestPool {
   private static final int SPREADS_APART_MAX = 16;
 
-  private final Core core;
+  /** Watches the requests. */
+  interface Listener {
+    /** Whether a new request is spread without waiting; {@code own} if it is this process's. */
+    boolean spreadsAtOnce(boolean own);
+
+    /** A request has begun to wait. */
+    void added();
+  }
+
+  private final Config config;
+  private final ProcessContext process;
+  private final Clock clock;
+  private final Proofs proofs;
+  private final Status status;
+  private final Peers peers;
+  private final int self;
+  private final RequestExecutor executor;
+  private final Failures failures;
+  private final Listener listener;
 
   /** In order of arrival. */
   private final Map<RequestId, Waiting> known = new LinkedHashMap<>();
@@ -72,15 +92,26 @@ final class RequestPool {
   /** The processes whose messages with requests are dropped unread. */
   private final BitSet ignored = new BitSet();
 
-  RequestPool(Core core) {
-    this.core = core;
-    counts = new int[core.log.processes() + core.log.clients() + 1];
+  /** An empty pool. It asks {@code executor} which requests can still take effect. */
+  RequestPool(Context context, RequestExecutor executor, Failures failures, Listener listener) {
+    config = context.config();
+    process = context.process();
+    clock = context.clock();
+    proofs = context.proofs();
+    status = context.status();
+    peers = context.peers();
+    self = context.self();
+    this.executor = executor;
+    this.failures = failures;
+    this.listener = listener;
+    counts = new int[config.processes() + config.clients() + 1];
     held = new long[counts.length];
-    window = core.log.entryBytes();
+    window = config.entryBytes();
   }
 
+  /** Begins a run. Call this before the first request. */
   void begin() {
-    run = core.process.nonceBelow(Long.MAX_VALUE);
+    run = process.nonceBelow(Long.MAX_VALUE);
   }
 
   private static final class Waiting {
@@ -119,21 +150,21 @@ final class RequestPool {
 
   /** Submits a command of this process. */
   void append(Value command, CompletableFuture<Value> answer) {
-    Throwable end = core.end();
+    Throwable end = status.failure();
     if (end != null) {
-      answer.completeExceptionally(Core.endOf(end));
+      answer.completeExceptionally(Status.stopped(end));
       return;
     }
-    Successor successor = core.executor.successor();
+    Successor successor = executor.successor();
     if (successor != null) {
-      answer.completeExceptionally(new LogEndedException(successor));
+      answer.completeExceptionally(failures.ended(successor));
       return;
     }
-    long number = Math.max(last, core.executor.appliedUpTo(core.self)) + 1;
-    while (isUsed(new RequestId(core.self, 0, number))) {
+    long number = Math.max(last, executor.appliedUpTo(self)) + 1;
+    while (isUsed(new RequestId(self, 0, number))) {
       number++; // used by an earlier run
     }
-    if (!core.executor.isOpen(new RequestId(core.self, 0, number))) {
+    if (!executor.isOpen(new RequestId(self, 0, number))) {
       answer.completeExceptionally(
           new IllegalStateException(
               "command rejected: this replica has reached its limit of "
@@ -144,31 +175,28 @@ final class RequestPool {
     last = number;
     own.add(number);
     long answered = own.first() - 1;
-    add(new Request(core.self, run, number, answered, command, Value.EMPTY), core.self, answer);
+    add(new Request(self, run, number, answered, command, Value.EMPTY), self, answer);
   }
 
   private boolean isUsed(RequestId id) {
-    return core.executor.isApplied(id) || known.containsKey(id);
+    return executor.isApplied(id) || known.containsKey(id);
   }
 
   private RequestId id(Request request) {
-    return RequestId.of(request, core.log);
+    return RequestId.of(request, config);
   }
 
   private Waiting add(Request request, int source, @Nullable CompletableFuture<Value> answer) {
-    Waiting waiting = new Waiting(request, source, answer, core.process.clock().now());
+    Waiting waiting = new Waiting(request, source, answer, clock.now());
     known.put(id(request), waiting);
     counts[request.client()]++;
     held[source] += waiting.bytes;
-    waiting.spreads = core.speed.spreads(answer != null) ? 1 : 0;
-    if (core.epoch.leading != null) {
-      core.epoch.leading.requested();
-    } else if (answer != null || waiting.spreads > 0) {
+    waiting.spreads = listener.spreadsAtOnce(answer != null) ? 1 : 0;
+    if (!status.leads() && (answer != null || waiting.spreads > 0)) {
       unsent.add(waiting);
       send();
     }
-    core.timer.watch();
-    core.speed.watch();
+    listener.added();
     return waiting;
   }
 
@@ -179,7 +207,7 @@ final class RequestPool {
       held[waiting.source] -= waiting.bytes;
       if (waiting.sent) {
         sentBytes -= waiting.bytes;
-        window = Math.min(window + waiting.bytes, core.log.waitingBytes() / 2);
+        window = Math.min(window + waiting.bytes, config.waitingBytes() / 2);
         send();
       } else if (!unsent.isEmpty()) {
         unsent.remove(waiting);
@@ -202,25 +230,25 @@ final class RequestPool {
     } catch (MalformedValueException garbage) {
       return;
     }
-    boolean own = request.client() == core.self && request.run() == run;
+    boolean own = request.client() == self && request.run() == run;
     if (!own
-        && request.command().length() <= core.log.commandBytes()
-        && core.executor.isOpen(id(request))
+        && request.command().length() <= config.commandBytes()
+        && executor.isOpen(id(request))
         && hasRoom(request.client(), from)
         && !known.containsKey(id(request))) {
-      if (core.proofs.isProven(request)) {
+      if (proofs.isProven(request)) {
         add(request, from, null);
       } else {
         // A correct process sends only requests that it has signed or checked. A liar could
         // otherwise make this process check signatures without end.
-        core.guilty(from, Finding.Guilt.FALSE_STEP);
+        peers.guilty(from, Finding.Guilt.FALSE_STEP);
         ignore(from);
       }
     }
   }
 
   private boolean hasRoom(int sender, int source) {
-    return counts[sender] < RequestExecutor.AHEAD_MAX && held[source] < core.log.waitingBytes();
+    return counts[sender] < RequestExecutor.AHEAD_MAX && held[source] < config.waitingBytes();
   }
 
   /** The bytes of all known requests. */
@@ -248,7 +276,7 @@ final class RequestPool {
     }
     Waiting waiting = known.get(id);
     if (waiting == null) {
-      if (!core.executor.isOpen(id) || !hasRoom(id.sender(), id.sender())) {
+      if (!executor.isOpen(id) || !hasRoom(id.sender(), id.sender())) {
         // This replica may be behind the others, which have answered the client's last requests.
         reply.complete(Reply.LATER.encode());
         return;
@@ -264,13 +292,13 @@ final class RequestPool {
 
   /** The reply to a request that was applied, or never will be; null if it still may be. */
   private @Nullable Reply settled(RequestId id) {
-    if (core.executor.isApplied(id)) {
-      return Reply.of(core.executor.answer(id));
+    if (executor.isApplied(id)) {
+      return executor.reply(id);
     }
-    if (core.executor.hasEnded(id)) {
+    if (executor.hasEnded(id)) {
       return Reply.ENDED;
     }
-    Successor successor = core.executor.successor();
+    Successor successor = executor.successor();
     return successor == null ? null : new Reply(Reply.Kind.SUCCEEDED, successor.encode());
   }
 
@@ -279,9 +307,9 @@ final class RequestPool {
     List<Request> taken = new ArrayList<>();
     int bytes = Entry.HEADER_BYTES;
     for (Waiting waiting : known.values()) {
-      if (!waiting.appended && core.executor.isOpen(id(waiting.request))) {
+      if (!waiting.appended && executor.isOpen(id(waiting.request))) {
         bytes += waiting.request.bytes();
-        if (bytes > core.log.entryBytes()) {
+        if (bytes > config.entryBytes()) {
           break;
         }
         waiting.appended = true;
@@ -293,16 +321,16 @@ final class RequestPool {
 
   /** This process has entered an epoch. Sends its own requests to the new leader. */
   void entered() {
-    long now = core.process.clock().now();
+    long now = clock.now();
     unsent.clear();
     sentBytes = 0;
-    window = core.log.entryBytes();
+    window = config.entryBytes();
     for (Waiting waiting : known.values()) {
       waiting.since = now;
       waiting.appended = false;
       waiting.sent = false;
       waiting.spreads = 0;
-      if (waiting.answer != null && core.epoch.leading == null) {
+      if (waiting.answer != null && !status.leads()) {
         unsent.add(waiting);
       }
     }
@@ -341,9 +369,9 @@ final class RequestPool {
       waiting.sent = true;
       sentBytes += waiting.bytes;
       if (waiting.answer != null && waiting.spreads > 0) {
-        core.broadcast(message(waiting));
-      } else if (core.epoch.leader != 0 && core.epoch.leader != core.self) {
-        core.send(core.epoch.leader, message(waiting));
+        peers.broadcast(message(waiting));
+      } else if (status.leader() != 0 && !status.leads()) {
+        peers.send(status.leader(), message(waiting));
       }
     }
   }
@@ -351,7 +379,7 @@ final class RequestPool {
   /** Encodes a request. A request of this replica is signed when it is sent for the first time. */
   private Message message(Waiting waiting) {
     if (waiting.request.signature().length() == 0) {
-      waiting.request = core.proofs.sign(waiting.request);
+      waiting.request = proofs.sign(waiting.request);
     }
     return Message.of(Kind.REQUEST, 0, waiting.request.encode());
   }
@@ -398,9 +426,9 @@ final class RequestPool {
    * this process would otherwise wait for them, and leave epoch after epoch.
    */
   void dropClosed() {
-    Successor successor = core.executor.successor();
+    Successor successor = executor.successor();
     for (RequestId id : List.copyOf(known.keySet())) {
-      if (successor == null && !core.executor.hasEnded(id)) {
+      if (successor == null && !executor.hasEnded(id)) {
         continue;
       }
       Waiting waiting = remove(id);
@@ -409,7 +437,7 @@ final class RequestPool {
       }
       if (successor != null && waiting.answer != null) {
         own.remove(id.number());
-        waiting.answer.completeExceptionally(new LogEndedException(successor));
+        waiting.answer.completeExceptionally(failures.ended(successor));
       } else {
         reply(waiting);
       }
@@ -419,7 +447,7 @@ final class RequestPool {
   /** A snapshot of other replicas was installed, in which more requests are applied. */
   void restored() {
     for (RequestId id : List.copyOf(known.keySet())) {
-      Waiting waiting = core.executor.isApplied(id) ? remove(id) : null;
+      Waiting waiting = executor.isApplied(id) ? remove(id) : null;
       if (waiting == null) {
         continue;
       }
@@ -429,13 +457,13 @@ final class RequestPool {
         continue;
       }
       own.remove(id.number());
-      RequestExecutor.Answer found = core.executor.answer(id);
+      RequestExecutor.Answer found = executor.answer(id);
       if (found == null || found.run() != run) {
         append(waiting.request.command(), answer); // An earlier run has used the number.
       } else if (found.failure().isEmpty()) {
         answer.complete(found.result());
       } else {
-        answer.completeExceptionally(new FailedCommandException(found.failure()));
+        answer.completeExceptionally(failures.threw(found.failure()));
       }
     }
     dropClosed();

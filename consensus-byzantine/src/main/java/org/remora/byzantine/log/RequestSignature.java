@@ -40,7 +40,7 @@ record RequestSignature(int requests, int place, Value signature, Value path) {
       Value signature = reader.takeValue();
       int used = 2 + ValueWriter.sizeOf(signature);
       return place < requests
-              && requests <= ByzantineClient.REQUESTS_MAX
+              && requests <= Request.UNANSWERED_MAX
               && !signature.isBottom()
               && signature.length() <= Certificate.SIGNATURE_BYTES_MAX
           ? new RequestSignature(

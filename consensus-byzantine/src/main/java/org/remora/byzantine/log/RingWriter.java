@@ -5,6 +5,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
@@ -18,7 +19,13 @@ import org.remora.memory.Value;
  * CertificateWriter}). The entry is then decided without that write.
  */
 final class RingWriter {
-  private final Core core;
+  private final Config config;
+  private final ProcessContext process;
+  private final ByzantineLogRules rules;
+  private final Status status;
+  private final int self;
+  private final int majority;
+  private final CertificateWriter mark;
   private final FencedWriter writer;
 
   /** By memory and position, whether a write is in flight. */
@@ -31,19 +38,29 @@ final class RingWriter {
   private final TreeMap<Long, boolean[]> holders = new TreeMap<>();
 
   private long epoch;
+  private Runnable acknowledged = () -> {};
 
-  RingWriter(Core core) {
-    this.core = core;
-    writer = new FencedWriter(core);
-    busy = new boolean[core.process.memories() + 1][core.log.ring()];
+  /** A writer that is idle until {@link #begin}. */
+  RingWriter(Context context, CertificateWriter mark, FencedWriter writer) {
+    config = context.config();
+    process = context.process();
+    rules = context.rules();
+    status = context.status();
+    self = context.self();
+    majority = context.majority();
+    this.mark = mark;
+    this.writer = writer;
+
+    busy = new boolean[process.memories() + 1][config.ring()];
     for (int memory = 0; memory < busy.length; memory++) {
       waiting.add(new TreeMap<>());
     }
   }
 
-  /** This process begins to lead an epoch. */
-  void begin(Epoch leading) {
-    epoch = leading.number;
+  /** This process begins to lead an epoch. {@code listener} runs after each write in that epoch. */
+  void begin(long leading, Runnable listener) {
+    epoch = leading;
+    acknowledged = listener;
     waiting.forEach(Map::clear);
     holders.clear();
   }
@@ -65,17 +82,17 @@ final class RingWriter {
 
   /** Writes the entries that wait for a memory, except at positions with a write in flight. */
   void write(int memory) {
-    if (epoch != core.epoch.number
-        || core.end() != null
-        || (core.rules.marksFirst() && !core.mark.isAt(memory))) {
+    if (epoch != status.epoch()
+        || status.isStopped()
+        || (rules.marksFirst() && !mark.isAt(memory))) {
       return;
     }
     Iterator<Map.Entry<Long, Value>> entries = waiting.get(memory).entrySet().iterator();
     while (entries.hasNext()) {
       Map.Entry<Long, Value> entry = entries.next();
       long index = entry.getKey();
-      int position = (int) (index % core.log.ring());
-      if (!busy[memory][position] || !core.rules.writesOneByOne()) {
+      int position = (int) (index % config.ring());
+      if (!busy[memory][position] || !rules.writesOneByOne()) {
         entries.remove();
         write(memory, position, index, entry.getValue());
       }
@@ -88,17 +105,16 @@ final class RingWriter {
     writer.write(
         memory,
         written,
-        core.log.ringRegister(core.self, index),
+        config.ringRegister(self, index),
         entry,
         done -> {
           busy[memory][position] = false;
-          Leader leader = core.epoch.leading;
-          if (leader != null && written == core.epoch.number && done) {
+          if (written == status.epoch() && done) {
             boolean[] found = holders.get(index);
             if (found != null) {
               found[memory] = true;
             }
-            leader.acknowledged();
+            acknowledged.run();
           }
           write(memory);
         });
@@ -112,12 +128,12 @@ final class RingWriter {
     }
     int count = 0;
     for (int memory = 1; memory < found.length; memory++) {
-      boolean marked = core.mark.isAt(memory) && core.mark.coveredAt(memory) >= index;
-      if (found[memory] || (marked && !core.rules.countsMarksApart())) {
+      boolean marked = mark.isAt(memory) && mark.coveredAt(memory) >= index;
+      if (found[memory] || (marked && !rules.countsMarksApart())) {
         count++;
       }
     }
-    if (count >= core.majority) {
+    if (count >= majority) {
       holders.remove(index);
       return true;
     }

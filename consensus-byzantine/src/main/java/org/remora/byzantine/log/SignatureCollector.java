@@ -19,7 +19,7 @@ import org.remora.memory.Value;
  *
  * <p>To bound memory use, signatures are kept only for a window of indexes. Let S be the highest
  * index that this process knows to be decided, covered by a certificate, or carried over from
- * earlier epochs ({@link Epoch#settled}). The window runs from S − R to S + 3·R.
+ * earlier epochs ({@link EpochState#settled}). The window runs from S − R to S + 3·R.
  *
  * <p>Signatures before the window are not needed: a correct leader writes entry S only after a
  * certificate covers entry S − R, whose place in the ring it takes. Signatures after the window
@@ -27,15 +27,33 @@ import org.remora.memory.Value;
  * so far catches up faster by reading certificates from the memories.
  */
 final class SignatureCollector {
-  private final Core core;
-  private final Epoch epoch;
+  private final Config config;
+  private final ByzantineLogRules rules;
+  private final Proofs proofs;
+  private final Peers peers;
+  private final EpochState epoch;
+  private final History history;
+  private final CertificateWriter mark;
+  private final Runnable added;
 
   /** By index and process. */
   private final TreeMap<Long, SortedMap<Integer, Share>> byIndex = new TreeMap<>();
 
-  SignatureCollector(Core core, Epoch epoch) {
-    this.core = core;
+  /**
+   * A collector for one epoch.
+   *
+   * @param added runs after each signature that may be of use
+   */
+  SignatureCollector(
+      Context context, EpochState epoch, History history, CertificateWriter mark, Runnable added) {
+    config = context.config();
+    rules = context.rules();
+    proofs = context.proofs();
+    peers = context.peers();
     this.epoch = epoch;
+    this.history = history;
+    this.mark = mark;
+    this.added = added;
   }
 
   private record Share(Value hash, Value signature) {}
@@ -44,19 +62,15 @@ final class SignatureCollector {
     // A correct leader is at most one ring ahead of the other actives' signatures. So no active
     // needs older ones.
     long settled = epoch.settled();
-    long oldest = settled - core.log.ring();
+    long oldest = settled - config.ring();
     byIndex.headMap(oldest, false).clear();
-    if (head.isAbove(core.mark.shown())
+    if (head.isAbove(mark.shown())
         && head.index() >= oldest
-        && head.index() <= settled + 3L * core.log.ring()) {
+        && head.index() <= settled + 3L * config.ring()) {
       byIndex
           .computeIfAbsent(head.index(), i -> new TreeMap<>())
           .putIfAbsent(process, new Share(head.hash(), signature));
-      if (epoch.cosigner != null) {
-        show();
-      } else if (epoch.leading != null) {
-        epoch.leading.signed();
-      }
+      added.run();
     }
   }
 
@@ -82,7 +96,7 @@ final class SignatureCollector {
       SortedMap<Integer, Share> shares = each.getValue();
       Share leaders = shares.get(epoch.leader);
       if (leaders != null
-          && core.history.find(leaders.hash) != null
+          && history.find(leaders.hash) != null
           && show(new LogHead(epoch.number, index, leaders.hash), shares)) {
         byIndex.headMap(index, true).clear();
         return;
@@ -97,17 +111,17 @@ final class SignatureCollector {
         signatures.put(each.getKey(), each.getValue().signature);
       }
     }
-    if (signatures.size() < core.rules.signers(epoch.actives.size())) {
+    if (signatures.size() < rules.signers(epoch.actives.size())) {
       return false;
     }
     for (Map.Entry<Integer, Value> each : signatures.entrySet()) {
-      if (!core.proofs.isSigned(each.getKey(), head, each.getValue())) {
-        core.guilty(each.getKey(), Finding.Guilt.FALSE_STEP);
+      if (!proofs.isSigned(each.getKey(), head, each.getValue())) {
+        peers.guilty(each.getKey(), Finding.Guilt.FALSE_STEP);
         shares.remove(each.getKey());
         return false;
       }
     }
-    core.mark.show(core.proofs.certificate(head, signatures), head);
+    mark.show(proofs.certificate(head, signatures), head);
     return true;
   }
 }

@@ -2,6 +2,8 @@ package org.remora.byzantine.log;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.History.Node;
@@ -18,7 +20,16 @@ import org.remora.memory.Value;
 final class StateTransfer {
   private static final int DOUBLINGS_MAX = 5;
 
-  private final Core core;
+  private final Config config;
+  private final Clock clock;
+  private final ByzantineLogRules rules;
+  private final Status status;
+  private final Peers peers;
+  private final int self;
+  private final History history;
+  private final Decider decider;
+  private final Supplier<@Nullable Checkpoint> stable;
+  private final Consumer<Snapshot> installer;
 
   /** The checkpoint whose state is being fetched; null if there is none. */
   private @Nullable Checkpoint target;
@@ -36,9 +47,29 @@ final class StateTransfer {
 
   private Clock.@Nullable Timer timer;
 
-  StateTransfer(Core core) {
-    this.core = core;
-    asked = core.self;
+  /**
+   * A transfer that is idle until {@link #begin}.
+   *
+   * @param stable supplies the newest stable checkpoint, if there is one
+   * @param installer gets the state once it is complete
+   */
+  StateTransfer(
+      Context context,
+      History history,
+      Decider decider,
+      Supplier<@Nullable Checkpoint> stable,
+      Consumer<Snapshot> installer) {
+    config = context.config();
+    clock = context.clock();
+    rules = context.rules();
+    status = context.status();
+    peers = context.peers();
+    self = context.self();
+    this.history = history;
+    this.decider = decider;
+    this.stable = stable;
+    this.installer = installer;
+    asked = self;
   }
 
   /**
@@ -46,11 +77,11 @@ final class StateTransfer {
    * do not send the entries that it misses.
    */
   void begin() {
-    Checkpoint newest = core.checkpoints.stable();
+    Checkpoint newest = stable.get();
     if (target == null
         && newest != null
-        && newest.index() > core.decided.index
-        && core.log.processes() > 1) {
+        && newest.index() > history.decided().index
+        && config.processes() > 1) {
       target = newest;
       next();
     }
@@ -59,39 +90,32 @@ final class StateTransfer {
   /** Asks the next process, for a bounded time: it may answer as slowly as it can. */
   private void next() {
     cancel();
-    Checkpoint newest = core.checkpoints.stable();
+    Checkpoint newest = stable.get();
     // The others may have moved on and discarded this state.
-    if (++helpless > core.log.processes() && newest != null && !newest.equals(target)) {
+    if (++helpless > config.processes() && newest != null && !newest.equals(target)) {
       target = newest;
       chunks.clear();
       helpless = 0;
     }
     do {
-      asked = 1 + asked % core.log.processes();
-    } while (asked == core.self);
+      asked = 1 + asked % config.processes();
+    } while (asked == self);
     // If nobody answers in time, the links may be overloaded, and more requests make that worse.
-    int doublings = Math.min(DOUBLINGS_MAX, silentTurns / (core.log.processes() - 1));
+    int doublings = Math.min(DOUBLINGS_MAX, silentTurns / (config.processes() - 1));
     int before = chunks.size();
     timer =
-        core.process
-            .clock()
-            .after(
-                turnNanos(core.log) << doublings,
-                () -> {
-                  silentTurns += chunks.size() == before ? 1 : 0;
-                  next();
-                });
+        clock.after(
+            config.turnNanos() << doublings,
+            () -> {
+              silentTurns += chunks.size() == before ? 1 : 0;
+              next();
+            });
     ask();
-  }
-
-  /** The time for which one process is asked, as long as some process answers in time. */
-  static long turnNanos(ByzantineLog log) {
-    return Math.max(1, log.patienceNanos() / 4);
   }
 
   private void ask() {
     Checkpoint wanted = target;
-    if (wanted == null || core.end() != null) {
+    if (wanted == null || status.isStopped()) {
       cancel();
       return;
     }
@@ -99,7 +123,7 @@ final class StateTransfer {
       end();
       return;
     }
-    core.send(
+    peers.send(
         asked,
         new Message(
             Kind.FETCH, chunks.size(), wanted.index(), wanted.root(), Value.EMPTY, Value.EMPTY));
@@ -115,12 +139,12 @@ final class StateTransfer {
     }
     if (answer.body().length() == 0) {
       cancel();
-      timer = core.process.clock().after(Math.max(1, core.log.patienceNanos() / 32), this::next);
+      timer = clock.after(config.pauseNanos(), this::next);
       return;
     }
-    Value chunk = Snapshot.chunk(wanted, chunks.size(), answer.body(), core.rules.checksChunks());
+    Value chunk = Snapshot.chunk(wanted, chunks.size(), answer.body(), rules.checksChunks());
     if (chunk == null) {
-      core.guilty(from, Finding.Guilt.FALSE_STEP);
+      peers.guilty(from, Finding.Guilt.FALSE_STEP);
       next();
       return;
     }
@@ -133,7 +157,7 @@ final class StateTransfer {
       Snapshot whole = Snapshot.of(wanted, chunks);
       end();
       if (!hasEntries(wanted)) {
-        core.install(whole);
+        installer.accept(whole);
       }
     }
   }
@@ -144,11 +168,11 @@ final class StateTransfer {
    * already appended to them.
    */
   private boolean hasEntries(Checkpoint wanted) {
-    Node node = core.history.find(wanted.history());
+    Node node = history.find(wanted.history());
     if (node != null) {
-      core.decide(node);
+      decider.decide(node);
     }
-    return core.decided.index >= wanted.index();
+    return history.decided().index >= wanted.index();
   }
 
   private void end() {

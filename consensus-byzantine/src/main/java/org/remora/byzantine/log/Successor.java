@@ -1,6 +1,7 @@
 package org.remora.byzantine.log;
 
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Statement;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 
@@ -14,17 +15,15 @@ import org.remora.memory.ValueWriter;
  */
 record Successor(Value identity, Value note) {
   Value encode() {
-    return new ValueWriter(identity.length() + note.length())
-        .putBytes(identity)
-        .putBytes(note)
-        .toValue();
+    return new ValueWriter().putBytes(identity).putBytes(note).toValue();
   }
 
   /** Decodes a successor; null if the bytes encode none. Any input is safe. */
   static @Nullable Successor decode(Value bytes) {
-    int note = bytes.length() - History.HASH_BYTES;
+    int note = bytes.length() - Statement.DIGEST_BYTES;
     return note < 0
         ? null
-        : new Successor(bytes.slice(0, History.HASH_BYTES), bytes.slice(History.HASH_BYTES, note));
+        : new Successor(
+            bytes.slice(0, Statement.DIGEST_BYTES), bytes.slice(Statement.DIGEST_BYTES, note));
   }
 }

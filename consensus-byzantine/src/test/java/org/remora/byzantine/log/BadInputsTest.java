@@ -32,8 +32,8 @@ class BadInputsTest {
       return message;
     }
     List<Value> fields = new ArrayList<>();
-    for (Node node = last; node.parent != null; node = node.parent) {
-      fields.add(node.parent.hash);
+    for (Node node = last; node.parent() != null; node = node.parent()) {
+      fields.add(node.parent().hash);
       fields.add(node.entry);
     }
     ValueWriter body = new ValueWriter(fields.stream().mapToInt(ValueWriter::sizeOf).sum());
@@ -62,31 +62,33 @@ class BadInputsTest {
     }
     Core liar = scene.replica(1).core;
     Core leader = scene.replica(2).core;
-    LogHead certified = new LogHead(1, liar.decided.index, liar.decided.hash);
+    LogHead certified = new LogHead(1, liar.history.decided().index, liar.history.decided().hash);
     assertThat(certified.index()).isEqualTo(last.index - 1);
     var signatures = new TreeMap<Integer, Value>();
-    signatures.put(1, liar.proofs.sign(certified));
-    signatures.put(2, leader.proofs.sign(certified)); // As it did in epoch 1.
+    signatures.put(1, liar.context.proofs().sign(certified));
+    signatures.put(2, leader.context.proofs().sign(certified)); // As it did in epoch 1.
     LogHead end = new LogHead(1, last.index, last.hash);
     EpochReport report =
-        liar.proofs.report(
-            1,
-            2,
-            liar.proofs.certificate(certified, signatures),
-            end,
-            liar.proofs.sign(end),
-            Value.EMPTY);
-    liar.send(2, Message.of(Kind.INPUT, 2, EpochReport.encode(List.of(report))));
+        liar.context
+            .proofs()
+            .report(
+                1,
+                2,
+                liar.context.proofs().certificate(certified, signatures),
+                end,
+                liar.context.proofs().sign(end),
+                Value.EMPTY);
+    liar.peers.send(2, Message.of(Kind.INPUT, 2, EpochReport.encode(List.of(report))));
     scene.pass(2);
     scene.endEpoch();
     scene.pass(20);
-    for (Node node = last; node.parent != null; node = node.parent) {
+    for (Node node = last; node.parent() != null; node = node.parent()) {
       assertThat(leader.history.find(node.hash)).isNull();
     }
     var decided = scene.append(3, "decided");
     scene.world.run(decided::isDone, 20_000);
     assertThat(decided).isDone();
-    assertThat(scene.replica(3).core.epoch.number).isEqualTo(2);
+    assertThat(scene.replica(3).core.status.epoch()).isEqualTo(2);
   }
 
   /** The leader cannot pass such a history on to the other active. */
@@ -116,17 +118,22 @@ class BadInputsTest {
     Core liar = scene.replica(1).core;
     LogHead start = new LogHead(0, 0, liar.history.identity());
     EpochReport report =
-        liar.proofs.report(1, 2, liar.proofs.none(), start, Value.EMPTY, Value.EMPTY);
-    int room = Scene.LOG.reportsBytes() - EpochReport.encode(List.of(report)).length();
+        liar.context
+            .proofs()
+            .report(1, 2, liar.context.proofs().none(), start, Value.EMPTY, Value.EMPTY);
+    int room = Scene.LOG.config().reportsBytes() - EpochReport.encode(List.of(report)).length();
     report =
-        liar.proofs.report(1, 2, liar.proofs.none(), start, Value.of(new byte[room]), Value.EMPTY);
-    liar.send(2, Message.of(Kind.INPUT, 2, EpochReport.encode(List.of(report))));
+        liar.context
+            .proofs()
+            .report(
+                1, 2, liar.context.proofs().none(), start, Value.of(new byte[room]), Value.EMPTY);
+    liar.peers.send(2, Message.of(Kind.INPUT, 2, EpochReport.encode(List.of(report))));
     scene.pass(2);
     scene.endEpoch();
     var decided = scene.append(3, "decided");
     scene.world.run(decided::isDone, 20_000);
     assertThat(decided).isDone();
-    assertThat(scene.replica(3).core.epoch.number).isEqualTo(2);
-    assertThat(scene.replica(3).core.findings()).isEmpty();
+    assertThat(scene.replica(3).core.status.epoch()).isEqualTo(2);
+    assertThat(scene.replica(3).core.peers.findings()).isEmpty();
   }
 }

@@ -67,7 +67,7 @@ class CheckpointsTest {
   }
 
   private long decided(int replica) {
-    return replicas.get(replica - 1).core.decided.index;
+    return replicas.get(replica - 1).core.history.decided().index;
   }
 
   @Test
@@ -78,7 +78,8 @@ class CheckpointsTest {
     assertThat(decided(1)).isEqualTo(300);
     for (ByzantineReplica replica : replicas) {
       assertThat(replica.core.history.size()).isLessThanOrEqualTo(2 * log.entriesMax() + 1);
-      assertThat(replica.core.checkpoints.size()).isLessThanOrEqualTo(log.checkpointsMax() + 1);
+      assertThat(replica.core.checkpoints.size())
+          .isLessThanOrEqualTo(log.config().checkpointsMax() + 1);
     }
   }
 
@@ -86,14 +87,16 @@ class CheckpointsTest {
   void aFalseChunkIsRefusedAndTheNextReplicaAsked() {
     assertThat(stateAfterFalseChunks(ByzantineLogRules.KEPT)).isEqualTo(journals.get(0).applied);
     assertThat(journals.get(4).restored).isPositive();
-    assertThat(replicas.get(4).core.findings()).extracting(Finding::process).containsExactly(1);
+    assertThat(replicas.get(4).core.peers.findings())
+        .extracting(Finding::process)
+        .containsExactly(1);
   }
 
   @Test
   void elseItBecomesTheState() {
     assertThat(stateAfterFalseChunks(BrokenRule.TAKE_ANY_CHUNK.rules()))
         .isNotEqualTo(journals.get(0).applied);
-    assertThat(replicas.get(4).core.end()).isNotNull();
+    assertThat(replicas.get(4).core.status.failure()).isNotNull();
   }
 
   /**
@@ -112,7 +115,9 @@ class CheckpointsTest {
     assertThat(append(world, 1, 33)).isTrue();
     assertThat(world.delays()).isLessThan((double) restart);
     world.run(
-        () -> world.delays() > restart && (decided(5) >= 33 || replicas.get(4).core.end() != null),
+        () ->
+            world.delays() > restart
+                && (decided(5) >= 33 || replicas.get(4).core.status.failure() != null),
         EVENTS_MAX);
     return journals.get(4).applied;
   }

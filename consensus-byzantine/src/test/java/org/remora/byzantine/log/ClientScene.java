@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Signatures;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 
@@ -93,13 +93,8 @@ final class ClientScene {
   /** What a client signs with. */
   Proofs proofs(int client) {
     int self = log.processes() + client;
-    Value identity = log.identity(world.process(self).signer().group());
-    return new Proofs(
-        log,
-        new ActiveSets(log.processes(), log.faults()),
-        new Signatures(self, world.process(self).signer(), log.number(), identity),
-        identity,
-        rules);
+    Signer signer = world.process(self).signer();
+    return new Proofs(log.config(), self, signer, log.identity(signer.group()), rules);
   }
 
   Request request(int client, long session, long number, String command) {

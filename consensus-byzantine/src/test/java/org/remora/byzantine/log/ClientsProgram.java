@@ -88,7 +88,7 @@ abstract class ClientsProgram extends ServiceProgram {
 
   @Override
   protected @Nullable Object failure(int replica) {
-    return replicas.get(replica).core.end();
+    return replicas.get(replica).core.status.failure();
   }
 
   @Override

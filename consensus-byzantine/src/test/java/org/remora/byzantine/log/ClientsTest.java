@@ -46,7 +46,7 @@ class ClientsTest {
   }
 
   private static void sendAsReplica(ClientScene scene, int from, Message message) {
-    scene.world.process(from).links(Core.CHANNEL, Message::notation).send(1, message.encode());
+    scene.world.process(from).links(Message.CHANNEL, Message::notation).send(1, message.encode());
   }
 
   @Test
@@ -71,7 +71,7 @@ class ClientsTest {
     }
     scene.pass(5);
     assertThat(scene.world.costs().verifications() - before).isOne();
-    assertThat(scene.replicas.get(0).core.findings())
+    assertThat(scene.replicas.get(0).core.peers.findings())
         .extracting(Finding::process)
         .containsExactly(3);
   }
@@ -209,7 +209,7 @@ class ClientsTest {
       commands.add("c" + i);
       assertThat(scene.await(client.append(Value.of("c" + i))).word()).isEqualTo(i);
     }
-    assertThat(scene.replicas.get(1).core.epoch.number).isGreaterThan(1);
+    assertThat(scene.replicas.get(1).core.status.epoch()).isGreaterThan(1);
     assertThat(scene.journals.get(1).applied).isEqualTo(commands);
   }
 
@@ -240,14 +240,14 @@ class ClientsTest {
   void ofTwoCommandsUnderOneNumberTheFirstInTheLogCounts() {
     ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     scene.pass(20);
-    long epoch = scene.replicas.get(0).core.epoch.number;
+    long epoch = scene.replicas.get(0).core.status.epoch();
     CompletableFuture<Value> one = scene.ask(1, scene.signed(1, 1, 1, "one"));
     CompletableFuture<Value> other = scene.ask(2, scene.signed(1, 1, 1, "other"));
     assertThat(scene.await(one)).isEqualTo(scene.await(other));
     scene.pass(500);
     for (int p = 0; p < 3; p++) {
       assertThat(scene.journals.get(p).applied).containsExactly("one");
-      assertThat(scene.replicas.get(p).core.epoch.number).isEqualTo(epoch);
+      assertThat(scene.replicas.get(p).core.status.epoch()).isEqualTo(epoch);
     }
   }
 
@@ -287,7 +287,7 @@ class ClientsTest {
   void aRequestOfAnEndedSessionEndsNoEpoch() {
     ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     scene.pass(20);
-    long epoch = scene.replicas.get(0).core.epoch.number;
+    long epoch = scene.replicas.get(0).core.status.epoch();
     CompletableFuture<Value> low = scene.ask(2, scene.signed(1, 1, 1, "low"));
     CompletableFuture<Value> alsoLow = scene.ask(3, scene.signed(1, 1, 1, "low"));
     for (int session = 2; session <= 1 + ByzantineClient.SESSIONS_MAX; session++) {
@@ -296,7 +296,7 @@ class ClientsTest {
     assertThat(reply(scene.await(low))).isEqualTo(Reply.ENDED);
     assertThat(reply(scene.await(alsoLow))).isEqualTo(Reply.ENDED);
     scene.pass(1_000);
-    assertThat(scene.replicas.get(0).core.epoch.number).isEqualTo(epoch);
+    assertThat(scene.replicas.get(0).core.status.epoch()).isEqualTo(epoch);
     assertThat(scene.journals.get(1).applied)
         .hasSize(ByzantineClient.SESSIONS_MAX)
         .doesNotContain("low");
@@ -322,8 +322,8 @@ class ClientsTest {
     assertThat(reply(scene.await(scene.ask(1, large))).kind()).isEqualTo(Kind.REFUSED);
     scene.pass(500);
     for (int p = 0; p < 3; p++) {
-      assertThat(scene.replicas.get(p).core.decided.index).isZero();
-      assertThat(scene.replicas.get(p).core.findings()).isEmpty();
+      assertThat(scene.replicas.get(p).core.history.decided().index).isZero();
+      assertThat(scene.replicas.get(p).core.peers.findings()).isEmpty();
     }
   }
 

@@ -85,7 +85,7 @@ class CommonCaseTest {
   void aLyingLeaderDelaysAReadButDoesNotHoldIt() {
     append(1, "first");
     settle(1);
-    ByzantineLog log = replicas.get(0).core.log;
+    Config log = replicas.get(0).core.context.config();
     Value lie = new RingEntry(1, 1_000_000, Value.EMPTY, Value.EMPTY).encode();
     for (int memory = 1; memory <= 3; memory++) {
       world
@@ -97,7 +97,7 @@ class CommonCaseTest {
     double start = world.delays();
     assertThat(read(2).word()).isEqualTo(1);
     assertThat(world.delays() - start).isBetween(1_000.0, 1_010.0);
-    assertThat(replicas.get(1).core.epoch.number).isEqualTo(1);
+    assertThat(replicas.get(1).core.status.epoch()).isEqualTo(1);
   }
 
   /**
@@ -116,7 +116,7 @@ class CommonCaseTest {
     settle(1);
     double wished = world.delays();
     replicas.get(last - 1).core.votes.leave();
-    world.run(() -> replicas.get(1).core.epoch.number == 2, 100_000);
+    world.run(() -> replicas.get(1).core.status.epoch() == 2, 100_000);
     append(2, "second");
     world.run(() -> journals.get(1).applied.size() == 2, 100_000);
     assertThat(world.delays() - wished).isEqualTo(delays, offset(0.01));
@@ -131,7 +131,7 @@ class CommonCaseTest {
     append(2, "second");
     world.run(() -> replicas.get(2).core.votes.own() == 2, 100_000);
     double wished = world.delays();
-    world.run(() -> replicas.get(1).core.epoch.number == 2, 100_000);
+    world.run(() -> replicas.get(1).core.status.epoch() == 2, 100_000);
     assertThat(world.delays() - wished).isEqualTo(3, offset(0.01));
     world.run(() -> journals.get(1).applied.size() == 2, 100_000);
     assertThat(world.delays() - wished).isEqualTo(13, offset(0.01));

@@ -36,7 +36,7 @@ class EarlierRequestsTest {
     scene.append(1, "earlier");
     scene.passUntil(RESTART + 10);
     assertThat(scene.replica(2).core.requests.since()).isLessThan(Long.MAX_VALUE);
-    assertThat(scene.replica(2).core.decided.index).isZero();
+    assertThat(scene.replica(2).core.history.decided().index).isZero();
     scene.world.crashProcess(3);
     return scene;
   }
@@ -51,9 +51,9 @@ class EarlierRequestsTest {
     scene.world.run(() -> journal(scene, 2).applied.contains("earlier"), 100_000);
     assertThat(journal(scene, 2).applied).containsExactly("earlier");
     scene.passUntil(3_000);
-    long epoch = scene.replica(2).core.epoch.number;
+    long epoch = scene.replica(2).core.status.epoch();
     scene.passUntil(10_000);
-    assertThat(scene.replica(2).core.epoch.number).isEqualTo(epoch);
+    assertThat(scene.replica(2).core.status.epoch()).isEqualTo(epoch);
   }
 
   /** The earlier run may have used the same number. */

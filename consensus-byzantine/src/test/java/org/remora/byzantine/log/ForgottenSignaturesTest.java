@@ -73,13 +73,14 @@ class ForgottenSignaturesTest {
 
   private static void contradict(Core liar, List<Value> toSecond) {
     for (Value sent : List.copyOf(toSecond)) {
-      liar.send(2, Message.decode(sent));
+      liar.peers.send(2, Message.decode(sent));
     }
     Value before = liar.history.root().hash;
     Value entry =
         new Entry(1, List.of(new Request(1, 1, 1, 0, Value.of("other"), Value.EMPTY))).encode();
     LogHead head = new LogHead(1, 1, History.hash(before, entry));
-    liar.send(2, new Message(Kind.PROPOSE, 1, 1, before, entry, liar.proofs.sign(head)));
+    liar.peers.send(
+        2, new Message(Kind.PROPOSE, 1, 1, before, entry, liar.context.proofs().sign(head)));
   }
 
   /** Remembers how the epoch began. */

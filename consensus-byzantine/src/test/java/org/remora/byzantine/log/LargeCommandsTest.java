@@ -40,7 +40,7 @@ class LargeCommandsTest {
         () -> {
           for (ByzantineReplica replica : scene.replicas) {
             Core core = replica.core;
-            most[0] = Math.max(most[0], core.decided.bytes - core.history.root().bytes);
+            most[0] = Math.max(most[0], core.history.decided().bytes - core.history.root().bytes);
           }
           return done.getAsBoolean();
         },
@@ -60,7 +60,7 @@ class LargeCommandsTest {
           waiting[0] = Math.max(waiting[0], scene.replica(1).core.requests.bytes());
           return last.isDone();
         });
-    assertThat(waiting[0]).isLessThanOrEqualTo(LOG.waitingBytes());
+    assertThat(waiting[0]).isLessThanOrEqualTo(LOG.config().waitingBytes());
     assertThat(scene.world.now()).isLessThan(LOG.patienceNanos() / 2);
   }
 
@@ -80,7 +80,8 @@ class LargeCommandsTest {
             });
     CompletableFuture<Value> last = append(scene, 1, 100).get(99);
     scene.pass(500);
-    assertThat(scene.replica(1).core.decided.bytes).isBetween(2L * INTERVAL, 2L * INTERVAL + ENTRY);
+    assertThat(scene.replica(1).core.history.decided().bytes)
+        .isBetween(2L * INTERVAL, 2L * INTERVAL + ENTRY);
 
     holds[0] = false;
     held.forEach(Runnable::run);
@@ -94,16 +95,18 @@ class LargeCommandsTest {
             LOG, (from, to, message, send) -> message.kind() == Kind.CHECKPOINT ? null : message);
     scene.pass(30);
     Core liar = scene.replica(1).core;
-    History.Node last = liar.decided;
+    History.Node last = liar.history.decided();
     for (int number = 1; number <= 100; number++) {
       Request request = new Request(1, 0, number, 0, Value.of(COMMAND), Value.EMPTY);
       History.Node next = liar.history.extend(last, new Entry(1, List.of(request)).encode());
-      Value signature = liar.proofs.sign(new LogHead(1, next.index, next.hash));
-      liar.broadcast(new Message(Kind.PROPOSE, 1, next.index, last.hash, next.entry, signature));
+      Value signature = liar.context.proofs().sign(new LogHead(1, next.index, next.hash));
+      liar.peers.broadcast(
+          new Message(Kind.PROPOSE, 1, next.index, last.hash, next.entry, signature));
       scene.pass(4);
       last = next;
     }
-    assertThat(scene.replica(2).core.decided.bytes).isBetween(2L * INTERVAL, 2L * INTERVAL + ENTRY);
+    assertThat(scene.replica(2).core.history.decided().bytes)
+        .isBetween(2L * INTERVAL, 2L * INTERVAL + ENTRY);
   }
 
   @Test
@@ -131,7 +134,7 @@ class LargeCommandsTest {
     CompletableFuture<Value> other = scene.ask(3, scene.signed(2, 1, 1, command));
     scene.pass(1);
     assertThat(scene.replicas.get(2).core.requests.bytes())
-        .isLessThanOrEqualTo(log.waitingBytes() + 2 * ENTRY);
+        .isLessThanOrEqualTo(log.config().waitingBytes() + 2 * ENTRY);
     assertThat(Reply.decode(scene.await(other)).kind()).isEqualTo(Reply.Kind.RESULT);
   }
 }

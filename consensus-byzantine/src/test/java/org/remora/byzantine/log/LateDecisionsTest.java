@@ -15,7 +15,7 @@ class LateDecisionsTest {
 
   /** Whether a register holds a mark of process 2 or 3. */
   private static boolean isMarkOfOthers(int register) {
-    return Scene.isMark(register) && register >= Scene.LOG.share();
+    return Scene.isMark(register) && register >= Scene.LOG.config().share();
   }
 
   /**
@@ -52,12 +52,12 @@ class LateDecisionsTest {
       scene.endEpoch();
     }
     scene.world.crashProcess(1);
-    assertThat(scene.replica(2).core.decided.index).isZero();
-    assertThat(scene.replica(3).core.decided.index).isZero();
+    assertThat(scene.replica(2).core.history.decided().index).isZero();
+    assertThat(scene.replica(3).core.history.decided().index).isZero();
     var decided = scene.append(2, "decided");
     scene.world.run(decided::isDone, 100_000);
     assertThat(decided).isDone();
-    assertThat(scene.replica(2).core.decided.index).isGreaterThan(3L * RING);
+    assertThat(scene.replica(2).core.history.decided().index).isGreaterThan(3L * RING);
   }
 
   /** The marks of process 2 are slow, but it signs in time. */
@@ -68,7 +68,9 @@ class LateDecisionsTest {
             new Delays.Script() {
               @Override
               public boolean delaysWrite(int memory, long epoch, int register, Value value) {
-                return memory > 1 && isMarkOfOthers(register) && register < 2 * Scene.LOG.share();
+                return memory > 1
+                    && isMarkOfOthers(register)
+                    && register < 2 * Scene.LOG.config().share();
               }
             },
             ByzantineLogRules.KEPT);
@@ -77,7 +79,7 @@ class LateDecisionsTest {
       var answer = scene.append(1, "command" + i);
       scene.world.run(answer::isDone, 20_000);
     }
-    assertThat(scene.replica(1).core.decided.index).isEqualTo(5L * RING);
-    assertThat(scene.replica(1).core.epoch.number).isEqualTo(1);
+    assertThat(scene.replica(1).core.history.decided().index).isEqualTo(5L * RING);
+    assertThat(scene.replica(1).core.status.epoch()).isEqualTo(1);
   }
 }

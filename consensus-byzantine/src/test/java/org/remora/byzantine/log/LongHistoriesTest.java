@@ -44,7 +44,7 @@ class LongHistoriesTest {
             new Delays.Script() {
               @Override
               public boolean delaysWrite(int memory, long epoch, int register, Value value) {
-                return Scene.isMark(register) && register >= LOG.share();
+                return Scene.isMark(register) && register >= LOG.config().share();
               }
             },
             (from, to, message, send) ->
@@ -64,9 +64,9 @@ class LongHistoriesTest {
       scene.endEpoch();
     }
     scene.pass(20);
-    assertThat(scene.replica(2).core.decided.index).isZero();
-    assertThat(scene.replica(2).core.epoch.number).isEqualTo(EPOCHS + 1);
-    return scene.replica(2).core.epoch.settled();
+    assertThat(scene.replica(2).core.history.decided().index).isZero();
+    assertThat(scene.replica(2).core.status.epoch()).isEqualTo(EPOCHS + 1);
+    return scene.replica(2).core.epoch().settled();
   }
 
   @Test

@@ -38,7 +38,7 @@ class LongMessagesTest {
     scene.pass(20);
     scene.world.process(1).links(1, Message::notation).send(2, message.encode());
     scene.pass(2);
-    assertThat(scene.replica(2).core.findings())
+    assertThat(scene.replica(2).core.peers.findings())
         .extracting(Finding::process, Finding::guilt)
         .containsExactly(tuple(1, Finding.Guilt.MALFORMED_MESSAGE));
   }

@@ -174,7 +174,7 @@ class LostDecisionsTest {
     }
 
     private static int moved(int register) {
-      return Scene.isMark(register) ? register : register % Scene.LOG.share();
+      return Scene.isMark(register) ? register : register % Scene.LOG.config().share();
     }
   }
 
@@ -200,7 +200,8 @@ class LostDecisionsTest {
     scene.endEpoch();
     for (int memory = 1; memory <= 3; memory++) {
       Memory liars = scene.processes.get(1).memory(memory).at(2);
-      liars.write(Scene.LOG.region(), Scene.LOG.ringRegister(2, 1), Value.EMPTY, outcome -> {});
+      liars.write(
+          Scene.LOG.region(), Scene.LOG.config().ringRegister(2, 1), Value.EMPTY, outcome -> {});
     }
     scene.pass(5);
     await(scene, 3, "second");
@@ -246,14 +247,15 @@ class LostDecisionsTest {
     Core liar = scene.replica(2).core;
     LogHead empty = new LogHead(2, 0, liar.history.identity());
     var signatures = new TreeMap<Integer, Value>();
-    signatures.put(2, liar.proofs.sign(empty));
+    signatures.put(2, liar.context.proofs().sign(empty));
     signatures.put(3, signed.get(0).signature());
     Value mark =
-        new CertificateRecord(liar.proofs.certificate(empty, signatures), empty, Value.EMPTY)
+        new CertificateRecord(
+                liar.context.proofs().certificate(empty, signatures), empty, Value.EMPTY)
             .encode();
     for (int memory = 1; memory <= 3; memory++) {
       Memory liars = scene.world.process(2).memory(memory).at(2);
-      liars.write(Scene.LOG.region(), Scene.LOG.firstRegister(2), mark, outcome -> {});
+      liars.write(Scene.LOG.region(), Scene.LOG.config().firstRegister(2), mark, outcome -> {});
     }
     scene.pass(2);
     scene.endEpoch();
@@ -304,10 +306,10 @@ class LostDecisionsTest {
   private static Applied forgottenMark(ByzantineLogRules rules) {
     boolean[] restarted = {false};
     Delays.Script delays =
-        new SlowWrites(3, register -> register < Scene.LOG.firstRegister(3)) {
+        new SlowWrites(3, register -> register < Scene.LOG.config().firstRegister(3)) {
           @Override
           public boolean delaysRead(int memory, long epoch, int first) {
-            return restarted[0] && epoch == 1 && first == Scene.LOG.firstRegister(1);
+            return restarted[0] && epoch == 1 && first == Scene.LOG.config().firstRegister(1);
           }
         };
     List<Runnable> slow = new ArrayList<>();
@@ -330,18 +332,18 @@ class LostDecisionsTest {
     for (String command : List.of("first", "second")) {
       scene.append(1, command);
       scene.pass(5);
-      before.epoch.catchUp();
+      before.epoch().catchUp();
       scene.pass(10);
     }
     scene.append(1, "third");
     scene.pass(5);
-    before.epoch.signatures.show();
+    before.epoch().signatures.show();
     scene.passUntil(59);
     restarted[0] = true;
     scene.passUntil(70);
     slow.forEach(Runnable::run);
     scene.passUntil(72);
-    scene.replica(3).core.epoch.signatures.show();
+    scene.replica(3).core.epoch().signatures.show();
     assertThat(scene.replica(3).core.mark.shown().index()).isEqualTo(1);
     scene.passUntil(80);
     scene.endEpoch();
@@ -365,7 +367,8 @@ class LostDecisionsTest {
    * process lies.
    */
   private static Applied tornMark(ByzantineLogRules rules) {
-    Delays.Script delays = new SlowWrites(1, register -> register < Scene.LOG.firstRegister(2));
+    Delays.Script delays =
+        new SlowWrites(1, register -> register < Scene.LOG.config().firstRegister(2));
     Scene scene =
         new Scene(
             Scene.LOG,

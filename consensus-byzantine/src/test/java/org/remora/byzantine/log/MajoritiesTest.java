@@ -30,7 +30,7 @@ class MajoritiesTest {
       if (!Scene.isMark(register)) {
         return memory != 1;
       }
-      boolean leaders = register < Scene.LOG.share();
+      boolean leaders = register < Scene.LOG.config().share();
       return CertificateRecord.decode(value, 3).head().index() > 0 && !(leaders && memory == 2);
     }
 

@@ -69,7 +69,7 @@ class MarkedCheckpointsTest {
     Scene scene = run(ByzantineLogRules.KEPT);
     long beyond = LOG.entriesMax() + 1L;
     assertThat(scene.decided(1, beyond)).isEqualTo(scene.decided(3, beyond));
-    assertThat(scene.replica(1).core.end()).isNull();
+    assertThat(scene.replica(1).core.status.failure()).isNull();
   }
 
   @Test

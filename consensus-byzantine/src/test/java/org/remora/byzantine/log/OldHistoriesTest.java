@@ -32,8 +32,8 @@ class OldHistoriesTest {
   private static void showOldHistory(Core liar, Core other) {
     LogHead begun = new LogHead(1, 0, liar.history.root().hash);
     var signatures = new TreeMap<Integer, Value>();
-    signatures.put(1, liar.proofs.sign(begun));
-    signatures.put(2, other.proofs.sign(begun)); // As it did when the epoch began.
+    signatures.put(1, liar.context.proofs().sign(begun));
+    signatures.put(2, other.context.proofs().sign(begun)); // As it did when the epoch began.
     Node node = liar.history.root();
     for (int i = 1; i <= 3; i++) {
       Request request = new Request(1, 1, i, 0, Value.of("old" + i), Value.EMPTY);
@@ -41,27 +41,29 @@ class OldHistoriesTest {
     }
     LogHead last = new LogHead(1, node.index, node.hash);
     EpochReport report =
-        liar.proofs.report(
-            1,
-            3,
-            liar.proofs.certificate(begun, signatures),
-            last,
-            liar.proofs.sign(last),
-            Value.EMPTY);
-    liar.send(3, Message.of(Kind.INPUT, 3, EpochReport.encode(List.of(report))));
+        liar.context
+            .proofs()
+            .report(
+                1,
+                3,
+                liar.context.proofs().certificate(begun, signatures),
+                last,
+                liar.context.proofs().sign(last),
+                Value.EMPTY);
+    liar.peers.send(3, Message.of(Kind.INPUT, 3, EpochReport.encode(List.of(report))));
   }
 
   @Test
   void theHighestEpochWins() {
     Scene scene = run(ByzantineLogRules.KEPT);
-    assertThat(scene.replica(3).core.end()).isNull();
-    assertThat(scene.replica(3).core.decided.index).isEqualTo(1);
+    assertThat(scene.replica(3).core.status.failure()).isNull();
+    assertThat(scene.replica(3).core.history.decided().index).isEqualTo(1);
   }
 
   @Test
   void ifTheLongestWinsAnEntryThatWasDecidedIsLost() {
     Scene scene = run(BrokenRule.PREFER_THE_LONGEST.rules());
-    assertThat(scene.replica(3).core.end())
+    assertThat(scene.replica(3).core.status.failure())
         .hasMessageContaining("two conflicting histories were decided");
   }
 }

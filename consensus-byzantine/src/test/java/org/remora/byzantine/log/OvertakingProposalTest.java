@@ -34,17 +34,20 @@ class OvertakingProposalTest {
       scene.pass(5);
     }
     Core active = scene.replica(3).core;
-    active.history.extend(active.decided, held.get(0).body());
-    active.process.execute(
-        () -> {
-          active.epoch.received(1, held.get(1));
-          if (together) {
-            active.epoch.received(1, held.get(0));
-          }
-        });
+    active.history.extend(active.history.decided(), held.get(0).body());
+    active
+        .context
+        .process()
+        .execute(
+            () -> {
+              active.epoch().received(1, held.get(1));
+              if (together) {
+                active.epoch().received(1, held.get(0));
+              }
+            });
     scene.pass(10);
 
-    assertThat(active.findings()).isEmpty();
-    assertThat(active.decided.index).isEqualTo(2);
+    assertThat(active.peers.findings()).isEmpty();
+    assertThat(active.history.decided().index).isEqualTo(2);
   }
 }

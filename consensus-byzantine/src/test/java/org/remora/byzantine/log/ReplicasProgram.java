@@ -302,14 +302,14 @@ final class ReplicasProgram implements Program {
       Core core = replica.core;
       String much = tooMuch(replica);
       if (!much.isEmpty()) {
-        broken = "replica " + core.self + much;
+        broken = "replica " + core.context.self() + much;
       }
       Snapshot newest = core.checkpoints.newest();
       if (newest != null && newest != replica.compared) {
         replica.compared = newest;
         Checkpoint other = states.putIfAbsent(newest.checkpoint.index(), newest.checkpoint);
         if (other != null && !other.equals(newest.checkpoint)) {
-          broken = "replica " + core.self + " has another state: " + newest.checkpoint;
+          broken = "replica " + core.context.self() + " has another state: " + newest.checkpoint;
         }
       }
     }
@@ -321,8 +321,8 @@ final class ReplicasProgram implements Program {
     Core core = useful.core;
     Checkpoint last = core.checkpoints.stable();
     stable = Math.max(stable, last == null ? 0 : last.index());
-    long decided = core.decided.index;
-    long settled = core.epoch.settled();
+    long decided = core.history.decided().index;
+    long settled = core.epoch().settled();
     if (Math.max(decided, settled) > stable + log.entriesMax()) {
       return " has settled " + settled + " entries after checkpoint " + stable;
     }
@@ -333,14 +333,14 @@ final class ReplicasProgram implements Program {
     }
     if (useful.decided < decided) {
       useful.decided = decided;
-      useful.epoch = core.epoch.number;
+      useful.epoch = core.status.epoch();
     }
     long rivals = core.history.size() - (decided - first) - 1;
-    long epochs = core.epoch.number - useful.epoch + 2;
+    long epochs = core.status.epoch() - useful.epoch + 2;
     if (rivals > epochs * (3 + log.processes()) * log.ring()) {
       return " keeps " + rivals + " undecided entries after " + epochs + " epochs";
     }
-    return core.checkpoints.size() > log.checkpointsMax() + log.processes()
+    return core.checkpoints.size() > log.config().checkpointsMax() + log.processes()
         ? " keeps " + core.checkpoints.size() + " states"
         : "";
   }
@@ -356,9 +356,9 @@ final class ReplicasProgram implements Program {
             r ->
                 r.process()
                     + ": epoch "
-                    + r.core.epoch.number
+                    + r.core.status.epoch()
                     + ", decided "
-                    + r.core.decided.index)
+                    + r.core.history.decided().index)
         .toList()
         .toString();
   }
@@ -371,18 +371,19 @@ final class ReplicasProgram implements Program {
       return Optional.of(broken);
     }
     for (ByzantineReplica replica : correct) {
-      if (replica.core.end() != null) {
-        return Optional.of("replica " + replica.process() + " has stopped: " + replica.core.end());
+      if (replica.core.status.failure() != null) {
+        return Optional.of(
+            "replica " + replica.process() + " has stopped: " + replica.core.status.failure());
       }
-      if (replica.core.findings().stream()
+      if (replica.core.peers.findings().stream()
           .anyMatch(finding -> !liars.contains(finding.process()))) {
-        return Optional.of("a correct process is accused: " + replica.core.findings());
+        return Optional.of("a correct process is accused: " + replica.core.peers.findings());
       }
       for (ByzantineReplica other : correct) {
-        Node one = replica.core.decided;
-        Node node = other.core.decided;
-        while (node.parent != null && node.index > one.index) {
-          node = node.parent;
+        Node one = replica.core.history.decided();
+        Node node = other.core.history.decided();
+        while (node.parent() != null && node.index > one.index) {
+          node = node.parent();
         }
         if (node.index == one.index && !node.hash.equals(one.hash)) {
           return Optional.of(

@@ -15,7 +15,7 @@ import org.remora.memory.Value;
 class RequestSignatureTest {
   private final ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
   private final Proofs client = scene.proofs(1);
-  private final Proofs replica = scene.replicas.get(0).core.proofs;
+  private final Proofs replica = scene.replicas.get(0).core.context.proofs();
 
   private List<Request> signed(int count) {
     return client.sign(

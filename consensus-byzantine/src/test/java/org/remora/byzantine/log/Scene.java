@@ -85,7 +85,7 @@ final class Scene {
 
   /** Whether a register holds a mark; else it is of a ring. */
   static boolean isMark(int register) {
-    return register % LOG.share() < OwnSlot.REGISTERS;
+    return register % LOG.config().share() < OwnSlot.REGISTERS;
   }
 
   ByzantineReplica replica(int number) {
@@ -113,7 +113,7 @@ final class Scene {
 
   /** Replicas 2 and 3 end the epoch; then what was under way reaches the memories, too late. */
   void endEpoch() {
-    long next = replica(2).core.epoch.number + 1;
+    long next = replica(2).core.status.epoch() + 1;
     replica(2).core.votes.leave();
     replica(3).core.votes.leave();
     world.run(
@@ -124,9 +124,9 @@ final class Scene {
 
   /** The history up to an index, as a replica has decided it; ⊥ if it has not. */
   Value decided(int replica, long index) {
-    Node node = replica(replica).core.decided;
-    while (node.index > index && node.parent != null) {
-      node = node.parent;
+    Node node = replica(replica).core.history.decided();
+    while (node.index > index && node.parent() != null) {
+      node = node.parent();
     }
     return node.index == index ? node.hash : Value.BOTTOM;
   }

@@ -19,15 +19,15 @@ class SignatureCollectorTest {
       scene.world.run(answer::isDone, 20_000);
     }
     scene.pass(10);
-    assertThat(scene.replica(3).core.decided.index).isEqualTo(ENTRIES);
+    assertThat(scene.replica(3).core.history.decided().index).isEqualTo(ENTRIES);
     return scene;
   }
 
   @Test
   void aPassiveProcessForgetsThoseOfOldEntries() {
     Scene scene = run((from, to, message, send) -> message);
-    assertThat(scene.replica(3).core.epoch.number).isEqualTo(1);
-    assertThat(scene.replica(3).core.epoch.signatures.size()).isBetween(1, INDEXES_MAX);
+    assertThat(scene.replica(3).core.status.epoch()).isEqualTo(1);
+    assertThat(scene.replica(3).core.epoch().signatures.size()).isBetween(1, INDEXES_MAX);
   }
 
   /** Process 3 is an active of epoch 2, and lies: it signs all indexes but not the beginning. */
@@ -40,13 +40,17 @@ class SignatureCollectorTest {
     scene.endEpoch();
     scene.pass(20);
     Core leader = scene.replica(2).core;
-    assertThat(leader.epoch.number).isEqualTo(2);
-    assertThat(leader.epoch.hasBegun()).isFalse();
+    assertThat(leader.status.epoch()).isEqualTo(2);
+    assertThat(leader.status.hasBegun()).isFalse();
     for (int i = 0; i <= 2 * ENTRIES; i++) {
       LogHead head = new LogHead(2, i, leader.history.identity());
-      scene.replica(3).core.send(2, Message.about(Kind.SIGNED, head, Value.EMPTY, Value.EMPTY));
+      scene
+          .replica(3)
+          .core
+          .peers
+          .send(2, Message.about(Kind.SIGNED, head, Value.EMPTY, Value.EMPTY));
     }
     scene.pass(2);
-    assertThat(leader.epoch.signatures.size()).isBetween(1, INDEXES_MAX);
+    assertThat(leader.epoch().signatures.size()).isBetween(1, INDEXES_MAX);
   }
 }

@@ -19,9 +19,9 @@ class SingleReplicaTest {
     Scene scene = new Scene(ByzantineLog.of(0, 1), (from, to, message, send) -> message);
     Core core = scene.replica(1).core;
     Value hash = Value.of(new byte[History.HASH_BYTES]);
-    Checkpoint old = new Checkpoint(core.log.checkpointEvery(), hash, 1, hash);
+    Checkpoint old = new Checkpoint(core.context.config().checkpointEvery(), hash, 1, hash);
     var signatures = new TreeMap<Integer, Value>();
-    signatures.put(1, core.proofs.sign(old));
+    signatures.put(1, core.context.proofs().sign(old));
     core.checkpoints.shown(1, new Certificate(old.encode(), signatures).encode());
     assertThat(core.checkpoints.stable()).isEqualTo(old);
     core.transfer.begin();

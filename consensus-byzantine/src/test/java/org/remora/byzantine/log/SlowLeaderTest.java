@@ -94,7 +94,7 @@ class SlowLeaderTest {
   }
 
   private long epoch() {
-    return replica(3).epoch.number;
+    return replica(3).status.epoch();
   }
 
   @ParameterizedTest
@@ -200,7 +200,7 @@ class SlowLeaderTest {
     every(TIMEOUT / 10, () -> client.append(Value.EMPTY));
     pass(60);
     long settled = epoch();
-    Core follower = replica(1 + replica(3).epoch.leader % 3);
+    Core follower = replica(1 + replica(3).status.leader() % 3);
     int doublings = follower.speed.doublings();
     assertThat(doublings).isPositive();
 

@@ -41,7 +41,7 @@ class SlowSourcesTest {
               nanos,
               () -> {
                 due = true;
-                scene.replica(1).core.send(to, chunk ? message : firstOf(message));
+                scene.replica(1).core.peers.send(to, chunk ? message : firstOf(message));
                 due = false;
               });
       return null;
@@ -79,9 +79,9 @@ class SlowSourcesTest {
       scene.world.run(answer::isDone, 20_000);
     }
     scene.passUntil(RESTART + 1);
-    assertThat(scene.replica(3).core.decided.index).isZero();
-    scene.world.run(() -> scene.replica(3).core.decided.index == entries, 200_000);
-    assertThat(scene.replica(3).core.decided.index).isEqualTo(entries);
+    assertThat(scene.replica(3).core.history.decided().index).isZero();
+    scene.world.run(() -> scene.replica(3).core.history.decided().index == entries, 200_000);
+    assertThat(scene.replica(3).core.history.decided().index).isEqualTo(entries);
     return scene.world.delays() - RESTART;
   }
 

@@ -225,7 +225,8 @@ final class SmallWorld {
           }
         }
         for (int memory = 0; memory < memories; memory++) {
-          if (state[memory] == state[at(p) + EPOCH] || !rules.fencesWrites()) {
+          if (state[memory] == state[at(p) + EPOCH]
+              || rules == BrokenRule.WRITE_IN_ANY_EPOCH.rules()) {
             writeMark(state, p, memory);
             writeRing(state, p, memory);
           }
@@ -252,7 +253,8 @@ final class SmallWorld {
       return;
     }
     for (int memory = 0; memory < memories; memory++) {
-      if ((state[memory] != epoch && rules.fencesReads()) || isRead(state, p, memory) == 1) {
+      if ((state[memory] != epoch && rules != BrokenRule.READ_IN_ANY_EPOCH.rules())
+          || isRead(state, p, memory) == 1) {
         continue;
       }
       int[] next = state.clone();

@@ -204,7 +204,8 @@ class SuccessionTest {
     Value late = scene.signed(1, 1, 1, "late");
     var unusedReply = scene.ask(1, late);
     scene.pass(50);
-    assertThat(scene.replicas).allSatisfy(r -> assertThat(r.core.decided.index).isEqualTo(2));
+    assertThat(scene.replicas)
+        .allSatisfy(r -> assertThat(r.core.history.decided().index).isEqualTo(2));
     return List.of(kind(scene.await(scene.ask(2, late))), kind(scene.await(scene.ask(3, late))));
   }
 
@@ -229,7 +230,7 @@ class SuccessionTest {
     assertThat(kind(scene.await(scene.ask(1, request)))).isEqualTo(Kind.REFUSED);
     scene.replicas.get(0).core.requests.received(1, request);
     scene.pass(50);
-    assertThat(scene.replicas.get(1).core.decided.index).isEqualTo(1);
+    assertThat(scene.replicas.get(1).core.history.decided().index).isEqualTo(1);
     return scene.replicas.get(1).core.executor.successor() != null;
   }
 
@@ -268,7 +269,7 @@ class SuccessionTest {
     scene.pass(50);
     ClientScene next = next(end(scene, rules, lie.apply(scene.replicas.get(0).core)), rules);
     next.pass(50);
-    assertThat(next.replicas).allSatisfy(r -> assertThat(r.core.end()).isNull());
+    assertThat(next.replicas).allSatisfy(r -> assertThat(r.core.status.failure()).isNull());
     return next.journals.get(0).applied;
   }
 
@@ -290,9 +291,12 @@ class SuccessionTest {
             .toValue();
     Snapshot snapshot =
         Snapshot.of(
-            8, core.decided.hash, List.of(named, Value.of("forged")).iterator(), OLD.chunkBytes());
+            8,
+            core.history.decided().hash,
+            List.of(named, Value.of("forged")).iterator(),
+            OLD.chunkBytes());
     SortedMap<Integer, Value> signatures = new TreeMap<>();
-    signatures.put(1, core.proofs.sign(snapshot.checkpoint));
+    signatures.put(1, core.context.proofs().sign(snapshot.checkpoint));
     return shown(new Certificate(snapshot.checkpoint.encode(), signatures).encode(), snapshot);
   }
 
@@ -304,8 +308,8 @@ class SuccessionTest {
     Checkpoint last = Objects.requireNonNull(liar.checkpoints.stable());
     Checkpoint later = new Checkpoint(5, last.history(), last.chunks(), last.root());
     SortedMap<Integer, Value> signatures = new TreeMap<>();
-    signatures.put(1, liar.proofs.sign(later));
-    signatures.put(2, scene.replicas.get(1).core.proofs.sign(later));
+    signatures.put(1, liar.context.proofs().sign(later));
+    signatures.put(2, scene.replicas.get(1).core.context.proofs().sign(later));
     Value proof = new Certificate(later.encode(), signatures).encode();
     FinalState state = end(scene, ByzantineLogRules.KEPT, List.of(proof, Value.EMPTY));
     assertThat(state.parts().subList(1, parts.size())).isEqualTo(parts.subList(1, parts.size()));

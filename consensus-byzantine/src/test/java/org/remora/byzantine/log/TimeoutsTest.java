@@ -20,7 +20,7 @@ class TimeoutsTest {
   private static final int CRASH = 2_000;
 
   private static void enter(Scene scene, int epoch) {
-    while (scene.replica(2).core.epoch.number < epoch) {
+    while (scene.replica(2).core.status.epoch() < epoch) {
       scene.endEpoch();
       scene.pass(3);
     }
@@ -39,12 +39,12 @@ class TimeoutsTest {
     var decided = scene.append(2, "decided");
     scene.world.run(decided::isDone, 20_000);
     scene.passUntil(CRASH);
-    assertThat(scene.replica(3).core.epoch.number).isEqualTo(EPOCH - 1);
+    assertThat(scene.replica(3).core.status.epoch()).isEqualTo(EPOCH - 1);
     scene.world.crashProcess(1);
     scene.replica(2).core.votes.leave();
     scene.replica(3).core.votes.leave();
     scene.passUntil(restart + 1_000);
-    assertThat(scene.replica(3).core.epoch.number).isGreaterThan(EPOCH);
+    assertThat(scene.replica(3).core.status.epoch()).isGreaterThan(EPOCH);
   }
 
   /** The beginning of the epoch is slow, so that the timer is set again, and long. */
@@ -66,7 +66,7 @@ class TimeoutsTest {
     late.forEach(Runnable::run);
     var first = scene.append(2, "first");
     scene.world.run(first::isDone, 20_000);
-    assertThat(scene.replica(2).core.epoch.number).isEqualTo(EPOCH);
+    assertThat(scene.replica(2).core.status.epoch()).isEqualTo(EPOCH);
     scene.passUntil(CRASH);
     scene.world.crashProcess(1);
     var second = scene.append(2, "second");

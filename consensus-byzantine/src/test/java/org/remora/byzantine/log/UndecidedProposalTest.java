@@ -19,9 +19,10 @@ class UndecidedProposalTest {
     Core liar = scene.replica(1).core;
     Request request = new Request(1, 1, 1, 0, Value.of("unsigned"), Value.EMPTY);
     Value entry = new Entry(1, List.of(request)).encode();
-    liar.broadcast(new Message(Kind.PROPOSE, 1, 1, liar.history.identity(), entry, Value.EMPTY));
+    liar.peers.broadcast(
+        new Message(Kind.PROPOSE, 1, 1, liar.history.identity(), entry, Value.EMPTY));
     scene.passUntil(3_000);
-    assertThat(scene.replica(2).core.epoch.number).isEqualTo(2);
-    assertThat(scene.replica(3).core.epoch.number).isEqualTo(2);
+    assertThat(scene.replica(2).core.status.epoch()).isEqualTo(2);
+    assertThat(scene.replica(3).core.status.epoch()).isEqualTo(2);
   }
 }

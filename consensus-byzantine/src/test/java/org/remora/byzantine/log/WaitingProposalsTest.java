@@ -21,14 +21,15 @@ class WaitingProposalsTest {
     Value unknown = Value.of(new byte[History.HASH_BYTES]);
     for (int i = 1; i <= 50; i++) {
       Message proposal = new Message(Kind.PROPOSE, 1, i, unknown, Value.of("body"), Value.EMPTY);
-      scene.replica(1).core.send(3, proposal);
+      scene.replica(1).core.peers.send(3, proposal);
       scene.pass(2);
       var answer = scene.append(1, "command" + i);
       scene.world.run(answer::isDone, 20_000);
       scene.pass(5);
     }
-    assertThat(scene.replica(3).core.decided.index).isEqualTo(50);
-    assertThat(scene.replica(3).core.epoch.proposals.waiting()).isBetween(1, 3 * Scene.LOG.ring());
+    assertThat(scene.replica(3).core.history.decided().index).isEqualTo(50);
+    assertThat(scene.replica(3).core.epoch().proposals.waiting())
+        .isBetween(1, 3 * Scene.LOG.ring());
   }
 
   /** The first proposal arrives last, and makes all others acceptable. */
@@ -36,7 +37,7 @@ class WaitingProposalsTest {
   void anyNumberCanBeAcceptedTogether() {
     Scene scene = new Scene(Scene.LOG.withRing(10_000), (from, to, message, send) -> message);
     scene.pass(20);
-    Proposals proposals = scene.replica(3).core.epoch.proposals;
+    Proposals proposals = scene.replica(3).core.epoch().proposals;
     Deque<Message> reversed = new ArrayDeque<>();
     Value before = scene.replica(3).core.history.identity();
     for (int i = 1; i <= 30_000; i++) {

@@ -30,9 +30,11 @@ class WrongIndexTest {
     scene.endEpoch();
     var decided = scene.append(3, "decided");
     scene.world.run(decided::isDone, 20_000);
-    assertThat(scene.replica(3).core.epoch.number).isEqualTo(2);
-    assertThat(scene.replica(3).core.findings()).extracting(Finding::process).doesNotContain(2);
-    assertThat(second.findings()).extracting(Finding::process).containsOnly(1);
+    assertThat(scene.replica(3).core.status.epoch()).isEqualTo(2);
+    assertThat(scene.replica(3).core.peers.findings())
+        .extracting(Finding::process)
+        .doesNotContain(2);
+    assertThat(second.peers.findings()).extracting(Finding::process).containsOnly(1);
   }
 
   /**
@@ -43,7 +45,7 @@ class WrongIndexTest {
     for (int i = 1; i <= entries; i++) {
       Request request = new Request(1, 1, i, 0, Value.of("hidden" + i), Value.EMPTY);
       Value entry = new Entry(1, List.of(request)).encode();
-      liar.send(2, new Message(Kind.PROPOSE, 1, i, node.hash, entry, Value.EMPTY));
+      liar.peers.send(2, new Message(Kind.PROPOSE, 1, i, node.hash, entry, Value.EMPTY));
       node = liar.history.extend(node, entry);
     }
     return node;
@@ -52,17 +54,19 @@ class WrongIndexTest {
   private static void showWrongIndex(Core liar, Core other, Node node) {
     LogHead begun = new LogHead(1, 0, liar.history.identity());
     var signatures = new TreeMap<Integer, Value>();
-    signatures.put(1, liar.proofs.sign(begun));
-    signatures.put(2, other.proofs.sign(begun)); // As it did when the epoch began.
+    signatures.put(1, liar.context.proofs().sign(begun));
+    signatures.put(2, other.context.proofs().sign(begun)); // As it did when the epoch began.
     LogHead last = new LogHead(1, node.index - 1, node.hash);
     EpochReport report =
-        liar.proofs.report(
-            1,
-            2,
-            liar.proofs.certificate(begun, signatures),
-            last,
-            liar.proofs.sign(last),
-            Value.EMPTY);
-    liar.send(2, Message.of(Kind.INPUT, 2, EpochReport.encode(List.of(report))));
+        liar.context
+            .proofs()
+            .report(
+                1,
+                2,
+                liar.context.proofs().certificate(begun, signatures),
+                last,
+                liar.context.proofs().sign(last),
+                Value.EMPTY);
+    liar.peers.send(2, Message.of(Kind.INPUT, 2, EpochReport.encode(List.of(report))));
   }
 }
