@@ -208,7 +208,7 @@ public final class ByzantineClient {
               FinalStateFetcher started =
                   new FinalStateFetcher(log, proofs, rules, clock, this::fetch);
               fetcher = started;
-              started.next();
+              started.begin();
               return started.found;
             })
         .thenApply(
