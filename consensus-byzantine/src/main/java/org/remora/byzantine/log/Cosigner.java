@@ -67,6 +67,10 @@ final class Cosigner {
     this.checkpoints = checkpoints;
   }
 
+  @Nullable Node lastSigned() {
+    return signed;
+  }
+
   /** A majority of the memories refuses all operations of lower epochs. */
   void arrived() {
     arrived = true;

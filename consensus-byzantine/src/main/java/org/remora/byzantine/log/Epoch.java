@@ -153,6 +153,19 @@ final class Epoch {
     return state.settled();
   }
 
+  /** The index with which the epoch begins; 0 unless this process has signed that history. */
+  long beginning() {
+    return state.beginning();
+  }
+
+  /** The last history that this process has signed in this epoch; null if there is none. */
+  @Nullable Node lastSigned() {
+    if (leading != null) {
+      return leading.lastSigned();
+    }
+    return cosigner == null ? null : cosigner.lastSigned();
+  }
+
   /** A request is waiting. */
   void requested() {
     if (leading != null) {

@@ -32,6 +32,10 @@ final class EpochState {
     beginning = index;
   }
 
+  long beginning() {
+    return beginning;
+  }
+
   /**
    * The index up to which the history is settled in this epoch: by a decision, by a certificate, or
    * because the epoch begins with it. Later entries are limited relative to this index. The last

@@ -97,6 +97,11 @@ final class Leader {
     this.proposed = proposed;
   }
 
+  /** The last history that this process has signed in this epoch; null if there is none. */
+  @Nullable Node lastSigned() {
+    return last == null ? beginning : last;
+  }
+
   void arrived() {
     arrived = true;
     beginIfReady();

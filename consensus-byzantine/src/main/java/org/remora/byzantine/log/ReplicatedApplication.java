@@ -47,8 +47,6 @@ public final class ReplicatedApplication {
   /** By index. */
   private final TreeMap<Long, Snapshot> snapshots = new TreeMap<>();
 
-  private long applied;
-
   /** The hash of all batches that were applied. */
   private Value history;
 
@@ -252,14 +250,14 @@ public final class ReplicatedApplication {
 
   /** The index of the last batch that was applied; 0 if there is none. */
   public long applied() {
-    return applied;
+    return executor.lastApplied();
   }
 
   /** Applies the next batch, and answers its clients. */
   public void apply(Value batch) {
-    applied++;
+
     history = History.hash(history, batch);
-    executor.apply(applied, batch);
+    executor.apply(applied() + 1, batch);
   }
 
   private void answer(RequestId id) {
@@ -303,8 +301,8 @@ public final class ReplicatedApplication {
    * @throws RuntimeException that of the state machine
    */
   public Value checkpoint() {
-    Snapshot snapshot = Snapshot.of(applied, history, executor.capture(), config.chunkBytes());
-    snapshots.put(applied, snapshot);
+    Snapshot snapshot = Snapshot.of(applied(), history, executor.capture(), config.chunkBytes());
+    snapshots.put(applied(), snapshot);
     return snapshot.checkpoint.encode();
   }
 
@@ -375,9 +373,9 @@ public final class ReplicatedApplication {
     }
     Snapshot snapshot = Snapshot.of(decoded, chunks);
     executor.restore(snapshot);
-    applied = decoded.index();
+
     history = decoded.history();
-    snapshots.put(applied, snapshot);
+    snapshots.put(applied(), snapshot);
     answerSettled();
   }
 }

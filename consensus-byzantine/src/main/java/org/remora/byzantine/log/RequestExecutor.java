@@ -51,6 +51,8 @@ final class RequestExecutor {
   /** The total length of the logs before this one, so that indexes grow for the state machine. */
   private long before;
 
+  private long lastApplied;
+
   /** Gets the results of requests. */
   interface Listener {
     /** A request was applied. Either there is a result, or the state machine has thrown. */
@@ -172,6 +174,7 @@ final class RequestExecutor {
     }
     reader.end();
     machine.restore(parts);
+    lastApplied = snapshot.checkpoint.index();
   }
 
   /** The successor that a state names, by its first part; null if the log had not ended. */
@@ -269,7 +272,13 @@ final class RequestExecutor {
         : !applied.contains(id.number()) && id.number() <= applied.all + applied.aheadMax;
   }
 
+  /** The index of the last entry that the state includes; 0 if there is none. */
+  long lastApplied() {
+    return lastApplied;
+  }
+
   void apply(long index, Value encoded) {
+    lastApplied = index;
     Entry entry = Entry.decode(encoded);
     if (entry == null) {
       // A correct active never signs such an entry. If it was decided anyway, all replicas skip it.

@@ -256,6 +256,11 @@ final class RequestPool {
     return Arrays.stream(held).sum();
   }
 
+  /** The bytes of the known requests that came from one process or client. */
+  long bytesFrom(int source) {
+    return held[source];
+  }
+
   /** Drops all further requests that a process sends. */
   void ignore(int process) {
     ignored.set(process);

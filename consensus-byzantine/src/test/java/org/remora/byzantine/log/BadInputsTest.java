@@ -57,7 +57,7 @@ class BadInputsTest {
     scene.pass(20);
     for (int i = 1; i < entries.size(); i++) {
       var answer = scene.append(1, "command" + i);
-      scene.world.run(answer::isDone, 20_000);
+      scene.run(answer::isDone, 20_000);
       scene.pass(3);
     }
     Core liar = scene.replica(1).core;
@@ -86,7 +86,7 @@ class BadInputsTest {
       assertThat(leader.history.find(node.hash)).isNull();
     }
     var decided = scene.append(3, "decided");
-    scene.world.run(decided::isDone, 20_000);
+    scene.run(decided::isDone, 20_000);
     assertThat(decided).isDone();
     assertThat(scene.replica(3).core.status.epoch()).isEqualTo(2);
   }
@@ -131,7 +131,7 @@ class BadInputsTest {
     scene.pass(2);
     scene.endEpoch();
     var decided = scene.append(3, "decided");
-    scene.world.run(decided::isDone, 20_000);
+    scene.run(decided::isDone, 20_000);
     assertThat(decided).isDone();
     assertThat(scene.replica(3).core.status.epoch()).isEqualTo(2);
     assertThat(scene.replica(3).core.peers.findings()).isEmpty();

@@ -22,6 +22,8 @@ class CheckpointsTest {
   private final List<Journal> journals = new ArrayList<>();
   private final List<ByzantineReplica> replicas = new ArrayList<>();
 
+  private final InvariantChecker invariants = new InvariantChecker();
+
   private static ByzantineLog log(int processes) {
     return ByzantineLog.of(0, processes)
         .withRing(4)
@@ -41,14 +43,18 @@ class CheckpointsTest {
     for (int p = 1; p <= log.processes(); p++) {
       journals.add(new Journal());
       replicas.add(
-          log.join(new MessageInterceptor(world.process(p), script), journals.get(p - 1), rules));
+          invariants.watch(
+              log.join(
+                  new MessageInterceptor(world.process(p), script), journals.get(p - 1), rules)));
     }
     world.onRestart(
         again -> {
           int place = again.self() - 1;
           journals.set(place, new Journal());
           replicas.set(
-              place, log.join(new MessageInterceptor(again, script), journals.get(place), rules));
+              place,
+              invariants.watch(
+                  log.join(new MessageInterceptor(again, script), journals.get(place), rules)));
         });
     return world;
   }
@@ -58,7 +64,7 @@ class CheckpointsTest {
     for (int i = 0; i < commands; i++) {
       CompletableFuture<Value> answer =
           replicas.get(replica - 1).append(Value.of("command" + journals.get(0).applied.size()));
-      world.run(answer::isDone, EVENTS_MAX / 10);
+      invariants.run(world, answer::isDone, EVENTS_MAX / 10);
       if (!answer.isDone()) {
         return false;
       }
@@ -114,7 +120,8 @@ class CheckpointsTest {
             new Fault.ProcessRestart(5, restart * Clock.DELAY_NANOS, 0));
     assertThat(append(world, 1, 33)).isTrue();
     assertThat(world.delays()).isLessThan((double) restart);
-    world.run(
+    invariants.run(
+        world,
         () ->
             world.delays() > restart
                 && (decided(5) >= 33 || replicas.get(4).core.status.failure() != null),
@@ -164,7 +171,7 @@ class CheckpointsTest {
                     ? null
                     : message);
     assertThat(append(world, 1, 7)).isTrue();
-    world.run(() -> decided(3) >= 7, EVENTS_MAX);
+    invariants.run(world, () -> decided(3) >= 7, EVENTS_MAX);
     return decided(3) >= 7;
   }
 

@@ -3,6 +3,7 @@ package org.remora.byzantine.log;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
@@ -28,6 +29,7 @@ final class ClientScene {
   final SimWorld world;
   final List<Journal> journals = new ArrayList<>();
   final List<ByzantineReplica> replicas = new ArrayList<>();
+  private final InvariantChecker invariants = new InvariantChecker();
   private final ByzantineLogRules rules;
   private final Mouth mouth;
   private final Guise guise;
@@ -76,7 +78,7 @@ final class ClientScene {
 
   private ByzantineReplica join(ProcessContext process, Journal journal) {
     ProcessContext member = guise.of(ClientLinks.member(process, log.processes()));
-    ByzantineReplica replica = log.join(member, journal, rules, beginning);
+    ByzantineReplica replica = invariants.watch(log.join(member, journal, rules, beginning));
     ClientLinks.serve(
         process,
         request ->
@@ -122,8 +124,13 @@ final class ClientScene {
   }
 
   Value await(CompletableFuture<Value> answer) {
-    world.run(answer::isDone, 200_000);
+    run(answer::isDone, 200_000);
     return answer.getNow(Value.of("no answer"));
+  }
+
+  /** Runs until {@code done}, and checks the invariants after every event. */
+  SimWorld.End run(BooleanSupplier done, long eventsMax) {
+    return invariants.run(world, done, eventsMax);
   }
 
   void pass(int delays) {
@@ -132,6 +139,6 @@ final class ClientScene {
         .process(log.processes() + 1)
         .clock()
         .after(delays * Clock.DELAY_NANOS, () -> over[0] = true);
-    world.run(() -> over[0], 200_000);
+    run(() -> over[0], 200_000);
   }
 }

@@ -10,6 +10,7 @@ import org.remora.byzantine.contenders.Workload;
 import org.remora.memory.Machine;
 import org.remora.memory.ProcessContext;
 import org.remora.testing.Plan;
+import org.remora.testing.Run;
 import org.remora.testing.Worlds;
 
 /**
@@ -23,6 +24,7 @@ abstract class ClientsProgram extends ServiceProgram {
   final ByzantineLogRules rules;
   private final @Nullable FinalState beginning;
   private final Map<Integer, ByzantineReplica> replicas = new TreeMap<>();
+  private final InvariantChecker invariants = new InvariantChecker();
   private ByzantineLog log;
 
   /** {@code beginning} is the final state of the log's predecessor; null if it has none. */
@@ -57,6 +59,7 @@ abstract class ClientsProgram extends ServiceProgram {
   protected void startReplica(ProcessContext process) {
     Journal journal = new Journal();
     ByzantineReplica replica = join(ClientLinks.member(process, log.processes()), journal);
+    invariants.watch(replica);
     check(process.self(), journal.applied);
     ClientLinks.serve(process, replica::answer);
   }
@@ -82,13 +85,19 @@ abstract class ClientsProgram extends ServiceProgram {
   }
 
   @Override
+  public boolean isOver(Run run) {
+    return invariants.violation() != null || super.isOver(run);
+  }
+
+  @Override
   protected boolean lingers() {
     return true;
   }
 
   @Override
   protected @Nullable Object failure(int replica) {
-    return replicas.get(replica).core.status.failure();
+    Throwable failure = replicas.get(replica).core.status.failure();
+    return failure == null ? invariants.violation() : failure;
   }
 
   @Override

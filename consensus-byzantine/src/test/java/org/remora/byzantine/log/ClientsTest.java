@@ -131,7 +131,7 @@ class ClientsTest {
             });
     CompletableFuture<Value> answer = client.append(Value.of("a"));
     assertThat(answer).isNotDone();
-    scene.world.run(answer::isDone, 20_000);
+    scene.run(answer::isDone, 20_000);
     assertThat(answer).isCompletedExceptionally();
     assertThat(asked).containsExactly(1, 2, 3, 1);
   }
@@ -189,7 +189,7 @@ class ClientsTest {
               }
             });
     CompletableFuture<Value> result = client.append(Value.of("a"));
-    scene.world.run(() -> !first.isEmpty(), 1_000);
+    scene.run(() -> !first.isEmpty(), 1_000);
     Value lie = new Reply(Kind.RESULT, Value.ofWord(99)).encode();
     first.get(0).accept(lie);
     first.get(0).accept(lie);
@@ -228,7 +228,7 @@ class ClientsTest {
       scene.await(scene.replicas.get(0).append(Value.of("other" + i)));
     }
     assertThat(scene.world.delays()).isLessThan((double) restart);
-    scene.world.run(
+    scene.run(
         () -> scene.world.delays() > restart && scene.journals.get(2).applied.size() == 40,
         400_000);
     assertThat(scene.journals.get(2).restored).isPositive();

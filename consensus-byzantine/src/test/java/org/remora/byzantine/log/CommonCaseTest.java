@@ -25,6 +25,11 @@ class CommonCaseTest {
           .withRing(32)
           .withPatienceNanos(2_000 * Clock.DELAY_NANOS)
           .install(world, journals);
+  private final InvariantChecker invariants = new InvariantChecker();
+
+  CommonCaseTest() {
+    replicas.forEach(invariants::watch);
+  }
 
   @Test
   void anEntryTakesTwoDelaysAtTheLeaderAndThreeAtTheOtherActive() {
@@ -38,7 +43,7 @@ class CommonCaseTest {
       for (int replica = 0; replica < 3; replica++) {
         int count = i;
         Journal journal = journals.get(replica);
-        world.run(() -> journal.applied.size() == count, 10_000);
+        invariants.run(world, () -> journal.applied.size() == count, 10_000);
         delays.add(world.delays() - start);
       }
       assertThat(delays).containsExactly(2.0, 3.0, 4.0);
@@ -116,9 +121,9 @@ class CommonCaseTest {
     settle(1);
     double wished = world.delays();
     replicas.get(last - 1).core.votes.leave();
-    world.run(() -> replicas.get(1).core.status.epoch() == 2, 100_000);
+    invariants.run(world, () -> replicas.get(1).core.status.epoch() == 2, 100_000);
     append(2, "second");
-    world.run(() -> journals.get(1).applied.size() == 2, 100_000);
+    invariants.run(world, () -> journals.get(1).applied.size() == 2, 100_000);
     assertThat(world.delays() - wished).isEqualTo(delays, offset(0.01));
   }
 
@@ -129,17 +134,17 @@ class CommonCaseTest {
     settle(1);
     world.crashProcess(1);
     append(2, "second");
-    world.run(() -> replicas.get(2).core.votes.own() == 2, 100_000);
+    invariants.run(world, () -> replicas.get(2).core.votes.own() == 2, 100_000);
     double wished = world.delays();
-    world.run(() -> replicas.get(1).core.status.epoch() == 2, 100_000);
+    invariants.run(world, () -> replicas.get(1).core.status.epoch() == 2, 100_000);
     assertThat(world.delays() - wished).isEqualTo(3, offset(0.01));
-    world.run(() -> journals.get(1).applied.size() == 2, 100_000);
+    invariants.run(world, () -> journals.get(1).applied.size() == 2, 100_000);
     assertThat(world.delays() - wished).isEqualTo(13, offset(0.01));
   }
 
   private Value read(int replica) {
     CompletableFuture<Value> answer = replicas.get(replica - 1).read(Value.EMPTY);
-    world.run(answer::isDone, 10_000);
+    invariants.run(world, answer::isDone, 10_000);
     return answer.join();
   }
 
@@ -149,9 +154,10 @@ class CommonCaseTest {
 
   /** Runs until all have applied so much, and no write is on its way. */
   private void settle(int count) {
-    world.run(() -> journals.stream().allMatch(j -> j.applied.size() == count), 100_000);
+    invariants.run(
+        world, () -> journals.stream().allMatch(j -> j.applied.size() == count), 100_000);
     boolean[] over = {false};
     world.process(1).clock().after(3 * Clock.DELAY_NANOS, () -> over[0] = true);
-    world.run(() -> over[0], 1_000);
+    invariants.run(world, () -> over[0], 1_000);
   }
 }

@@ -48,7 +48,7 @@ class EarlierRequestsTest {
   @Test
   void theNewRunOrdersThem() {
     Scene scene = run();
-    scene.world.run(() -> journal(scene, 2).applied.contains("earlier"), 100_000);
+    scene.run(() -> journal(scene, 2).applied.contains("earlier"), 100_000);
     assertThat(journal(scene, 2).applied).containsExactly("earlier");
     scene.passUntil(3_000);
     long epoch = scene.replica(2).core.status.epoch();
@@ -61,7 +61,7 @@ class EarlierRequestsTest {
   void commandsOfTheNewRunTakeEffectToo() {
     Scene scene = run();
     var answer = scene.append(1, "later");
-    scene.world.run(answer::isDone, 100_000);
+    scene.run(answer::isDone, 100_000);
     scene.passUntil(3_000);
     assertThat(answer).isCompleted();
     assertThat(journal(scene, 1).applied).containsOnlyOnce("later");

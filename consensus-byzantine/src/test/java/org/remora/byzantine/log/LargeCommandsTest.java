@@ -36,7 +36,7 @@ class LargeCommandsTest {
   /** Runs until a condition holds, and checks the bytes of decided entries after every event. */
   private static void run(Scene scene, BooleanSupplier done) {
     long[] most = {0};
-    scene.world.run(
+    scene.run(
         () -> {
           for (ByzantineReplica replica : scene.replicas) {
             Core core = replica.core;

@@ -55,7 +55,7 @@ class LateDecisionsTest {
     assertThat(scene.replica(2).core.history.decided().index).isZero();
     assertThat(scene.replica(3).core.history.decided().index).isZero();
     var decided = scene.append(2, "decided");
-    scene.world.run(decided::isDone, 100_000);
+    scene.run(decided::isDone, 100_000);
     assertThat(decided).isDone();
     assertThat(scene.replica(2).core.history.decided().index).isGreaterThan(3L * RING);
   }
@@ -77,7 +77,7 @@ class LateDecisionsTest {
     scene.pass(20);
     for (int i = 1; i <= 5 * RING; i++) {
       var answer = scene.append(1, "command" + i);
-      scene.world.run(answer::isDone, 20_000);
+      scene.run(answer::isDone, 20_000);
     }
     assertThat(scene.replica(1).core.history.decided().index).isEqualTo(5L * RING);
     assertThat(scene.replica(1).core.status.epoch()).isEqualTo(1);

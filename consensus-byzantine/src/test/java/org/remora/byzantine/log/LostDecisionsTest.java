@@ -41,7 +41,7 @@ class LostDecisionsTest {
 
   private static void await(Scene scene, int replica, String command) {
     var answer = scene.append(replica, command);
-    scene.world.run(answer::isDone, 20_000);
+    scene.run(answer::isDone, 20_000);
     assertThat(answer).isCompleted();
   }
 
@@ -379,7 +379,7 @@ class LostDecisionsTest {
     scene.append(1, "first");
     scene.pass(10);
     scene.append(1, "torn");
-    scene.world.run(() -> scene.replica(2).core.mark.shown().index() == 2, 10_000);
+    scene.run(() -> scene.replica(2).core.mark.shown().index() == 2, 10_000);
     scene.endEpoch();
     List<String> appliedBefore = List.copyOf(scene.journals.get(1).applied);
     scene.pass(5);

@@ -43,12 +43,12 @@ class MajoritiesTest {
   private static Scene run(ByzantineLogRules rules) {
     Scene scene = new Scene(new Slow(), rules);
     var first = scene.append(1, "first");
-    scene.world.run(() -> scene.replica(1).core.mark.shown().index() == 1, 10_000);
+    scene.run(() -> scene.replica(1).core.mark.shown().index() == 1, 10_000);
     scene.pass(5);
     assertThat(first.isDone()).isEqualTo(!rules.countsMarksApart());
     scene.endEpoch();
     var second = scene.append(3, "second");
-    scene.world.run(() -> first.isDone() && second.isDone(), 20_000);
+    scene.run(() -> first.isDone() && second.isDone(), 20_000);
     return scene;
   }
 

@@ -47,7 +47,7 @@ class MarkedCheckpointsTest {
             rules);
     for (int i = 1; i <= LOG.entriesMax(); i++) {
       CompletableFuture<Value> answer = scene.append(1, "command" + i);
-      scene.world.run(answer::isDone, 20_000);
+      scene.run(answer::isDone, 20_000);
     }
     scene.pass(5);
     assertThat(scene.replica(1).core.checkpoints.index()).isPositive();
@@ -59,7 +59,7 @@ class MarkedCheckpointsTest {
     slow[0] = false;
     late.forEach(Runnable::run);
     CompletableFuture<Value> other = scene.append(3, "other");
-    scene.world.run(() -> last.isDone() && other.isDone(), 20_000);
+    scene.run(() -> last.isDone() && other.isDone(), 20_000);
     scene.pass(10);
     return scene;
   }

@@ -20,7 +20,7 @@ class OldHistoriesTest {
     scene.pass(20);
     scene.endEpoch();
     var decided = scene.append(2, "decided");
-    scene.world.run(decided::isDone, 20_000);
+    scene.run(decided::isDone, 20_000);
     scene.pass(10);
     showOldHistory(scene.replica(1).core, scene.replica(2).core);
     scene.pass(2);

@@ -45,6 +45,7 @@ final class ReplicasProgram implements Program {
   private static final Requirement LIVENESS =
       Requirement.of("liveness", run -> ((ReplicasProgram) run.program()).stall());
 
+  private final InvariantChecker invariants = new InvariantChecker();
   private final ByzantineLogRules rules;
   private ByzantineLog log;
   private Set<Integer> liars;
@@ -181,7 +182,7 @@ final class ReplicasProgram implements Program {
         };
     ByzantineReplica replica = log.join(new MessageInterceptor(process, script), journal, rules);
     journals.add(journal);
-    correct.add(replica);
+    correct.add(invariants.watch(replica));
     seen.add(new Seen(replica.core));
     live(replica, clock, coin);
   }
@@ -295,8 +296,14 @@ final class ReplicasProgram implements Program {
     return isDone() ? null : unanswered + " are not answered, " + progress(correct);
   }
 
-  /** Checks the bounds on memory use, and that equal histories gave equal states. */
+  /**
+   * Checks the invariants, the bounds on memory use, and that equal histories gave equal states.
+   */
   private boolean isBroken() {
+    String violation = invariants.violation();
+    if (violation != null) {
+      broken = violation;
+    }
     for (int i = 0; i < seen.size(); i++) {
       Seen replica = seen.get(i);
       Core core = replica.core;
@@ -327,10 +334,7 @@ final class ReplicasProgram implements Program {
       return " has settled " + settled + " entries after checkpoint " + stable;
     }
     long first = core.history.root().index;
-    long passed = last == null ? 0 : Math.min(last.index(), decided);
-    if (passed - first >= log.entriesMax() + log.checkpointEvery()) {
-      return " has decided " + decided + " entries, with " + last + ", and keeps all from " + first;
-    }
+
     if (useful.decided < decided) {
       useful.decided = decided;
       useful.epoch = core.status.epoch();
@@ -340,9 +344,7 @@ final class ReplicasProgram implements Program {
     if (rivals > epochs * (3 + log.processes()) * log.ring()) {
       return " keeps " + rivals + " undecided entries after " + epochs + " epochs";
     }
-    return core.checkpoints.size() > log.config().checkpointsMax() + log.processes()
-        ? " keeps " + core.checkpoints.size() + " states"
-        : "";
+    return "";
   }
 
   private boolean isDone() {

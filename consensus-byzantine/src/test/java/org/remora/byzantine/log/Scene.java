@@ -3,6 +3,7 @@ package org.remora.byzantine.log;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
@@ -24,6 +25,7 @@ final class Scene {
   final List<Delays> processes = new ArrayList<>();
   final List<ByzantineReplica> replicas = new ArrayList<>();
   final List<Journal> journals = new ArrayList<>();
+  private final InvariantChecker invariants = new InvariantChecker();
 
   Scene(Delays.Script script, ByzantineLogRules rules) {
     this(LOG, script, (from, to, message, send) -> message, process -> rules);
@@ -70,7 +72,7 @@ final class Scene {
       Delays process = wrapper.apply(world.process(p));
       processes.add(process);
       journals.add(new Journal());
-      replicas.add(log.join(process, journals.get(p - 1), rules.apply(p)));
+      replicas.add(invariants.watch(log.join(process, journals.get(p - 1), rules.apply(p))));
     }
     world.onRestart(
         again -> {
@@ -79,7 +81,8 @@ final class Scene {
           int number = again.self();
           journals.set(number - 1, new Journal());
           replicas.set(
-              number - 1, log.join(process, journals.get(number - 1), rules.apply(number)));
+              number - 1,
+              invariants.watch(log.join(process, journals.get(number - 1), rules.apply(number))));
         });
   }
 
@@ -96,6 +99,11 @@ final class Scene {
     return replica(replica).append(Value.of(command));
   }
 
+  /** Runs until {@code done}, and checks the invariants after every event. */
+  SimWorld.End run(BooleanSupplier done, long eventsMax) {
+    return invariants.run(world, done, eventsMax);
+  }
+
   void pass(int delays) {
     pass(1, delays * Clock.DELAY_NANOS);
   }
@@ -108,7 +116,7 @@ final class Scene {
   private void pass(int process, long nanos) {
     boolean[] over = {nanos <= 0};
     world.process(process).clock().after(Math.max(1, nanos), () -> over[0] = true);
-    world.run(() -> over[0], 100_000);
+    run(() -> over[0], 100_000);
   }
 
   /** Replicas 2 and 3 end the epoch; then what was under way reaches the memories, too late. */
@@ -116,7 +124,7 @@ final class Scene {
     long next = replica(2).core.status.epoch() + 1;
     replica(2).core.votes.leave();
     replica(3).core.votes.leave();
-    world.run(
+    run(
         () -> IntStream.rangeClosed(1, 3).allMatch(m -> world.epoch(m, log.region()) == next),
         10_000);
     processes.forEach(process -> process.releaseWrites(0));

@@ -16,7 +16,7 @@ class SignatureCollectorTest {
     Scene scene = new Scene(Scene.LOG, script);
     for (int i = 1; i <= ENTRIES; i++) {
       var answer = scene.append(1, "command" + i);
-      scene.world.run(answer::isDone, 20_000);
+      scene.run(answer::isDone, 20_000);
     }
     scene.pass(10);
     assertThat(scene.replica(3).core.history.decided().index).isEqualTo(ENTRIES);

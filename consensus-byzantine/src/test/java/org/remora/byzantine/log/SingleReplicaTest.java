@@ -26,7 +26,7 @@ class SingleReplicaTest {
     assertThat(core.checkpoints.stable()).isEqualTo(old);
     core.transfer.begin();
     var answer = scene.append(1, "command");
-    scene.world.run(answer::isDone, 20_000);
+    scene.run(answer::isDone, 20_000);
     assertThat(answer).isDone();
   }
 }

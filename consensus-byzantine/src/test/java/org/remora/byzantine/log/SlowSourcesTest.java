@@ -76,11 +76,11 @@ class SlowSourcesTest {
     slow.scene = scene;
     for (int i = 1; i <= entries; i++) {
       var answer = scene.append(1, "command" + i);
-      scene.world.run(answer::isDone, 20_000);
+      scene.run(answer::isDone, 20_000);
     }
     scene.passUntil(RESTART + 1);
     assertThat(scene.replica(3).core.history.decided().index).isZero();
-    scene.world.run(() -> scene.replica(3).core.history.decided().index == entries, 200_000);
+    scene.run(() -> scene.replica(3).core.history.decided().index == entries, 200_000);
     assertThat(scene.replica(3).core.history.decided().index).isEqualTo(entries);
     return scene.world.delays() - RESTART;
   }
@@ -104,7 +104,7 @@ class SlowSourcesTest {
             },
             new Fault.ProcessRestart(3, RESTART * Clock.DELAY_NANOS, 0));
     for (int i = 1; i <= 40; i++) {
-      scene.world.run(scene.append(1, "command" + i)::isDone, 20_000);
+      scene.run(scene.append(1, "command" + i)::isDone, 20_000);
     }
     scene.passUntil(RESTART + 1_000);
     assertThat(requests[0]).isBetween(5, 25);

@@ -45,7 +45,7 @@ class StragglersTest {
     scene.pass(5);
     scene.endEpoch();
     var last = scene.append(3, "last");
-    scene.world.run(last::isDone, 20_000);
+    scene.run(last::isDone, 20_000);
     scene.pass(20);
     return scene;
   }

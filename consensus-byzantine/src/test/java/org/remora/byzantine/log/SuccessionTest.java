@@ -79,7 +79,7 @@ class SuccessionTest {
             rules);
     CompletableFuture<FinalState> state =
         administrator.end(NEXT, Value.EMPTY, Value.of("in room 2"));
-    scene.world.run(state::isDone, EVENTS_MAX);
+    scene.run(state::isDone, EVENTS_MAX);
     assertThat(state).isCompleted();
     return state.join();
   }
@@ -121,7 +121,7 @@ class SuccessionTest {
     scene.pass(50);
     for (ByzantineReplica replica : scene.replicas) {
       CompletableFuture<Value> answer = replica.append(Value.of("a"));
-      scene.world.run(answer::isDone, EVENTS_MAX);
+      scene.run(answer::isDone, EVENTS_MAX);
       assertThatThrownBy(answer::join).hasCauseInstanceOf(LogEndedException.class);
     }
   }
@@ -143,7 +143,7 @@ class SuccessionTest {
     ClientScene next = next(end(scene), rules);
     assertThat(next.await(next.client(1, 1).append(Value.of("a"))).word()).isEqualTo(1);
     CompletableFuture<Value> answer = scene.replicas.get(0).read(Value.EMPTY);
-    scene.world.run(answer::isDone, EVENTS_MAX);
+    scene.run(answer::isDone, EVENTS_MAX);
     assertThat(answer).isDone();
     return answer;
   }
@@ -172,7 +172,7 @@ class SuccessionTest {
               var unused = scene.ask(to, request);
             });
     CompletableFuture<Value> answer = client.append(Value.of("a"));
-    scene.world.run(() -> scene.journals.get(0).applied.size() == 1, EVENTS_MAX);
+    scene.run(() -> scene.journals.get(0).applied.size() == 1, EVENTS_MAX);
     ClientScene next = next(end(scene), rules);
     moved(client, next);
     next.await(answer);
@@ -352,7 +352,7 @@ class SuccessionTest {
               }
             });
     CompletableFuture<FinalState> state = administrator.end(NEXT, Value.EMPTY, Value.EMPTY);
-    scene.world.run(state::isDone, EVENTS_MAX);
+    scene.run(state::isDone, EVENTS_MAX);
     assertThat(state).isCompleted();
   }
 
@@ -427,7 +427,7 @@ class SuccessionTest {
               }
             });
     CompletableFuture<FinalState> state = administrator.end(NEXT, Value.EMPTY, Value.EMPTY);
-    scene.world.run(() -> unanswered.size() == 2, EVENTS_MAX);
+    scene.run(() -> unanswered.size() == 2, EVENTS_MAX);
     assertThat(state).isNotDone();
     administrator.close();
     assertThat(state).isCompletedExceptionally();
@@ -469,7 +469,7 @@ class SuccessionTest {
         old(ByzantineLogRules.KEPT, new Fault.ProcessRestart(3, restart * Clock.DELAY_NANOS, 0));
     end(scene);
     assertThat(scene.world.delays()).isLessThan((double) restart);
-    scene.world.run(
+    scene.run(
         () ->
             scene.world.delays() > restart
                 && scene.replicas.get(2).core.checkpoints.finalPart(0).length() > 0,

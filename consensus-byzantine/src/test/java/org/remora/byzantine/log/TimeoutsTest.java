@@ -37,7 +37,7 @@ class TimeoutsTest {
             new Fault.ProcessRestart(3, restart * Clock.DELAY_NANOS, 0));
     enter(scene, EPOCH - 1);
     var decided = scene.append(2, "decided");
-    scene.world.run(decided::isDone, 20_000);
+    scene.run(decided::isDone, 20_000);
     scene.passUntil(CRASH);
     assertThat(scene.replica(3).core.status.epoch()).isEqualTo(EPOCH - 1);
     scene.world.crashProcess(1);
@@ -65,7 +65,7 @@ class TimeoutsTest {
     scene.passUntil(CRASH - 500);
     late.forEach(Runnable::run);
     var first = scene.append(2, "first");
-    scene.world.run(first::isDone, 20_000);
+    scene.run(first::isDone, 20_000);
     assertThat(scene.replica(2).core.status.epoch()).isEqualTo(EPOCH);
     scene.passUntil(CRASH);
     scene.world.crashProcess(1);

@@ -24,7 +24,7 @@ class WaitingProposalsTest {
       scene.replica(1).core.peers.send(3, proposal);
       scene.pass(2);
       var answer = scene.append(1, "command" + i);
-      scene.world.run(answer::isDone, 20_000);
+      scene.run(answer::isDone, 20_000);
       scene.pass(5);
     }
     assertThat(scene.replica(3).core.history.decided().index).isEqualTo(50);

@@ -29,7 +29,7 @@ class WrongIndexTest {
     scene.pass(2);
     scene.endEpoch();
     var decided = scene.append(3, "decided");
-    scene.world.run(decided::isDone, 20_000);
+    scene.run(decided::isDone, 20_000);
     assertThat(scene.replica(3).core.status.epoch()).isEqualTo(2);
     assertThat(scene.replica(3).core.peers.findings())
         .extracting(Finding::process)

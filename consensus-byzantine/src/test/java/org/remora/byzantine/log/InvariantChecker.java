@@ -1,0 +1,44 @@
+package org.remora.byzantine.log;
+
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.sim.SimWorld;
+
+/** Checks the {@link Invariants} of the newest run of each replica that keeps all rules. */
+final class InvariantChecker {
+  private final Map<Integer, Invariants> byProcess = new TreeMap<>();
+
+  /** Includes a replica, in place of its earlier runs, and returns it. */
+  ByzantineReplica watch(ByzantineReplica replica) {
+    if (replica.core.context.rules() == ByzantineLogRules.KEPT) {
+      byProcess.put(replica.process(), new Invariants(replica.core));
+    }
+    return replica;
+  }
+
+  /** Checks all replicas. Returns a broken invariant; null if there is none. */
+  @Nullable String violation() {
+    for (Invariants invariants : byProcess.values()) {
+      String violation = invariants.check();
+      if (violation != null) {
+        return violation;
+      }
+    }
+    return null;
+  }
+
+  /** Runs a world until {@code done}, and fails at the first event that breaks an invariant. */
+  SimWorld.End run(SimWorld world, BooleanSupplier done, long eventsMax) {
+    return world.run(
+        () -> {
+          String violation = violation();
+          if (violation != null) {
+            throw new AssertionError("after event " + world.events() + ", " + violation);
+          }
+          return done.getAsBoolean();
+        },
+        eventsMax);
+  }
+}
