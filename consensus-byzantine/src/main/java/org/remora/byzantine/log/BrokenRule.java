@@ -1,5 +1,7 @@
 package org.remora.byzantine.log;
 
+import org.remora.byzantine.log.liars.AnyEpoch;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Memory;
 
 /**
@@ -11,7 +13,7 @@ public enum BrokenRule {
   CERTIFY_WITHOUT_ONE(
       new ByzantineLogRules() {
         @Override
-        int signers(int actives) {
+        public int signers(int actives) {
           return actives - 1;
         }
       }),
@@ -19,7 +21,7 @@ public enum BrokenRule {
   BEGIN_WITH_FEWER_INPUTS(
       new ByzantineLogRules() {
         @Override
-        int reports(int faults) {
+        public int reports(int faults) {
           return faults;
         }
       }),
@@ -27,7 +29,7 @@ public enum BrokenRule {
   READ_AT_A_MINORITY(
       new ByzantineLogRules() {
         @Override
-        int answers(int majority) {
+        public int answers(int majority) {
           return majority - 1;
         }
       }),
@@ -35,7 +37,7 @@ public enum BrokenRule {
   FORGET_THE_TAIL(
       new ByzantineLogRules() {
         @Override
-        boolean adoptsTheTail() {
+        public boolean adoptsTheTail() {
           return false;
         }
       }),
@@ -43,7 +45,7 @@ public enum BrokenRule {
   PREFER_THE_LONGEST(
       new ByzantineLogRules() {
         @Override
-        boolean prefersHigherEpochs() {
+        public boolean prefersHigherEpochs() {
           return false;
         }
       }),
@@ -51,7 +53,7 @@ public enum BrokenRule {
   DECIDE_WITHOUT_MARK(
       new ByzantineLogRules() {
         @Override
-        boolean awaitsMarks() {
+        public boolean awaitsMarks() {
           return false;
         }
       }),
@@ -59,7 +61,7 @@ public enum BrokenRule {
   OVERWRITE_UNCOVERED(
       new ByzantineLogRules() {
         @Override
-        boolean keepsUncovered() {
+        public boolean keepsUncovered() {
           return false;
         }
       }),
@@ -67,7 +69,7 @@ public enum BrokenRule {
   WRITE_BEFORE_MARKING(
       new ByzantineLogRules() {
         @Override
-        boolean marksFirst() {
+        public boolean marksFirst() {
           return false;
         }
       }),
@@ -75,7 +77,7 @@ public enum BrokenRule {
   WRITE_TOGETHER(
       new ByzantineLogRules() {
         @Override
-        boolean writesOneByOne() {
+        public boolean writesOneByOne() {
           return false;
         }
       }),
@@ -83,7 +85,7 @@ public enum BrokenRule {
   COUNT_MARKS_WITH_ENTRIES(
       new ByzantineLogRules() {
         @Override
-        boolean countsMarksApart() {
+        public boolean countsMarksApart() {
           return false;
         }
       }),
@@ -91,7 +93,7 @@ public enum BrokenRule {
   SIGN_AGAIN(
       new ByzantineLogRules() {
         @Override
-        boolean forgoesEarlierEpochs() {
+        public boolean forgoesEarlierEpochs() {
           return false;
         }
       }),
@@ -99,7 +101,7 @@ public enum BrokenRule {
   TRUST_ONE_CHECKPOINT(
       new ByzantineLogRules() {
         @Override
-        int checkpointSigners(int all) {
+        public int checkpointSigners(int all) {
           return 1;
         }
       }),
@@ -107,7 +109,7 @@ public enum BrokenRule {
   TAKE_ANY_CHUNK(
       new ByzantineLogRules() {
         @Override
-        boolean checksChunks() {
+        public boolean checksChunks() {
           return false;
         }
       }),
@@ -115,7 +117,7 @@ public enum BrokenRule {
   FORGET_BEFORE_STABLE(
       new ByzantineLogRules() {
         @Override
-        boolean forgetsOnlyStable() {
+        public boolean forgetsOnlyStable() {
           return false;
         }
       }),
@@ -123,7 +125,7 @@ public enum BrokenRule {
   SIGN_WITHOUT_LIMIT(
       new ByzantineLogRules() {
         @Override
-        boolean staysNear() {
+        public boolean staysNear() {
           return false;
         }
       }),
@@ -131,7 +133,7 @@ public enum BrokenRule {
   CARRY_EVERYTHING(
       new ByzantineLogRules() {
         @Override
-        boolean cutsTheTail() {
+        public boolean cutsTheTail() {
           return false;
         }
       }),
@@ -139,7 +141,7 @@ public enum BrokenRule {
   APPEND_BEFORE_MARKING_CHECKPOINTS(
       new ByzantineLogRules() {
         @Override
-        boolean marksCheckpoints() {
+        public boolean marksCheckpoints() {
           return false;
         }
       }),
@@ -147,7 +149,7 @@ public enum BrokenRule {
   ANSWER_WITHOUT_LOOKING(
       new ByzantineLogRules() {
         @Override
-        boolean looksBeforeAnswering() {
+        public boolean looksBeforeAnswering() {
           return false;
         }
       }),
@@ -155,7 +157,7 @@ public enum BrokenRule {
   OVERLOOK_THE_RING(
       new ByzantineLogRules() {
         @Override
-        boolean looksAtTheRing() {
+        public boolean looksAtTheRing() {
           return false;
         }
       }),
@@ -163,7 +165,7 @@ public enum BrokenRule {
   BELIEVE_ONE_ANSWER(
       new ByzantineLogRules() {
         @Override
-        int equalAnswers(int faults) {
+        public int equalAnswers(int faults) {
           return 1;
         }
       }),
@@ -171,7 +173,7 @@ public enum BrokenRule {
   REOPEN_SESSIONS(
       new ByzantineLogRules() {
         @Override
-        boolean endsSessionsForGood() {
+        public boolean endsSessionsForGood() {
           return false;
         }
       }),
@@ -179,7 +181,7 @@ public enum BrokenRule {
   APPLY_AFTER_THE_END(
       new ByzantineLogRules() {
         @Override
-        boolean endsForGood() {
+        public boolean endsForGood() {
           return false;
         }
       }),
@@ -187,7 +189,7 @@ public enum BrokenRule {
   END_FOR_ANY_CLIENT(
       new ByzantineLogRules() {
         @Override
-        boolean endsForTheAdministrator() {
+        public boolean endsForTheAdministrator() {
           return false;
         }
       }),
@@ -195,7 +197,7 @@ public enum BrokenRule {
   READ_AFTER_THE_END(
       new ByzantineLogRules() {
         @Override
-        boolean leavesReadsToTheSuccessor() {
+        public boolean leavesReadsToTheSuccessor() {
           return false;
         }
       }),
@@ -203,7 +205,7 @@ public enum BrokenRule {
   BEGIN_ANYWHERE(
       new ByzantineLogRules() {
         @Override
-        boolean beginsWhereNamed() {
+        public boolean beginsWhereNamed() {
           return false;
         }
       }),
@@ -211,7 +213,7 @@ public enum BrokenRule {
   FORGET_SESSIONS(
       new ByzantineLogRules() {
         @Override
-        boolean keepsSessions() {
+        public boolean keepsSessions() {
           return false;
         }
       }),
@@ -219,7 +221,7 @@ public enum BrokenRule {
   READ_IN_ANY_EPOCH(
       new ByzantineLogRules() {
         @Override
-        Memory forReads(Memory memory, long epoch) {
+        public Memory forReads(Memory memory, long epoch) {
           return new AnyEpoch(memory);
         }
       }),
@@ -227,7 +229,7 @@ public enum BrokenRule {
   WRITE_IN_ANY_EPOCH(
       new ByzantineLogRules() {
         @Override
-        Memory forWrites(Memory memory, long epoch) {
+        public Memory forWrites(Memory memory, long epoch) {
           return new AnyEpoch(memory);
         }
       }),
@@ -235,7 +237,7 @@ public enum BrokenRule {
   CERTIFY_PREFIXES(
       new ByzantineLogRules() {
         @Override
-        boolean certifiesExactly() {
+        public boolean certifiesExactly() {
           return false;
         }
       }),
@@ -243,7 +245,7 @@ public enum BrokenRule {
   MARK_WITHOUT_READING(
       new ByzantineLogRules() {
         @Override
-        boolean recallsItsMark() {
+        public boolean recallsItsMark() {
           return false;
         }
       }),
@@ -251,7 +253,7 @@ public enum BrokenRule {
   MARK_IN_ONE_REGISTER(
       new ByzantineLogRules() {
         @Override
-        boolean alternatesRegisters() {
+        public boolean alternatesRegisters() {
           return false;
         }
       });

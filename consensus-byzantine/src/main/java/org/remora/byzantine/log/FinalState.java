@@ -3,6 +3,12 @@ package org.remora.byzantine.log;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.format.Checkpoint;
+import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.format.Successor;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 

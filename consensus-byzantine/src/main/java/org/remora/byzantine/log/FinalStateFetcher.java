@@ -3,6 +3,10 @@ package org.remora.byzantine.log;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.remora.byzantine.log.catchup.ChunkFetcher;
+import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.format.Checkpoint;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 

@@ -1,5 +1,7 @@
 package org.remora.byzantine.log;
 
+import org.remora.byzantine.log.format.Successor;
+
 /**
  * Thrown for a command that came too late: its log had already been closed permanently and handed
  * over to a successor. The successor is a new log that continues from the final state of the closed

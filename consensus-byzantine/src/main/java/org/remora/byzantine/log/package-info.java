@@ -6,6 +6,17 @@
  * in CheapBFT and XPaxos. The memories accept operations of one epoch at a time ({@link
  * org.remora.memory.LegalChange.Fenced}). No paper has this combination. {@code BrokenRule} lists
  * the rules that its safety rests on, and the tests show for each rule a run that fails without it.
+ * docs/GLOSSARY.md explains epochs, actives, certificates and marks.
+ *
+ * <p>The subpackages are internal. None uses this package, or one that is listed after it:
+ *
+ * <ol>
+ *   <li>{@code format}, {@code rules}, {@code state}: the bytes, the safety rules, the applied log;
+ *   <li>{@code context}: a replica's epoch, links and keys;
+ *   <li>{@code catchup}, {@code memory}, {@code request}, {@code epoch}: the parts of a replica;
+ *   <li>{@code core}: their wiring and their invariants. Start to read here;
+ *   <li>{@code liars}: Byzantine behaviour, for tests.
+ * </ol>
  */
 @NullMarked
 package org.remora.byzantine.log;

@@ -1,109 +1,69 @@
 package org.remora.byzantine.replica;
 
-import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.log.ReplicatedApplication;
-import org.remora.memory.Clock;
+import org.remora.byzantine.log.catchup.ChunkFetcher;
+import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.memory.Value;
 
-/**
- * Fetches the snapshot of a stable checkpoint (a state that a quorum of replicas has signed). This
- * class requests one chunk at a time from one process, and checks each chunk on arrival. After a
- * wrong chunk or a timeout, it asks the next process, and keeps the chunks that it has.
- */
-final class SnapshotTransfer {
+/** Fetches the snapshot of a stable checkpoint, with the messages of PBFT and Hybster. */
+final class SnapshotTransfer extends ChunkFetcher {
   private final Execution execution;
-
-  /** The checkpoint whose snapshot is being fetched; null if there is none. */
-  private @Nullable Value target;
-
-  private final List<Value> chunks = new ArrayList<>();
-  private int asked;
 
   /** The number of the last question. A late answer to another one proves nothing. */
   private long question;
 
-  /** How many processes in a row have not helped. */
-  private int helpless;
-
-  private Clock.@Nullable Timer timer;
-
   SnapshotTransfer(Execution execution) {
+    super(execution.process.clock(), execution.log.processes(), execution.process.self(), true);
     this.execution = execution;
-    asked = execution.process.self();
   }
 
   void begin(Value stable) {
-    if (target == null) {
-      target = stable;
+    if (target() == null) {
+      aimAt(Checkpoint.decode(stable));
       next();
     }
   }
 
-  /** Asks the next process, for a bounded time: it may answer as slowly as it can. */
-  private void next() {
-    cancel();
-    if (++helpless > execution.log.processes()) {
-      // The others may have moved on and discarded this snapshot. They answer with a newer one.
-      end();
-      execution.catchUp();
-      return;
-    }
-    do {
-      asked = 1 + asked % execution.log.processes();
-    } while (asked == execution.process.self());
-    long turn = Math.max(1, execution.log.patienceNanos() / 4);
-    timer = execution.process.clock().after(turn, this::next);
+  @Override
+  protected boolean stalled() {
+    end();
+    execution.catchUp(); // The others answer with a newer snapshot.
+    return false;
+  }
+
+  @Override
+  protected void beginTurn() {
+    limitTurn(execution.log.patienceNanos() / 4);
     ask();
   }
 
-  private void ask() {
-    Value wanted = target;
-    if (wanted == null || ReplicatedApplication.indexOf(wanted) <= execution.applied()) {
+  @Override
+  protected void ask() {
+    Checkpoint wanted = target();
+    if (wanted == null || wanted.index() <= execution.applied()) {
       end();
     } else {
-      execution.send(asked, new Packet(Execution.FETCH, ++question, chunks.size(), wanted));
+      execution.send(source(), new Packet(Execution.FETCH, ++question, missing(), wanted.encode()));
     }
   }
 
   void received(int from, Packet answer) {
-    Value wanted = target;
-    if (wanted == null || from != asked || answer.view() != question) {
-      return;
-    }
-    if (answer.body().length() == 0) {
-      next();
-      return;
-    }
-    Value chunk = ReplicatedApplication.provenChunk(wanted, chunks.size(), answer.body());
-    if (chunk == null) {
-      execution.guilty(from);
-      next();
-      return;
-    }
-    helpless = 0;
-    chunks.add(chunk);
-    if (chunks.size() < ReplicatedApplication.chunksOf(wanted)) {
-      ask();
-    } else {
-      List<Value> whole = List.copyOf(chunks);
-      end();
-      execution.install(wanted, whole);
+    if (target() != null && from == source() && answer.view() == question) {
+      check(answer.body());
     }
   }
 
-  void end() {
-    cancel();
-    target = null;
-    chunks.clear();
-    helpless = 0;
+  @Override
+  protected void refused(boolean lied) {
+    if (lied) {
+      execution.guilty(source());
+    }
+    next();
   }
 
-  private void cancel() {
-    if (timer != null) {
-      timer.cancel();
-      timer = null;
-    }
+  @Override
+  protected void fetched(Checkpoint checkpoint, List<Value> all) {
+    end();
+    execution.install(checkpoint.encode(), all);
   }
 }

@@ -10,7 +10,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ClientLinks;
-import org.remora.byzantine.log.Twins;
+import org.remora.byzantine.log.liars.Twins;
 import org.remora.byzantine.replica.ViewReplica;
 import org.remora.memory.Coin;
 import org.remora.memory.Machine;

@@ -7,8 +7,15 @@ import java.util.Collections;
 import java.util.List;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.log.History.Node;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.core.Core;
+import org.remora.byzantine.log.format.Entry;
+import org.remora.byzantine.log.format.EpochReport;
+import org.remora.byzantine.log.format.LogHead;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.state.History;
+import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
 

@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.contenders.LogWorlds;
 import org.remora.byzantine.contenders.ServiceProgram;
 import org.remora.byzantine.contenders.Workload;
+import org.remora.byzantine.log.liars.Twins;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Machine;
 import org.remora.memory.ProcessContext;
 import org.remora.testing.Plan;

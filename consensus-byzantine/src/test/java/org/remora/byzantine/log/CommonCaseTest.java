@@ -10,6 +10,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.RingEntry;
 import org.remora.memory.Clock;
 import org.remora.memory.Costs;
 import org.remora.memory.Value;

@@ -4,6 +4,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.core.Invariants;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.sim.SimWorld;
 
 /** Checks the {@link Invariants} of the newest run of each replica that keeps all rules. */

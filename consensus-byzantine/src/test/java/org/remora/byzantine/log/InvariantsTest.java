@@ -7,7 +7,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.core.Invariants;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.liars.MessageInterceptor;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.History;
 
 /** Tests that a broken invariant is reported. */
 class InvariantsTest {

@@ -8,7 +8,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Finding;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.state.History;
 import org.remora.memory.Value;
 
 /**

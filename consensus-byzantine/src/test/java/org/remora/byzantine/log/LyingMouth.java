@@ -2,7 +2,8 @@ package org.remora.byzantine.log;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.remora.byzantine.log.Reply.Kind;
+import org.remora.byzantine.log.format.Reply;
+import org.remora.byzantine.log.format.Reply.Kind;
 import org.remora.memory.Coin;
 import org.remora.memory.Value;
 

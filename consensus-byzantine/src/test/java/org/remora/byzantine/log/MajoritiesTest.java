@@ -3,6 +3,8 @@ package org.remora.byzantine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.remora.byzantine.log.format.CertificateRecord;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Value;
 
 /**

@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.format.CertificateRecord;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Value;
 
 /**

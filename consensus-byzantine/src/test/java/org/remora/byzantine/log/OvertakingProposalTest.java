@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.core.Core;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
 
 /**
  * A proposal overtakes the previous one, at an active that holds the previous entry already. That

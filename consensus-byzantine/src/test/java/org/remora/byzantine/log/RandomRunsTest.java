@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
 

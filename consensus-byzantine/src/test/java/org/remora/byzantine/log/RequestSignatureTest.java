@@ -6,6 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.RequestSignature;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Value;
 
 /**

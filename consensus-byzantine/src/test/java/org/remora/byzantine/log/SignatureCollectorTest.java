@@ -3,7 +3,11 @@ package org.remora.byzantine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.core.Core;
+import org.remora.byzantine.log.format.LogHead;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.memory.Value;
 
 /** The signatures that a process keeps do not grow with the log. */

@@ -6,6 +6,9 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.remora.byzantine.Certificate;
+import org.remora.byzantine.log.core.Core;
+import org.remora.byzantine.log.format.Checkpoint;
+import org.remora.byzantine.log.state.History;
 import org.remora.memory.Value;
 
 /**

@@ -7,6 +7,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.remora.byzantine.log.rules.ActiveSets;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 
 /**
  * A model of the log's protocol, small enough to try every execution: 3 processes, of which one may

@@ -6,6 +6,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.byzantine.log.SmallWorld.Result;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 
 /**
  * Explores the model in {@link SmallWorld}, with two epochs and one entry in each: every execution

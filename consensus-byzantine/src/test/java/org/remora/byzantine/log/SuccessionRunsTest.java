@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.remora.byzantine.contenders.LogWorlds;
 import org.remora.byzantine.contenders.ServiceProgram;
 import org.remora.byzantine.contenders.Workload;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.remora.testing.Plan;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.memory.Clock;
 import org.remora.sim.Fault;
 

@@ -4,7 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.core.Core;
+import org.remora.byzantine.log.format.Entry;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.Request;
 import org.remora.memory.Value;
 
 /**

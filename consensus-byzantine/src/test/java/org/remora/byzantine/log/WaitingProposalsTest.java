@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.epoch.Proposals;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.state.History;
 import org.remora.memory.Value;
 
 /**

@@ -1,0 +1,433 @@
+package org.remora.byzantine.log.catchup;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Certificate;
+import org.remora.byzantine.Finding;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Peers;
+import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.format.Checkpoint;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.Decider;
+import org.remora.byzantine.log.state.History;
+import org.remora.byzantine.log.state.History.Node;
+import org.remora.byzantine.log.state.RequestExecutor;
+import org.remora.memory.Clock;
+import org.remora.memory.Value;
+
+/**
+ * The checkpoints that replicas sign periodically, and once more when the log is closed
+ * permanently. A checkpoint identifies the state after one entry. Of the n replicas, up to f may be
+ * Byzantine. A checkpoint is stable once n − f replicas have signed it, which is at least f + 1. So
+ * one of the signers is correct and has that state, and entries before the checkpoint may be
+ * discarded. The correct replicas alone are enough to make a checkpoint stable, whatever the others
+ * do.
+ *
+ * <p>A checkpoint is due after every {@link Config#checkpointEvery} entries, whatever their size.
+ * It is also due when the entries since the last checkpoint reach a size limit (the field {@link
+ * #interval}). That limit is {@link Config#checkpointBytes} or the size of the last snapshot,
+ * whichever is larger. So the snapshots that the size limit triggers never cost much more than the
+ * entries between them. Both triggers depend only on the log, so all replicas make their
+ * checkpoints at the same entries.
+ */
+public final class Checkpoints {
+  private final Config config;
+  private final Clock clock;
+  private final ByzantineLogRules rules;
+  private final Proofs proofs;
+  private final Status status;
+  private final Peers peers;
+  private final int self;
+  private final History history;
+  private final Decider decider;
+  private final RequestExecutor executor;
+  private final LongConsumer stabilized;
+
+  /**
+   * The newest known stable checkpoint, whether or not its state is held here; null if there is
+   * none.
+   */
+  private @Nullable Checkpoint stable;
+
+  /** Its signatures, as an encoded certificate; empty if there is none. */
+  private Value proof = Value.EMPTY;
+
+  /** Whether the data that the newest stable checkpoint replaces is still to be discarded. */
+  private boolean due;
+
+  /**
+   * By index: states that may become stable, the stable one, and older ones that others are
+   * fetching.
+   */
+  private final TreeMap<Long, Snapshot> snapshots = new TreeMap<>();
+
+  /**
+   * By process and index, the signed checkpoint. Signatures are checked only when enough processes
+   * have signed the same one.
+   */
+  private final List<TreeMap<Long, Signed>> signed = new ArrayList<>();
+
+  /** By process, whether it has sent an invalid proof. Its later proofs are ignored. */
+  private final boolean[] lied;
+
+  /** By process, the index of the state that it fetches here, and the time of its last request. */
+  private final long[] fetched;
+
+  private final long[] asked;
+
+  /** The current interval in bytes, and the bytes of the entries since the last checkpoint. */
+  private long interval;
+
+  private long appliedBytes;
+
+  /**
+   * The {@link Node#bytes} at the stable checkpoint, or at an earlier decided entry while this
+   * process is behind that checkpoint.
+   */
+  private long stableBytes;
+
+  /**
+   * The checkpoints of a replica that has applied nothing.
+   *
+   * @param stabilized gets the index of each newer stable checkpoint
+   */
+  public Checkpoints(
+      Context context,
+      History history,
+      Decider decider,
+      RequestExecutor executor,
+      LongConsumer stabilized) {
+    config = context.config();
+    clock = context.clock();
+    rules = context.rules();
+    proofs = context.proofs();
+    status = context.status();
+    peers = context.peers();
+    self = context.self();
+    this.history = history;
+    this.decider = decider;
+    this.executor = executor;
+    this.stabilized = stabilized;
+    interval = config.checkpointBytes();
+    for (int p = 0; p <= config.processes(); p++) {
+      signed.add(new TreeMap<>());
+    }
+    lied = new boolean[signed.size()];
+    fetched = new long[signed.size()];
+    asked = new long[signed.size()];
+  }
+
+  private record Signed(Checkpoint checkpoint, Value signature) {}
+
+  /** The newest stable checkpoint; null if there is none. */
+  public @Nullable Checkpoint stable() {
+    return stable;
+  }
+
+  /** The certificate that proves the newest stable checkpoint; empty if there is none. */
+  public Value proof() {
+    return proof;
+  }
+
+  /** The index of the newest stable checkpoint; 0 if there is none. */
+  public long index() {
+    Checkpoint newest = stable;
+    return newest == null ? 0 : newest.index();
+  }
+
+  /** The highest index that this process may sign. The limit lets the other replicas keep up. */
+  public long limit() {
+    return limit(index());
+  }
+
+  /**
+   * The highest index that may be signed if the checkpoint after entry {@code stable} is stable.
+   */
+  public long limit(long stable) {
+    return rules.staysNear() ? stable + config.entriesMax() : Long.MAX_VALUE;
+  }
+
+  /**
+   * Whether this process may sign entries after a history, as far as their bytes matter. If it may
+   * not, the history has a checkpoint that is not stable yet, so waiting cannot stop the log.
+   */
+  public boolean hasRoomAfter(Node signed) {
+    return signed.bytes - stableBytes < 2 * interval;
+  }
+
+  /** The number of states that are kept. */
+  public int size() {
+    return snapshots.size();
+  }
+
+  /** The newest state that this process has made or fetched; null if there is none. */
+  public @Nullable Snapshot newest() {
+    return snapshots.isEmpty() ? null : snapshots.lastEntry().getValue();
+  }
+
+  /** Keeps a state, and serves its chunks to other processes. */
+  public void keep(Snapshot snapshot) {
+    snapshots.put(snapshot.checkpoint.index(), snapshot);
+  }
+
+  /** This process continues from a state of other replicas, and holds no entries. */
+  public void installed(Snapshot snapshot) {
+    stableBytes = 0;
+    reached(snapshot);
+  }
+
+  private void reached(Snapshot snapshot) {
+    keep(snapshot);
+    appliedBytes = 0;
+    interval = Math.max(config.checkpointBytes(), snapshot.bytes());
+  }
+
+  /** This process has applied all entries up to this one. */
+  public void applied(Node node) {
+    appliedBytes += node.entry.length();
+    // A process that skips snapshots, below, does not know the intervals. It learns them again at
+    // the stable checkpoint.
+    boolean isDue =
+        node.index % config.checkpointEvery() == 0
+            || appliedBytes >= interval
+            || node.index == index()
+            || node.index == executor.end();
+    if (!isDue || status.isStopped()) {
+      return;
+    }
+    if (node.index < index()) {
+      // Nobody needs a state older than the stable one, nor the entries before it.
+      appliedBytes = 0;
+      forgetBefore(node.index);
+      return;
+    }
+    Snapshot snapshot;
+    try {
+      snapshot = Snapshot.of(node.index, node.hash, executor.capture(), config.chunkBytes());
+    } catch (Throwable thrown) { // user code: without snapshots the log cannot continue
+      status.stop(new IllegalStateException("the state machine failed to make a snapshot", thrown));
+      return;
+    }
+    reached(snapshot);
+    if (!rules.forgetsOnlyStable()) {
+      history.forget(node.index);
+    }
+    if (node.index > index()) {
+      Value signature = proofs.sign(snapshot.checkpoint);
+      peers.broadcast(Message.of(Kind.CHECKPOINT, 0, snapshot.checkpoint.encode(), signature));
+      add(self, snapshot.checkpoint, signature);
+    }
+  }
+
+  /** Another process has signed a checkpoint. */
+  public void signed(int from, Message message) {
+    Checkpoint checkpoint = Checkpoint.decode(message.body());
+    if (checkpoint == null) {
+      peers.guilty(from, Finding.Guilt.MALFORMED_MESSAGE);
+    } else if (from != self) {
+      add(from, checkpoint, message.signature());
+    }
+  }
+
+  private void add(int from, Checkpoint checkpoint, Value signature) {
+    if (checkpoint.index() <= index()) {
+      return;
+    }
+    TreeMap<Long, Signed> known = signed.get(from);
+    known.putIfAbsent(checkpoint.index(), new Signed(checkpoint, signature));
+    // A correct process signs at most this many before one becomes stable.
+    if (known.size() > config.checkpointsMax()) {
+      known.pollFirstEntry();
+    }
+    SortedMap<Integer, Value> alike = new TreeMap<>();
+    for (int p = 1; p < signed.size(); p++) {
+      Signed other = signed.get(p).get(checkpoint.index());
+      if (other != null && other.checkpoint.equals(checkpoint)) {
+        alike.put(p, other.signature);
+      }
+    }
+    if (alike.size() < proofs.checkpointSigners()) {
+      return;
+    }
+    for (var each : List.copyOf(alike.entrySet())) {
+      if (!proofs.isSigned(each.getKey(), checkpoint, each.getValue())) {
+        peers.guilty(each.getKey(), Finding.Guilt.FALSE_STEP);
+        signed.get(each.getKey()).remove(checkpoint.index());
+        alike.remove(each.getKey());
+      }
+    }
+    if (alike.size() >= proofs.checkpointSigners()) {
+      adopt(new Certificate(checkpoint.encode(), alike).encode(), checkpoint);
+    }
+  }
+
+  /** Another process has sent a stable checkpoint with its signatures. */
+  public void shown(int from, Value body) {
+    if (!lied[from] && !isOld(body) && !found(body)) {
+      lied[from] = true;
+      peers.guilty(from, Finding.Guilt.FALSE_STEP);
+    }
+  }
+
+  /** Whether a proof claims to be for a checkpoint that is not newer than the known one. */
+  private boolean isOld(Value proven) {
+    Certificate certificate = Certificate.decode(proven, Checkpoint.BYTES, config.processes());
+    Checkpoint checkpoint = certificate == null ? null : Checkpoint.decode(certificate.content());
+    return checkpoint != null && checkpoint.index() <= index();
+  }
+
+  /**
+   * Adopts a stable checkpoint that another process has proven, if it is newer than the known one.
+   *
+   * @param proven as of {@link #proof}. Any input is safe
+   * @return whether it was adopted
+   */
+  public boolean found(Value proven) {
+    Checkpoint checkpoint = isOld(proven) ? null : proofs.stable(proven);
+    if (checkpoint != null) {
+      adopt(proven, checkpoint);
+    }
+    return checkpoint != null;
+  }
+
+  /** Sends the newest stable checkpoint to a process that asks for data that may be discarded. */
+  public void show(int to) {
+    if (proof.length() > 0) {
+      peers.send(to, Message.of(Kind.STABLE, 0, proof));
+    }
+  }
+
+  /**
+   * Sends the newest stable checkpoint to all. A process that does not know it has a lower signing
+   * limit than the leader.
+   */
+  public void showAll() {
+    if (proof.length() > 0) {
+      peers.broadcast(Message.of(Kind.STABLE, 0, proof));
+    }
+  }
+
+  private void adopt(Value proven, Checkpoint checkpoint) {
+    stable = checkpoint;
+    proof = Value.of(proven.toBytes()); // A copy, because the value may be part of a long message.
+    due = true;
+    showAll(); // A Byzantine process may have sent its signature to this process alone.
+    for (int p = 1; p < signed.size(); p++) {
+      Signed other = signed.get(p).get(checkpoint.index());
+      if (other != null
+          && !other.checkpoint.equals(checkpoint)
+          && proofs.isSigned(p, other.checkpoint, other.signature)) {
+        peers.guilty(p, Finding.Guilt.FALSE_STEP); // Its state differs from that of the others.
+      }
+      signed.get(p).headMap(checkpoint.index(), true).clear();
+    }
+    Node node = history.find(checkpoint.history());
+    if (node != null) {
+      decider.decide(node); // A correct process has decided it.
+    }
+    // This also discards entries while this process is behind the checkpoint, which may last.
+    forgetBefore(Math.min(history.decided().index, checkpoint.index()));
+    forget();
+    stabilized.accept(checkpoint.index());
+  }
+
+  /**
+   * Discards the states and entries that the newest stable checkpoint replaces, once this process
+   * has reached it.
+   */
+  public void forget() {
+    Checkpoint newest = stable;
+    if (!due || newest == null || history.decided().index < newest.index() || status.isStopped()) {
+      return;
+    }
+    due = false;
+    Snapshot own = snapshots.get(newest.index());
+    if (own != null && !own.checkpoint.equals(newest)) {
+      status.stop(
+          new IllegalStateException(
+              "the state after entry "
+                  + newest.index()
+                  + " differs between this replica and the other replicas: check that the"
+                  + " state machine and its snapshots are deterministic"));
+      return;
+    }
+    // A replica that fetches a state asks the others in turns, and returns to this one after them.
+    long round = config.processes() * config.turnNanos();
+    long since = clock.now() - Math.max(config.patienceNanos(), round);
+    snapshots.headMap(newest.index()).keySet().removeIf(index -> !isFetched(index, since));
+    forgetBefore(newest.index());
+  }
+
+  /**
+   * Discards old entries, but keeps the last {@link Config#entriesMax} before the index, and at
+   * most two intervals of bytes. A replica slightly behind can fetch those and does not need the
+   * whole state.
+   */
+  private void forgetBefore(long index) {
+    Node node = history.decided().upTo(index);
+    stableBytes = Math.max(stableBytes, node.bytes);
+    long bytes = node.bytes - 2 * interval;
+    while (node.parent() != null
+        && node.index > index - config.entriesMax()
+        && node.parent().bytes >= bytes) {
+      node = node.parent();
+    }
+    history.forget(node.index);
+  }
+
+  private boolean isFetched(long index, long since) {
+    for (int p = 1; p < fetched.length; p++) {
+      if (fetched[p] == index && asked[p] >= since) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Part {@code number} of {@code FinalState.parts}, a chunk with its path in the hash tree. It is
+   * empty if the log has not ended, or if that state is not stable or not held here. Later
+   * checkpoints have the same state, because nothing is applied after the end.
+   */
+  public Value finalPart(int number) {
+    Checkpoint newest = stable;
+    Snapshot snapshot = newest == null ? null : snapshots.get(newest.index());
+    if (newest == null
+        || snapshot == null
+        || executor.successor() == null
+        || newest.index() < executor.end()
+        || number < 0
+        || number > newest.chunks()) {
+      return Value.EMPTY;
+    }
+    return number == 0 ? proof : snapshot.proven(number - 1);
+  }
+
+  /** Sends a chunk of a state; an empty one if that state is not kept. */
+  public void serve(int from, Message wanted) {
+    Snapshot snapshot = snapshots.get(wanted.index());
+    long number = wanted.epoch();
+    Value body = Value.EMPTY;
+    if (snapshot != null
+        && snapshot.checkpoint.root().equals(wanted.hash())
+        && number < snapshot.checkpoint.chunks()) {
+      fetched[from] = wanted.index();
+      asked[from] = clock.now();
+      body = snapshot.proven((int) number);
+    } else {
+      show(from);
+    }
+    peers.send(
+        from, new Message(Kind.CHUNK, number, wanted.index(), wanted.hash(), body, Value.EMPTY));
+  }
+}

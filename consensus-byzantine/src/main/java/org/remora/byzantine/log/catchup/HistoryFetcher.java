@@ -1,0 +1,322 @@
+package org.remora.byzantine.log.catchup;
+
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Peers;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.LogHead;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.state.History;
+import org.remora.byzantine.log.state.History.Node;
+import org.remora.memory.Clock;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * Fetches a history (a prefix of the log), identified by its hash, from processes that hold it.
+ * Entries arrive in reverse order. The hash of a history covers its last entry and the hash of the
+ * preceding history, so each entry can be checked on arrival. One process is asked at a time. After
+ * a timeout or a wrong answer, the next process is asked for the remaining entries.
+ */
+public final class HistoryFetcher {
+  /** The most bytes of entries in an answer. A single entry may be larger. */
+  private static final int ANSWER_BYTES = 64 * 1024;
+
+  private static final int DOUBLINGS_MAX = 3;
+
+  private final Config config;
+  private final Clock clock;
+  private final Peers peers;
+  private final int self;
+  private final History history;
+  private final LongSupplier timeout;
+  private final IntConsumer discarded;
+  private final Runnable unavailable;
+  private final List<Want> wants = new ArrayList<>();
+
+  /**
+   * A fetcher that adds entries to {@code history}, and serves those of it.
+   *
+   * @param timeout supplies the current timeout of the epoch
+   * @param discarded gets a process that has asked for entries that are not held here
+   * @param unavailable runs when a process has answered without entries
+   */
+  public HistoryFetcher(
+      Context context,
+      History history,
+      LongSupplier timeout,
+      IntConsumer discarded,
+      Runnable unavailable) {
+    config = context.config();
+    clock = context.clock();
+    peers = context.peers();
+    self = context.self();
+    this.history = history;
+    this.timeout = timeout;
+    this.discarded = discarded;
+    this.unavailable = unavailable;
+  }
+
+  /** Cancels all requests. */
+  public void clear() {
+    wants.forEach(Want::end);
+    wants.clear();
+  }
+
+  /**
+   * Passes on a history as soon as it is held, immediately if it already is. If nobody has it, the
+   * attempts continue until {@link #clear}.
+   *
+   * @param holders the processes that should have it
+   * @param held gets the history. If it is older than all that are held, it was decided or does not
+   *     matter, and {@code held} gets the shortest one that is held. It gets null if the history
+   *     contradicts the decided one
+   */
+  public void hold(LogHead head, ProcessSet holders, Consumer<@Nullable Node> held) {
+    hold(head, 0, holders, held);
+  }
+
+  /**
+   * As {@link #hold(Point, ProcessSet, Consumer)}, for a history that should continue one that is
+   * held and ends at index {@code after}. Fetches no entries before that index. {@code held} gets
+   * null if they are missing: then the history continues another one.
+   */
+  public void hold(LogHead head, long after, ProcessSet holders, Consumer<@Nullable Node> held) {
+    Node known = find(head);
+    if (known != null) {
+      held.accept(known);
+      return;
+    }
+    for (Want want : wants) {
+      // A Byzantine process may name a wrong index, for which nobody can find the history.
+      if (want.head.hash().equals(head.hash())
+          && want.head.index() == head.index()
+          && want.after == after) {
+        want.add(holders, held);
+        return;
+      }
+    }
+    Want want = new Want(head, after);
+    wants.add(want);
+    want.add(holders, held);
+    want.ask();
+  }
+
+  /**
+   * The history at a head; the shortest one that is held if the head is older than that; else null.
+   */
+  public @Nullable Node find(LogHead head) {
+    Node known = history.find(head.hash());
+    Node root = history.root();
+    return known == null && head.index() < root.index ? root : known;
+  }
+
+  /** A snapshot was installed, which may include the missing entries. */
+  public void retry() {
+    for (Want want : List.copyOf(wants)) {
+      if (wants.contains(want)) {
+        want.retry();
+      }
+    }
+  }
+
+  /**
+   * Sends the last entries of a history to a process, back to the index from which that process has
+   * them.
+   */
+  public void serve(int from, Message wanted) {
+    List<Node> nodes = new ArrayList<>();
+    int bytes = 0;
+    Node node = history.find(wanted.hash());
+    while (node != null
+        && node.parent() != null
+        && node.index > wanted.index()
+        && (nodes.isEmpty() || bytes + node.entry.length() <= ANSWER_BYTES)) {
+      nodes.add(node);
+      bytes += ValueWriter.sizeOf(node.parent().hash) + ValueWriter.sizeOf(node.entry);
+      node = node.parent();
+    }
+    if (node == null || (node.parent() == null && node.index > wanted.index())) {
+      discarded.accept(from);
+    }
+    ValueWriter body = new ValueWriter(bytes);
+    for (Node each : nodes) {
+      Node parent = each.parent();
+      if (parent != null) {
+        body.putValue(parent.hash).putValue(each.entry);
+      }
+    }
+    peers.send(
+        from,
+        new Message(Kind.HISTORY, 0, wanted.index(), wanted.hash(), body.toValue(), Value.EMPTY));
+  }
+
+  /** A process has sent entries. They count only if it was asked for them. */
+  public void received(int from, Message answer) {
+    for (Want want : List.copyOf(wants)) {
+      if (wants.contains(want) && want.asked == from && want.missing.equals(answer.hash())) {
+        want.received(answer.body());
+      }
+    }
+  }
+
+  /** A request for a history that is not held. */
+  private final class Want {
+    final LogHead head;
+
+    /** The index before which no entries are fetched. */
+    final long after;
+
+    private final TreeSet<Integer> holders = new TreeSet<>();
+    private final List<Consumer<@Nullable Node>> waiting = new ArrayList<>();
+
+    /** The entries that have arrived, in order. */
+    private final Deque<Value> entries = new ArrayDeque<>();
+
+    /** The hash of the history before those entries. */
+    Value missing;
+
+    int asked;
+
+    /** How often the time of a process has ended without an entry from it. */
+    private int silentTurns;
+
+    private Clock.@Nullable Timer timer;
+
+    Want(LogHead head, long after) {
+      this.head = head;
+      this.after = after;
+      missing = head.hash();
+    }
+
+    void add(ProcessSet more, Consumer<@Nullable Node> held) {
+      more.stream().filter(p -> p != self).forEach(holders::add);
+      waiting.add(held);
+    }
+
+    /** Asks the next process, for a bounded time: it may answer as slowly as it can. */
+    void ask() {
+      end();
+      if (holders.isEmpty()) {
+        return;
+      }
+      Integer next = holders.higher(asked);
+      asked = next == null ? holders.first() : next;
+      // Each request causes a long answer. On overloaded links, requests at a fixed rate would pile
+      // up answers until none arrives in time.
+      int doublings = Math.min(DOUBLINGS_MAX, silentTurns / holders.size());
+      long turn = Math.max(1, timeout.getAsLong() / 8) << doublings;
+      int before = entries.size();
+      timer =
+          clock.after(
+              turn,
+              () -> {
+                silentTurns += entries.size() == before ? 1 : 0;
+                ask();
+              });
+      askOn();
+    }
+
+    private void askOn() {
+      // Every relevant history contains the entries that are decided here, so normally only later
+      // ones are missing. An abandoned history may contradict them. Then earlier entries are
+      // missing, too.
+      long decided = history.decided().index;
+      long from = left() > decided ? decided : history.root().index;
+      peers.send(asked, new Message(Kind.WANT, 0, from, missing, Value.EMPTY, Value.EMPTY));
+    }
+
+    /** The index of the last entry that is missing. */
+    private long left() {
+      return head.index() - entries.size();
+    }
+
+    /** Whether the entries that have arrived reach back as far as they may. */
+    private boolean isComplete() {
+      return left() <= Math.max(after, history.root().index);
+    }
+
+    void received(Value body) {
+      int before = entries.size();
+      try {
+        ValueReader reader = new ValueReader(body);
+        while (!reader.isAtEnd() && history.find(missing) == null) {
+          Value parent = reader.takeValue();
+          Value entry = reader.takeValue();
+          // A correct process signs no longer entry.
+          if (parent.length() != History.HASH_BYTES
+              || entry.length() > config.entryBytes()
+              || isComplete()
+              || !History.hash(parent, entry).equals(missing)) {
+            break;
+          }
+          // Copies, because the values share the memory of the whole message.
+          entries.addFirst(Value.of(entry.toBytes()));
+          missing = Value.of(parent.toBytes());
+        }
+      } catch (MalformedValueException garbage) {
+        // The entries before the malformed part were checked and are valid.
+      }
+      if (isEnded()) {
+        return;
+      }
+      if (entries.size() > before) {
+        askOn();
+      } else {
+        end();
+        unavailable.run();
+        timer = clock.after(config.pauseNanos(), this::ask);
+      }
+    }
+
+    void retry() {
+      if (!isEnded()) {
+        ask();
+      }
+    }
+
+    /**
+     * Completes this request if nothing is missing, or if the missing entries were discarded here.
+     */
+    private boolean isEnded() {
+      Node node = history.find(missing);
+      if (node == null && !isComplete()) {
+        return false;
+      }
+      Value reached = missing;
+      for (Value entry : entries) {
+        // A snapshot that was installed meanwhile may cover the first of these entries.
+        reached = History.hash(reached, entry);
+        node = node == null ? history.find(reached) : history.extend(node, entry);
+      }
+      if (node == null) {
+        node = find(head);
+      }
+      end();
+      wants.remove(this);
+      for (Consumer<@Nullable Node> each : waiting) {
+        each.accept(node);
+      }
+      return true;
+    }
+
+    void end() {
+      if (timer != null) {
+        timer.cancel();
+        timer = null;
+      }
+    }
+  }
+}

@@ -1,0 +1,283 @@
+package org.remora.byzantine.log.context;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Certificate;
+import org.remora.byzantine.Signatures;
+import org.remora.byzantine.Statement.Kind;
+import org.remora.byzantine.log.format.Checkpoint;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.Entry;
+import org.remora.byzantine.log.format.EpochReport;
+import org.remora.byzantine.log.format.HashTree;
+import org.remora.byzantine.log.format.LogHead;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.RequestSignature;
+import org.remora.byzantine.log.rules.ActiveSets;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.History;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Signer;
+import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
+
+/**
+ * Makes and checks the signatures and certificates of the Byzantine log. Every process can verify
+ * them, even if another process has forwarded them.
+ */
+public final class Proofs {
+  private final Config config;
+  private final ActiveSets sets;
+  private final Signatures signatures;
+  private final Value identity;
+  private final ByzantineLogRules rules;
+  private final SignedTrees trees;
+
+  /** The histories that are held. Only {@code BrokenRule.CERTIFY_PREFIXES} needs them. */
+  private final History history;
+
+  /** For a process that holds no histories. It signs as process {@code self}. */
+  public Proofs(Config config, int self, Signer signer, Value identity, ByzantineLogRules rules) {
+    this(config, self, signer, new History(identity), rules);
+  }
+
+  /** For a replica. The hash of its empty history is the identity of the log. */
+  public Proofs(Config config, int self, Signer signer, History history, ByzantineLogRules rules) {
+    this.config = config;
+    this.history = history;
+    this.rules = rules;
+    identity = history.identity();
+    sets = new ActiveSets(config.processes(), config.faults());
+    signatures = new Signatures(self, signer, config.number(), identity);
+    trees = new SignedTrees(signatures);
+  }
+
+  /** Signs and checks other statements under the identity of this log. */
+  public Signatures signatures() {
+    return signatures;
+  }
+
+  /**
+   * Signs the statement: in this epoch I hold this history, and I will sign only extensions of it.
+   */
+  public Value sign(LogHead head) {
+    return signatures.sign(Kind.ENTRY, 0, head.epoch(), head.encode());
+  }
+
+  /** Whether a process signed that. */
+  public boolean isSigned(int process, LogHead head, Value signature) {
+    return signatures.verify(process, Kind.ENTRY, 0, head.epoch(), head.encode(), signature);
+  }
+
+  /** Signs the statement: I have this state. */
+  public Value sign(Checkpoint checkpoint) {
+    return signatures.sign(Kind.CHECKPOINT, 0, checkpoint.index(), checkpoint.encode());
+  }
+
+  /** Whether a process signed that. */
+  public boolean isSigned(int process, Checkpoint checkpoint, Value signature) {
+    return signatures.verify(
+        process, Kind.CHECKPOINT, 0, checkpoint.index(), checkpoint.encode(), signature);
+  }
+
+  /** The identity of the log. */
+  public Value identity() {
+    return identity;
+  }
+
+  /** The certificate of the empty history. It needs no signatures. */
+  public Certificate none() {
+    return new Certificate(new LogHead(0, 0, identity).encode(), new TreeMap<>());
+  }
+
+  /**
+   * A certificate from the signatures of the actives, by process. All of them must have been
+   * checked.
+   */
+  public Certificate certificate(LogHead head, SortedMap<Integer, Value> signatures) {
+    return new Certificate(head.encode(), signatures);
+  }
+
+  /**
+   * The head that a certificate proves; null if it is invalid. It must have the signatures of
+   * exactly the actives of its epoch. One of them is correct, and signs one growing history. So all
+   * certificates of an epoch lie on one chain.
+   */
+  public @Nullable LogHead certified(Certificate certificate) {
+    LogHead head = LogHead.claimed(certificate);
+    if (head == null) {
+      return null;
+    }
+    if (head.epoch() == 0) {
+      return head.index() == 0 && head.hash().equals(identity) ? head : null;
+    }
+    ProcessSet actives = sets.actives(head.epoch());
+    int signed = 0;
+    for (var each : certificate.signatures().entrySet()) {
+      if (!actives.contains(each.getKey()) || !certifies(each.getKey(), head, each.getValue())) {
+        return null;
+      }
+      signed++;
+    }
+    return signed >= rules.signers(actives.size()) ? head : null;
+  }
+
+  /** Whether a signature counts in a certificate for a head. */
+  private boolean certifies(int process, LogHead head, Value signature) {
+    if (isSigned(process, head, signature)) {
+      return true;
+    }
+    return !rules.certifiesExactly()
+        && history.extensions(head.hash()).stream()
+            .map(node -> new LogHead(head.epoch(), node.index, node.hash))
+            .anyMatch(longer -> isSigned(process, longer, signature));
+  }
+
+  /**
+   * The checkpoint that a certificate proves to be stable; null if it proves none, as an empty
+   * value does. Any input is safe.
+   */
+  public @Nullable Checkpoint stable(Value proof) {
+    Certificate certificate = Certificate.decode(proof, Checkpoint.BYTES, config.processes());
+    Checkpoint checkpoint = certificate == null ? null : Checkpoint.decode(certificate.content());
+    return certificate != null
+            && checkpoint != null
+            && certificate.signatures().size() >= checkpointSigners()
+            && certificate.signatures().entrySet().stream()
+                .allMatch(s -> isSigned(s.getKey(), checkpoint, s.getValue()))
+        ? checkpoint
+        : null;
+  }
+
+  /** How many processes must sign a checkpoint before it is stable. */
+  public int checkpointSigners() {
+    return rules.checkpointSigners(config.processes() - config.faults());
+  }
+
+  /** This process's report for an epoch. */
+  public EpochReport report(
+      int self, long epoch, Certificate certificate, LogHead last, Value proof, Value stable) {
+    EpochReport unsigned = new EpochReport(self, certificate, last, proof, stable, Value.EMPTY);
+    Value signature = signatures.sign(Kind.INPUT, 0, epoch, unsigned.content());
+    return new EpochReport(self, certificate, last, proof, stable, signature);
+  }
+
+  /** Whether a correct process could have sent this report for that epoch. */
+  public boolean isGood(EpochReport report, long epoch) {
+    LogHead certified = certified(report.certificate());
+    LogHead last = report.last();
+    if (certified == null
+        || certified.epoch() >= epoch
+        || last.epoch() != certified.epoch()
+        || last.index() < certified.index()
+        || last.index() > certified.index() + config.ring()) {
+      return false;
+    }
+    Checkpoint stable = stable(report.stable());
+    if (stable == null && report.stable().length() > 0) {
+      return false;
+    }
+    long limit = (stable == null ? 0 : stable.index()) + config.entriesMax();
+    if (rules.cutsTheTail() && last.index() > Math.max(certified.index(), limit)) {
+      return false;
+    }
+    boolean proven =
+        last.index() == certified.index()
+            ? last.equals(certified) && report.proof().length() == 0
+            : isSigned(sets.leader(last.epoch()), last, report.proof());
+    return proven
+        && signatures.verify(
+            report.process(), Kind.INPUT, 0, epoch, report.content(), report.signature());
+  }
+
+  /** Signs a request of this process or client. */
+  public Request sign(Request request) {
+    return request.signed(
+        RequestSignature.single(
+            signatures.sign(Kind.REQUEST, request.client(), request.number(), requested(request))));
+  }
+
+  /** Signs requests of this client, together if they are several. */
+  public List<Request> sign(List<Request> requests) {
+    if (requests.size() == 1) {
+      return List.of(sign(requests.get(0)));
+    }
+    HashTree tree = new HashTree(requests.stream().map(Proofs::leaf).toList());
+    Value root = signatures.sign(Kind.REQUESTS, requests.get(0).client(), 0, tree.root());
+    List<Request> signed = new ArrayList<>();
+    for (int place = 0; place < requests.size(); place++) {
+      Request request = requests.get(place);
+      Request together =
+          request.signed(new RequestSignature(requests.size(), place, root, tree.path(place)));
+      // A large command leaves no room for the path.
+      signed.add(fits(together) ? together : sign(request));
+    }
+    return signed;
+  }
+
+  private static Value leaf(Request request) {
+    Value content = requested(request);
+    return HashTree.leaf(
+        new ValueWriter(Long.BYTES + content.length())
+            .putLong(request.number())
+            .putBytes(content)
+            .toValue());
+  }
+
+  private boolean fits(Request request) {
+    return Entry.HEADER_BYTES + request.bytes() <= config.entryBytes();
+  }
+
+  /** Whether a request is signed by its client, and fits in an entry. */
+  public boolean isProven(Request request) {
+    int client = request.client();
+    RequestSignature signed = RequestSignature.decode(request.signature());
+    if (client < 1
+        || client > config.processes() + config.clients()
+        || signed == null
+        || !fits(request)) {
+      return false;
+    }
+    if (signed.requests() == 1) {
+      return signed.path().length() == 0
+          && signatures.verify(
+              client,
+              Kind.REQUEST,
+              client,
+              request.number(),
+              requested(request),
+              signed.signature());
+    }
+    return trees.contains(client, leaf(request), signed);
+  }
+
+  private static Value requested(Request request) {
+    return new ValueWriter(2 * Long.BYTES + ValueWriter.sizeOf(request.command()))
+        .putLong(request.run())
+        .putLong(request.answered())
+        .putValue(request.command())
+        .toValue();
+  }
+
+  /**
+   * Whether every request in an entry signed by {@code leader} comes from its client. All processes
+   * must reach the same result. So each request is either signed by its client, or is the leader's
+   * own.
+   */
+  public boolean isProven(Value encoded, int leader) {
+    Entry entry = encoded.length() > config.entryBytes() ? null : Entry.decode(encoded);
+    if (entry == null || entry.leader() != leader) {
+      return false;
+    }
+    for (Request request : entry.requests()) {
+      boolean own = request.client() == leader && request.signature().length() == 0;
+      if (!own && !isProven(request)) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,99 @@
+package org.remora.byzantine.log.context;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.rules.ActiveSets;
+
+/** The epoch that a replica is in, and whether it has stopped. */
+public final class Status {
+  private final int self;
+  private final ActiveSets sets;
+  private final Consumer<Throwable> listener;
+
+  private long epoch;
+  private int leader;
+
+  /** The highest epoch of which a certificate was seen. */
+  private long begun = -1;
+
+  /** The highest epoch in which an earlier run of this process may have signed something. */
+  private long signedBefore = Long.MAX_VALUE;
+
+  private volatile @Nullable Throwable failure;
+
+  Status(int self, ActiveSets sets, Consumer<Throwable> listener) {
+    this.self = self;
+    this.sets = sets;
+    this.listener = listener;
+  }
+
+  /** The current epoch; 0 until the replica has entered one. */
+  public long epoch() {
+    return epoch;
+  }
+
+  /** The leader of the current epoch; 0 in epoch 0, which has none. */
+  public int leader() {
+    return leader;
+  }
+
+  /** Whether this process is the leader of the current epoch. */
+  public boolean leads() {
+    return leader == self;
+  }
+
+  /** Makes a higher epoch the current one. */
+  public void enter(long number) {
+    epoch = number;
+    leader = sets.leader(number);
+  }
+
+  /** A certificate of that epoch was seen. */
+  public void begun(long number) {
+    begun = Math.max(begun, number);
+  }
+
+  /** Whether a certificate of the current epoch was seen. */
+  public boolean hasBegun() {
+    return begun == epoch;
+  }
+
+  /** No earlier run of this process has signed anything in a higher epoch than this one. */
+  public void signedUpTo(long number) {
+    signedBefore = number;
+  }
+
+  /**
+   * Whether this process may sign in an epoch. It may not if an earlier run may have signed there:
+   * those signatures are lost with its state, and new ones could contradict them.
+   */
+  public boolean maySignIn(long number) {
+    return number > signedBefore;
+  }
+
+  /**
+   * Stops this replica. Another thread may call this once the process has ended, because its event
+   * loop runs nothing after that.
+   */
+  public void stop(Throwable why) {
+    if (failure == null) {
+      failure = why;
+      listener.accept(why);
+    }
+  }
+
+  /** Whether this replica has stopped for good. */
+  public boolean isStopped() {
+    return failure != null;
+  }
+
+  /** The reason why this replica has stopped; null while it runs. For any thread. */
+  public @Nullable Throwable failure() {
+    return failure;
+  }
+
+  /** The exception with which the calls of a stopped replica fail. */
+  public static RuntimeException stopped(Throwable why) {
+    return new IllegalStateException("the replica has stopped: " + why.getMessage(), why);
+  }
+}

@@ -1,0 +1,379 @@
+package org.remora.byzantine.log.core;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Finding;
+import org.remora.byzantine.log.catchup.Checkpoints;
+import org.remora.byzantine.log.catchup.CommitVotes;
+import org.remora.byzantine.log.catchup.HistoryFetcher;
+import org.remora.byzantine.log.catchup.StateTransfer;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Peers;
+import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.epoch.EarlyMessages;
+import org.remora.byzantine.log.epoch.Epoch;
+import org.remora.byzantine.log.epoch.EpochTimer;
+import org.remora.byzantine.log.epoch.LeaderSpeed;
+import org.remora.byzantine.log.format.Checkpoint;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.memory.CertificateWriter;
+import org.remora.byzantine.log.memory.EpochVotes;
+import org.remora.byzantine.log.memory.FencedWriter;
+import org.remora.byzantine.log.memory.RingWriter;
+import org.remora.byzantine.log.request.Clients;
+import org.remora.byzantine.log.request.Failures;
+import org.remora.byzantine.log.request.Reads;
+import org.remora.byzantine.log.request.RequestPool;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.Decider;
+import org.remora.byzantine.log.state.History;
+import org.remora.byzantine.log.state.History.Node;
+import org.remora.byzantine.log.state.RequestExecutor;
+import org.remora.crash.log.StateMachine;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Value;
+
+/**
+ * One replica of a Byzantine log. This class makes the parts and connects them: it passes each
+ * message to its part, and each decision, new epoch and installed state to all parts that it
+ * concerns. No part knows this class. Up to f replicas may be Byzantine.
+ *
+ * <p>The leader and the other replicas decide by different rules:
+ *
+ * <ul>
+ *   <li>The leader writes signed entries into its ring buffer at every memory. It decides an entry
+ *       as soon as a majority of the memories has that entry, without waiting for other signatures.
+ *       See {@code Leader}.
+ *   <li>The other replicas cannot trust the leader, so they need a certificate. The leader and f
+ *       other replicas, fixed for the epoch, sign histories, that is, prefixes of the log. Their f
+ *       + 1 signatures over one history are a certificate. A replica that has a certificate,
+ *       whether it signed or not, writes it into its own registers at every memory. It decides the
+ *       history as soon as a majority of the memories has the certificate. See {@code Cosigner} for
+ *       the signing, and {@link CertificateWriter} for the writing.
+ * </ul>
+ *
+ * <p>Replicas send their votes for the next epoch to the memories. A memory that has counted f + 1
+ * votes refuses all operations of the current epoch. Once a majority of the memories does so, no
+ * further write of that epoch can reach a majority. So a replica that reads a majority afterwards
+ * finds everything that was decided. See {@link EpochVotes} for the votes, and {@code EpochChange}
+ * for that read.
+ */
+public final class Core {
+  /** The settings, the process and the keys. */
+  public final Context context;
+
+  /** The current epoch, and whether the replica has stopped. */
+  public final Status status;
+
+  /** The links to the other replicas. */
+  public final Peers peers;
+
+  /** The entries that are held. */
+  public final History history;
+
+  /** The state after the decided entries. */
+  public final RequestExecutor executor;
+
+  /** The votes for later epochs. */
+  public final EpochVotes votes;
+
+  /** The stable checkpoint, and the states that are kept. */
+  public final Checkpoints checkpoints;
+
+  /** Fetches a state when the entries before it are gone. */
+  public final StateTransfer transfer;
+
+  /** The highest certificate of this process. */
+  public final CertificateWriter mark;
+
+  /** The requests that are not applied yet. */
+  public final RequestPool requests;
+
+  /** The linearizable reads. */
+  public final Reads reads;
+
+  /** The requests and questions of clients. */
+  public final Clients clients;
+
+  /** Votes against a slow leader. */
+  public final LeaderSpeed speed;
+
+  private final EpochTimer timer;
+  private final HistoryFetcher fetcher;
+  private final CommitVotes commits;
+  private final EarlyMessages early;
+  private final Epoch.Parts parts;
+
+  private Epoch epoch;
+
+  /** The state with which the log begins; null if there is none, and once it was restored. */
+  private RequestExecutor.@Nullable Predecessor beginning;
+
+  /**
+   * Makes the parts, each from those before it. They do nothing until {@link #begin}.
+   *
+   * @param identity the hash that every signature of this log covers
+   * @param beginning the final state of the predecessor; null if the log has none
+   */
+  public Core(
+      Config config,
+      Value identity,
+      ProcessContext process,
+      ByzantineLogRules rules,
+      StateMachine machine,
+      Failures failures,
+      RequestExecutor.@Nullable Predecessor beginning) {
+    this.beginning = beginning;
+    Decider decider = this::decide;
+    history = new History(identity);
+    context = Context.of(config, process, rules, history, this::stopped);
+    status = context.status();
+    peers = context.peers();
+    executor = new RequestExecutor(config, rules, machine, new Results());
+    checkpoints = new Checkpoints(context, history, decider, executor, this::stabilized);
+    transfer = new StateTransfer(context, history, decider, checkpoints::stable, this::install);
+    votes = new EpochVotes(context, this::enter);
+    FencedWriter writer = new FencedWriter(context, votes::ask);
+    mark = new CertificateWriter(context, history, decider, checkpoints, writer, this::marked);
+    RingWriter ring = new RingWriter(context, mark, writer);
+    requests = new RequestPool(context, executor, failures, new Waiting());
+    reads = new Reads(context, history, executor, requests, failures);
+    clients = new Clients(context, requests, reads, checkpoints::finalPart);
+    timer = new EpochTimer(context, history, requests::since, mark::covered, new Timeouts());
+    speed = new LeaderSpeed(context, requests::since, requests::spread, votes::leave);
+    fetcher =
+        new HistoryFetcher(context, history, timer::nanos, checkpoints::show, transfer::begin);
+    commits = new CommitVotes(context, history, decider, timer::expectsDecided);
+    early = new EarlyMessages(config);
+    parts =
+        new Epoch.Parts(
+            history,
+            decider,
+            checkpoints,
+            fetcher,
+            commits,
+            votes,
+            mark,
+            ring,
+            timer,
+            requests::take);
+    epoch = new Epoch(context, parts);
+  }
+
+  private final class Results implements RequestExecutor.Listener {
+    @Override
+    public void applied(Request request, Value result, @Nullable RuntimeException thrown) {
+      requests.applied(request, result, thrown);
+    }
+
+    @Override
+    public void closed() {
+      requests.dropClosed();
+    }
+
+    @Override
+    public void failed(Error thrown) {
+      status.stop(thrown);
+    }
+  }
+
+  private final class Waiting implements RequestPool.Listener {
+    @Override
+    public boolean spreadsAtOnce(boolean own) {
+      return speed.spreads(own);
+    }
+
+    @Override
+    public void added() {
+      epoch.requested();
+      timer.watch();
+      speed.watch();
+    }
+  }
+
+  private final class Timeouts implements EpochTimer.Listener {
+    @Override
+    public void expired() {
+      votes.leave();
+    }
+
+    @Override
+    public void late() {
+      epoch.signatures.show();
+      requests.spread();
+    }
+
+    @Override
+    public void behind() {
+      epoch.catchUp();
+      transfer.begin();
+    }
+  }
+
+  private void stabilized(long index) {
+    timer.expectsDecided(index);
+    epoch.stable();
+  }
+
+  private void marked(int memory) {
+    epoch.marked(memory);
+  }
+
+  private void stopped(Throwable why) {
+    requests.fail(Status.stopped(why));
+    reads.fail(Status.stopped(why));
+  }
+
+  /** The role of this process in the current epoch. */
+  public Epoch epoch() {
+    return epoch;
+  }
+
+  /** Starts to take part. The first call on the event loop. */
+  public void begin() {
+    // First, because messages pile up without a receiver, even if this replica has stopped.
+    peers.onReceive(this::received);
+    RequestExecutor.Predecessor before = beginning;
+    beginning = null;
+    if (before != null && !isDone(() -> executor.succeed(before))) {
+      return;
+    }
+    requests.begin();
+    timer.entered();
+    votes.findEpoch(
+        highest -> {
+          status.signedUpTo(highest);
+          votes.want(Math.max(1, highest));
+          epoch.maySign();
+        });
+  }
+
+  /** Enters an epoch that some memory has reached, if it is higher than the current one. */
+  private void enter(long number) {
+    if (number <= status.epoch() || status.isStopped()) {
+      return;
+    }
+    epoch.leave();
+    fetcher.clear();
+    status.enter(number);
+    epoch = new Epoch(context, parts);
+    votes.entered(number);
+    timer.entered();
+    requests.entered();
+    speed.entered();
+    epoch.begin();
+    reads.entered();
+    early.replay(number, this::handle);
+  }
+
+  private void received(int from, Value bytes) {
+    if (status.isStopped()) {
+      return;
+    }
+    Message message = Message.decode(bytes);
+    if (message == null || message.body().length() > bodyBytes(message.kind())) {
+      peers.guilty(from, Finding.Guilt.MALFORMED_MESSAGE);
+      return;
+    }
+    handle(from, message);
+  }
+
+  /** The most bytes in the body of a message, for the kinds of which something is kept here. */
+  private int bodyBytes(Message.Kind kind) {
+    return switch (kind) {
+      case PROPOSE -> context.config().entryBytes();
+      case INPUT, START -> context.config().reportsBytes();
+      case SIGNED, DECIDED -> 0;
+      default -> Integer.MAX_VALUE;
+    };
+  }
+
+  private void handle(int from, Message message) {
+    switch (message.kind()) {
+      case WISH -> votes.told(from, message.epoch());
+      case DECIDED -> commits.add(from, message.index(), message.hash());
+      case REQUEST -> requests.received(from, message.body());
+      case WANT -> fetcher.serve(from, message);
+      case HISTORY -> fetcher.received(from, message);
+      case CHECKPOINT -> checkpoints.signed(from, message);
+      case STABLE -> checkpoints.shown(from, message.body());
+      case FETCH -> checkpoints.serve(from, message);
+      case CHUNK -> transfer.received(from, message);
+      case INPUT, START, PROPOSE, SIGNED -> {
+        if (message.epoch() == status.epoch()) {
+          epoch.received(from, message);
+        } else if (message.epoch() > status.epoch()) {
+          early.keep(from, message);
+        }
+      }
+    }
+  }
+
+  /** Decides a history: applies its new entries, and notifies the other processes. */
+  private void decide(Node node) {
+    Node decided = history.decided();
+    if (node.index <= decided.index || status.isStopped()) {
+      return;
+    }
+    if (!node.continues(decided)) {
+      status.stop(
+          new IllegalStateException(
+              "two conflicting histories were decided: too many replicas are faulty"));
+      return;
+    }
+    List<Node> entries = node.since(decided);
+    history.decide(node);
+    tellDecided();
+    for (Node entry : entries) {
+      if (status.isStopped()) {
+        return; // The state machine has failed.
+      }
+      executor.apply(entry.index, entry.entry);
+      checkpoints.applied(entry);
+    }
+    checkpoints.forget();
+    reads.decided();
+    epoch.decided();
+  }
+
+  private void tellDecided() {
+    Node decided = history.decided();
+    peers.broadcast(
+        new Message(Kind.DECIDED, 0, decided.index, decided.hash, Value.EMPTY, Value.EMPTY));
+    timer.decided();
+  }
+
+  /** Installs the snapshot of a stable checkpoint that is ahead of this process. */
+  private void install(Snapshot snapshot) {
+    if (!isDone(() -> executor.restore(snapshot))) {
+      return;
+    }
+    Checkpoint checkpoint = snapshot.checkpoint;
+    history.restart(checkpoint.index(), checkpoint.history());
+    checkpoints.installed(snapshot);
+    checkpoints.forget();
+    tellDecided();
+    requests.restored();
+    fetcher.retry();
+    epoch.proposals.retry();
+    commits.count();
+    reads.decided();
+    epoch.decided();
+  }
+
+  /** Restores a state; false if the state machine has thrown. Then this replica stops. */
+  private boolean isDone(Runnable restoring) {
+    try {
+      restoring.run();
+      return true;
+    } catch (Throwable thrown) { // user code: the state is unknown after an exception
+      status.stop(
+          new IllegalStateException("the state machine failed to restore a snapshot", thrown));
+      return false;
+    }
+  }
+}

@@ -1,0 +1,251 @@
+package org.remora.byzantine.log.epoch;
+
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.catchup.Checkpoints;
+import org.remora.byzantine.log.catchup.CommitVotes;
+import org.remora.byzantine.log.catchup.HistoryFetcher;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Peers;
+import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.memory.CertificateWriter;
+import org.remora.byzantine.log.memory.EpochVotes;
+import org.remora.byzantine.log.memory.RingWriter;
+import org.remora.byzantine.log.state.Decider;
+import org.remora.byzantine.log.state.History;
+import org.remora.byzantine.log.state.History.Node;
+
+/**
+ * Holds one process's state for one epoch. In each epoch the process has one of three roles: it is
+ * the {@link Leader}, a signer of the leader's entries ({@link Cosigner}), or a passive follower.
+ * This class passes the epoch's messages to the object for that role. The role ends with the epoch.
+ */
+public final class Epoch {
+  /**
+   * The parts of the replica that outlast an epoch. Each role gets those that it needs.
+   *
+   * @param batches supplies the requests for the next entry
+   */
+  public record Parts(
+      History history,
+      Decider decider,
+      Checkpoints checkpoints,
+      HistoryFetcher fetcher,
+      CommitVotes commits,
+      EpochVotes votes,
+      CertificateWriter mark,
+      RingWriter ring,
+      EpochTimer timer,
+      Supplier<List<Request>> batches) {}
+
+  /** The signatures that have arrived in this epoch. */
+  public final SignatureCollector signatures;
+
+  /** The proposals that have arrived in this epoch. */
+  public final Proposals proposals;
+
+  private final Status status;
+  private final Peers peers;
+  private final int self;
+  private final Parts parts;
+  private final EpochState state;
+  private final EpochChange change;
+
+  /** Null unless this process signs as an active and does not lead. */
+  private final @Nullable Cosigner cosigner;
+
+  /** Null unless this process leads. */
+  private final @Nullable Leader leading;
+
+  /** The epoch that the status of {@code context} names. */
+  public Epoch(Context context, Parts parts) {
+    this.parts = parts;
+    status = context.status();
+    peers = context.peers();
+    self = context.self();
+    History history = parts.history;
+    state = new EpochState(context, history, parts.mark::shown);
+    signatures = new SignatureCollector(context, state, history, parts.mark, this::signatureAdded);
+    proposals =
+        new Proposals(context, state, history, signatures, this::accepted, parts.votes::leave);
+    change =
+        new EpochChange(
+            context, state, history, parts.fetcher, parts.checkpoints, parts.mark, new Changed());
+    NewEpoch newEpoch = new NewEpoch(context, history, parts.fetcher);
+    leading =
+        status.leads()
+            ? new Leader(
+                context,
+                state,
+                newEpoch,
+                signatures,
+                history,
+                parts.decider,
+                parts.checkpoints,
+                parts.mark,
+                parts.ring,
+                parts.batches,
+                parts.timer::expects)
+            : null;
+    cosigner =
+        leading == null && state.actives.contains(self)
+            ? new Cosigner(context, state, newEpoch, signatures, proposals, parts.checkpoints)
+            : null;
+  }
+
+  private final class Changed implements EpochChange.Listener {
+    @Override
+    public void overtaken(long later) {
+      parts.votes.want(later);
+    }
+
+    @Override
+    public void arrived() {
+      if (cosigner != null) {
+        cosigner.arrived();
+      }
+      if (leading != null) {
+        leading.arrived();
+      }
+    }
+
+    @Override
+    public void followed() {
+      proposals.retry();
+    }
+
+    @Override
+    public void report(Message message) {
+      if (leading == null) {
+        peers.send(state.leader, message);
+      } else if (!status.isStopped()) {
+        leading.report(self, message); // A message to itself would take a delay.
+      }
+    }
+  }
+
+  private void signatureAdded() {
+    if (cosigner != null) {
+      signatures.show();
+    } else if (leading != null) {
+      leading.signed();
+    }
+  }
+
+  private void accepted(Node proposal) {
+    parts.timer.expects(proposal.index);
+    if (cosigner != null) {
+      cosigner.accepted(proposal);
+    }
+    parts.commits.count();
+  }
+
+  /** Starts to read what earlier epochs have left in the memories. */
+  public void begin() {
+    change.begin();
+  }
+
+  /** Cancels the reads of this epoch. */
+  public void leave() {
+    change.cancel();
+  }
+
+  /** This process has found out in which epochs it may sign. */
+  public void maySign() {
+    if (cosigner != null) {
+      cosigner.beginIfReady();
+    }
+    if (leading != null) {
+      leading.beginIfReady();
+    }
+  }
+
+  /** The index up to which the history is decided, certified, or taken from earlier epochs. */
+  public long settled() {
+    return state.settled();
+  }
+
+  /** The index with which the epoch begins; 0 unless this process has signed that history. */
+  public long beginning() {
+    return state.beginning();
+  }
+
+  /** The last history that this process has signed in this epoch; null if there is none. */
+  public @Nullable Node lastSigned() {
+    if (leading != null) {
+      return leading.lastSigned();
+    }
+    return cosigner == null ? null : cosigner.lastSigned();
+  }
+
+  /** A request is waiting. */
+  public void requested() {
+    if (leading != null) {
+      leading.requested();
+    }
+  }
+
+  /** A memory has a new mark of this process in this epoch. */
+  public void marked(int memory) {
+    if (leading != null) {
+      leading.marked(memory);
+    }
+  }
+
+  /** Looks for decided entries in the marks, without the leader's help. */
+  public void catchUp() {
+    change.catchUp();
+  }
+
+  /** Passes a message of this epoch to its role, if the sender may send that kind. */
+  public void received(int from, Message message) {
+    switch (message.kind()) {
+      case INPUT -> {
+        if (leading != null) {
+          leading.report(from, message);
+        }
+      }
+      case START -> {
+        if (cosigner != null && from == state.leader) {
+          cosigner.start(message);
+        }
+      }
+      case PROPOSE -> {
+        if (leading == null && from == state.leader) {
+          proposals.add(message);
+        }
+      }
+      case SIGNED -> {
+        if (state.actives.contains(from) && from != state.leader) {
+          signatures.add(from, message.head(), message.signature());
+        }
+      }
+      default ->
+          throw new AssertionError("an Epoch does not handle this kind of message: " + message);
+    }
+  }
+
+  /** A newer checkpoint is stable, so more entries may be signed. */
+  public void stable() {
+    if (leading != null) {
+      parts.mark.write();
+      leading.append();
+    }
+    if (cosigner != null) {
+      cosigner.retry();
+    }
+  }
+
+  /** More entries are decided here. */
+  public void decided() {
+    if (leading != null) {
+      leading.append();
+    }
+    if (cosigner != null) {
+      cosigner.decided();
+    }
+  }
+}

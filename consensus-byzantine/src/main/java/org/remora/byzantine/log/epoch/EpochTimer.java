@@ -1,0 +1,223 @@
+package org.remora.byzantine.log.epoch;
+
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.rules.ActiveSets;
+import org.remora.byzantine.log.state.History;
+import org.remora.memory.Clock;
+
+/**
+ * The timeout after which this process votes to leave an epoch. In each epoch, a fixed set of f + 1
+ * processes must sign the leader's entries. The timer runs while one of these conditions holds:
+ *
+ * <ul>
+ *   <li>this process knows of a request or a proposal that is still undecided, or it lags behind
+ *       the decisions of other processes;
+ *   <li>this process leads, and the other signers of the epoch ({@link Cosigner}) have not signed
+ *       its entries;
+ *   <li>this process has entered the epoch, but the leader has not started it yet. Leaving such an
+ *       epoch may require the votes of all correct processes, so even an idle process must vote.
+ * </ul>
+ *
+ * <p>One timeout covers all causes, because the process cannot tell them apart: the leader may be
+ * silent or ignore some requests, or another process may withhold its signature.
+ *
+ * <p>After half of the timeout the process tries to catch up by itself and sends its requests to
+ * all others. After the whole timeout it votes to leave the epoch.
+ *
+ * <p>The set of signers changes from epoch to epoch, and rotates through all possible sets ({@link
+ * ActiveSets}). The timeout doubles after each full rotation without a decision.
+ */
+public final class EpochTimer {
+  private static final int DOUBLINGS_MAX = 10;
+
+  /** Acts when this process has waited too long. */
+  public interface Listener {
+    /** The whole timeout has passed. */
+    void expired();
+
+    /** At least half of the timeout has passed. */
+    void late();
+
+    /** Follows {@link #late} if this process may have missed decisions or the epoch's beginning. */
+    void behind();
+  }
+
+  private final Config config;
+  private final Clock clock;
+  private final ActiveSets sets;
+  private final Status status;
+  private final History history;
+  private final LongSupplier oldestRequest;
+  private final Listener listener;
+  private final Goal decided;
+  private final Goal covered;
+
+  /** When this process entered the epoch. */
+  private long entered;
+
+  /** The highest index that a correct process has decided. */
+  private long decidedElsewhere;
+
+  /**
+   * The last epoch in which something was decided here; before the first decision, the first epoch
+   * that this process has entered.
+   */
+  private long lastUseful;
+
+  private Clock.@Nullable Timer timer;
+
+  /**
+   * A timer that is idle until {@link #entered}.
+   *
+   * @param oldestRequest supplies the time since which the oldest request has been waiting, or
+   *     {@link Long#MAX_VALUE}
+   * @param marked supplies the index up to which the marks of this process cover the history
+   */
+  public EpochTimer(
+      Context context,
+      History history,
+      LongSupplier oldestRequest,
+      LongSupplier marked,
+      Listener listener) {
+    config = context.config();
+    clock = context.clock();
+    sets = context.sets();
+    status = context.status();
+    this.history = history;
+    this.oldestRequest = oldestRequest;
+    this.listener = listener;
+    decided = new Goal(() -> history.decided().index);
+    covered = new Goal(marked);
+  }
+
+  /**
+   * An index that should be reached, and the time since which this process has been waiting for it.
+   */
+  private final class Goal {
+    private final LongSupplier reached;
+    private long index;
+    private long since;
+
+    /** The highest index that should be reached. It becomes the next {@code index}. */
+    private long last;
+
+    Goal(LongSupplier reached) {
+      this.reached = reached;
+    }
+
+    void raise(long to) {
+      last = Math.max(last, to);
+      since();
+    }
+
+    /** The time since which the index is awaited; {@link Long#MAX_VALUE} if it is reached. */
+    long since() {
+      long now = reached.getAsLong();
+      if (index <= now && last > now) {
+        index = last;
+        since = clock.now();
+      }
+      return index > now ? since : Long.MAX_VALUE;
+    }
+
+    void restart(long to) {
+      index = 0;
+      last = to;
+      since();
+    }
+  }
+
+  /** There is an entry to decide. A leader also waits until the other actives have signed it. */
+  void expects(long index) {
+    decided.raise(index);
+    if (status.leads()) {
+      covered.raise(index);
+    }
+    watch();
+  }
+
+  /**
+   * A correct process has decided this index. So this process can reach it in any epoch, which is
+   * not certain of a proposal.
+   */
+  public void expectsDecided(long index) {
+    decidedElsewhere = Math.max(decidedElsewhere, index);
+    expects(index);
+  }
+
+  /** Something was decided here. A timer that was set for a longer timeout is set again. */
+  public void decided() {
+    if (lastUseful < status.epoch()) {
+      lastUseful = status.epoch();
+      if (timer != null) {
+        timer.cancel();
+        timer = null;
+        watch();
+      }
+    }
+  }
+
+  /** This process has entered an epoch. All waiting starts anew. */
+  public void entered() {
+    if (lastUseful == 0) {
+      lastUseful = status.epoch();
+    }
+    entered = clock.now();
+    decided.restart(decidedElsewhere);
+    covered.restart(0);
+    watch();
+  }
+
+  /** Starts the timer if this process waits for something and no timer is set. */
+  public void watch() {
+    long since = since();
+    if (timer == null && since < Long.MAX_VALUE && !status.isStopped()) {
+      long half = nanos() / 2 + 1;
+      long waited = clock.now() - since;
+      timer = clock.after(half - waited % half, this::expired);
+    }
+  }
+
+  private long since() {
+    long leaders = status.leads() ? covered.since() : Long.MAX_VALUE;
+    long beginning = status.hasBegun() ? Long.MAX_VALUE : entered;
+    return Math.min(Math.min(beginning, leaders), missing());
+  }
+
+  /**
+   * The time since which something is undecided here that could be decided; {@link Long#MAX_VALUE}
+   * if there is nothing.
+   */
+  private long missing() {
+    return Math.min(oldestRequest.getAsLong(), decided.since());
+  }
+
+  /** The current timeout. */
+  public long nanos() {
+    long cycles = (status.epoch() - lastUseful) / sets.cycle();
+    return config.patienceNanos() << Math.min(cycles, DOUBLINGS_MAX);
+  }
+
+  private void expired() {
+    timer = null;
+    long since = since();
+    if (since == Long.MAX_VALUE || status.isStopped()) {
+      return;
+    }
+    long waited = clock.now() - since;
+    if (waited >= nanos()) {
+      listener.expired();
+    }
+    if (waited >= nanos() / 2) {
+      listener.late();
+      if (missing() < Long.MAX_VALUE || !status.hasBegun()) {
+        listener.behind();
+      }
+    }
+    watch();
+  }
+}

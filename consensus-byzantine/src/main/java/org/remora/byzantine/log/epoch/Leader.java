@@ -1,0 +1,273 @@
+package org.remora.byzantine.log.epoch;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Finding;
+import org.remora.byzantine.log.catchup.Checkpoints;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Peers;
+import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.Entry;
+import org.remora.byzantine.log.format.EpochReport;
+import org.remora.byzantine.log.format.LogHead;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.RingEntry;
+import org.remora.byzantine.log.memory.CertificateWriter;
+import org.remora.byzantine.log.memory.RingWriter;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.Decider;
+import org.remora.byzantine.log.state.History;
+import org.remora.byzantine.log.state.History.Node;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Value;
+
+/**
+ * Runs the leader's side of the protocol for one epoch. At the start of the epoch, f + 1 processes
+ * report what earlier epochs have left in the memories. Each report is an {@link EpochReport}. From
+ * these reports the leader computes the prefix of the log with which the epoch begins. It then
+ * appends entries, each with one write to every memory.
+ */
+final class Leader {
+  /**
+   * The most undecided entries of the leader. Requests that arrive meanwhile are batched into the
+   * next entry.
+   */
+  private static final int WINDOW = 8;
+
+  private final Config config;
+  private final ProcessContext process;
+  private final ByzantineLogRules rules;
+  private final Proofs proofs;
+  private final Status status;
+  private final Peers peers;
+  private final int self;
+  private final EpochState epoch;
+  private final NewEpoch newEpoch;
+  private final SignatureCollector signatures;
+  private final History history;
+  private final Decider decider;
+  private final Checkpoints checkpoints;
+  private final CertificateWriter mark;
+  private final RingWriter ring;
+  private final Supplier<List<Request>> batches;
+  private final LongConsumer proposed;
+  private final TreeSet<Integer> heard = new TreeSet<>();
+  private final SortedMap<Integer, EpochReport> reports = new TreeMap<>();
+  private boolean arrived;
+
+  /** Whether {@link #append} will be called in this turn. */
+  private boolean due;
+
+  /** The history with which the epoch begins; null until it is chosen. */
+  private @Nullable Node beginning;
+
+  /** The last entry; null until a majority of the memories has the epoch's first certificate. */
+  private @Nullable Node last;
+
+  /** Entries not yet known to be at a majority of the memories, by index. */
+  private final TreeMap<Long, Node> underWay = new TreeMap<>();
+
+  /**
+   * The leader of one epoch.
+   *
+   * @param batches supplies the requests for the next entry; empty if none is waiting
+   * @param proposed gets the index of each new entry
+   */
+  Leader(
+      Context context,
+      EpochState epoch,
+      NewEpoch newEpoch,
+      SignatureCollector signatures,
+      History history,
+      Decider decider,
+      Checkpoints checkpoints,
+      CertificateWriter mark,
+      RingWriter ring,
+      Supplier<List<Request>> batches,
+      LongConsumer proposed) {
+    config = context.config();
+    process = context.process();
+    rules = context.rules();
+    proofs = context.proofs();
+    status = context.status();
+    peers = context.peers();
+    self = context.self();
+    this.epoch = epoch;
+    this.newEpoch = newEpoch;
+    this.signatures = signatures;
+    this.history = history;
+    this.decider = decider;
+    this.checkpoints = checkpoints;
+    this.mark = mark;
+    this.ring = ring;
+    this.batches = batches;
+    this.proposed = proposed;
+  }
+
+  /** The last history that this process has signed in this epoch; null if there is none. */
+  @Nullable Node lastSigned() {
+    return last == null ? beginning : last;
+  }
+
+  void arrived() {
+    arrived = true;
+    beginIfReady();
+  }
+
+  /** A process has sent its report. */
+  void report(int from, Message message) {
+    if (beginning != null || !heard.add(from)) {
+      return;
+    }
+    List<EpochReport> shown = EpochReport.decode(message.body(), config.processes());
+    if (shown == null
+        || shown.size() != 1
+        || shown.get(0).process() != from
+        || !proofs.isGood(shown.get(0), epoch.number)) {
+      peers.guilty(from, Finding.Guilt.FALSE_STEP);
+      return;
+    }
+    EpochReport report = shown.get(0);
+    checkpoints.found(report.stable());
+    newEpoch.hold(
+        report,
+        () -> {
+          reports.put(from, report);
+          beginIfReady();
+        });
+  }
+
+  void beginIfReady() {
+    int needed = rules.reports(config.faults());
+    if (beginning != null
+        || !arrived
+        || reports.size() < needed
+        || !status.maySignIn(epoch.number)) {
+      return;
+    }
+    List<EpochReport> chosen = new ArrayList<>(reports.values()).subList(0, needed);
+    Node node = newEpoch.of(chosen);
+    if (node == null) {
+      return;
+    }
+    beginning = node;
+    epoch.beginsAt(node.index);
+    checkpoints.showAll();
+    LogHead head = new LogHead(epoch.number, node.index, node.hash);
+    Value signature = proofs.sign(head);
+    Message start = Message.about(Kind.START, head, EpochReport.encode(chosen), signature);
+    epoch.actives.stream()
+        .filter(active -> active != self)
+        .forEach(active -> peers.send(active, start));
+    ring.begin(epoch.number, this::acknowledged);
+    signatures.add(self, head, signature);
+    if (!rules.marksFirst()) {
+      last = node;
+      append();
+    }
+  }
+
+  /** Another active has signed. */
+  void signed() {
+    if (last == null || isHeldUp()) {
+      signatures.show();
+    }
+  }
+
+  /** Whether more than half of the ring holds entries that no mark covers. */
+  private boolean isHeldUp() {
+    Node node = last;
+    return node != null && node.index - mark.covered() > config.ring() / 2;
+  }
+
+  /** A memory has a new mark of this process in this epoch. */
+  void marked(int memory) {
+    // The first certificate must be at a majority before any entry is written. This process may
+    // have led an earlier epoch and decided entries alone. New entries would overwrite those in the
+    // ring, and processes that look for them would find no higher mark.
+    if (last == null && mark.covered() >= 0) {
+      last = beginning;
+    }
+    if (last != null) {
+      ring.covered(mark.covered());
+      ring.write(memory);
+      acknowledged();
+      append();
+    }
+  }
+
+  /** A request is waiting. Requests that arrive together are appended in one entry. */
+  void requested() {
+    if (!due) {
+      due = true;
+      process.execute(
+          () -> {
+            due = false;
+            if (status.epoch() == epoch.number) {
+              append();
+            }
+          });
+    }
+  }
+
+  /** Appends the waiting requests, as far as the limits allow. */
+  void append() {
+    while (last != null && !status.isStopped() && mayAppend(last)) {
+      List<Request> requests = batches.get();
+      if (requests.isEmpty()) {
+        return;
+      }
+      Node before = last;
+      Node node = history.extend(before, new Entry(self, requests).encode());
+      last = node;
+      underWay.put(node.index, node);
+      LogHead head = new LogHead(epoch.number, node.index, node.hash);
+      Value signature = proofs.sign(head);
+      peers.broadcast(
+          new Message(Kind.PROPOSE, epoch.number, node.index, before.hash, node.entry, signature));
+      ring.write(
+          node.index, new RingEntry(epoch.number, node.index, node.entry, signature).encode());
+      proposed.accept(node.index);
+      signatures.add(self, head, signature);
+    }
+  }
+
+  private boolean mayAppend(Node node) {
+    boolean free = node.index + 1 - config.ring() <= mark.covered() || !rules.keepsUncovered();
+    return free
+        && node.index < limit()
+        && node.index - history.decided().index < WINDOW
+        && checkpoints.hasRoomAfter(node);
+  }
+
+  /**
+   * The highest index that the leader may append. The next epoch begins with no entries beyond the
+   * limit that follows from the checkpoints in the marks, except certified ones. So this leader
+   * must not decide others there alone.
+   */
+  private long limit() {
+    return rules.marksCheckpoints() ? checkpoints.limit(mark.provenStable()) : checkpoints.limit();
+  }
+
+  /** Decides, in order, the entries that a majority of the memories has. */
+  private void acknowledged() {
+    underWay.headMap(history.decided().index, true).clear();
+    Node decided = null;
+    while (!underWay.isEmpty() && ring.isAtMajority(underWay.firstKey())) {
+      decided = underWay.pollFirstEntry().getValue();
+    }
+    if (decided != null) {
+      decider.decide(decided);
+    }
+  }
+}

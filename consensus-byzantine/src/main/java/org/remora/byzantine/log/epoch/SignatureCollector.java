@@ -1,0 +1,135 @@
+package org.remora.byzantine.log.epoch;
+
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Finding;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Peers;
+import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.LogHead;
+import org.remora.byzantine.log.memory.CertificateWriter;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.History;
+import org.remora.memory.Value;
+
+/**
+ * Collects signatures over a prefix of the log until they form a certificate. In each epoch, a
+ * fixed set of f + 1 processes signs, and a certificate needs all of them. The signatures are
+ * verified only when the certificate is made. For each log index, only the first signature from
+ * each process counts.
+ *
+ * <p>The leader writes log entries to a ring buffer of R entries in the memories. It may decide an
+ * entry before the entry has a certificate, but it may overwrite the entry only once a certificate
+ * covers it. So signatures can still be needed for an entry that is already decided.
+ *
+ * <p>To bound memory use, signatures are kept only for a window of indexes. Let S be the highest
+ * index that this process knows to be decided, covered by a certificate, or carried over from
+ * earlier epochs ({@link EpochState#settled}). The window runs from S − R to S + 3·R.
+ *
+ * <p>Signatures before the window are not needed: a correct leader writes entry S only after a
+ * certificate covers entry S − R, whose place in the ring it takes. Signatures after the window
+ * arrive only if this process lags far behind, or if their sender is Byzantine. A process that lags
+ * so far catches up faster by reading certificates from the memories.
+ */
+public final class SignatureCollector {
+  private final Config config;
+  private final ByzantineLogRules rules;
+  private final Proofs proofs;
+  private final Peers peers;
+  private final EpochState epoch;
+  private final History history;
+  private final CertificateWriter mark;
+  private final Runnable added;
+
+  /** By index and process. */
+  private final TreeMap<Long, SortedMap<Integer, Share>> byIndex = new TreeMap<>();
+
+  /**
+   * A collector for one epoch.
+   *
+   * @param added runs after each signature that may be of use
+   */
+  SignatureCollector(
+      Context context, EpochState epoch, History history, CertificateWriter mark, Runnable added) {
+    config = context.config();
+    rules = context.rules();
+    proofs = context.proofs();
+    peers = context.peers();
+    this.epoch = epoch;
+    this.history = history;
+    this.mark = mark;
+    this.added = added;
+  }
+
+  private record Share(Value hash, Value signature) {}
+
+  void add(int process, LogHead head, Value signature) {
+    // A correct leader is at most one ring ahead of the other actives' signatures. So no active
+    // needs older ones.
+    long settled = epoch.settled();
+    long oldest = settled - config.ring();
+    byIndex.headMap(oldest, false).clear();
+    if (head.isAbove(mark.shown())
+        && head.index() >= oldest
+        && head.index() <= settled + 3L * config.ring()) {
+      byIndex
+          .computeIfAbsent(head.index(), i -> new TreeMap<>())
+          .putIfAbsent(process, new Share(head.hash(), signature));
+      added.run();
+    }
+  }
+
+  /** The number of indexes for which signatures are kept. */
+  public int size() {
+    return byIndex.size();
+  }
+
+  /** The signature of a process over a head, unchecked; null if it has not arrived. */
+  @Nullable Value signature(int process, LogHead head) {
+    SortedMap<Integer, Share> shares = byIndex.get(head.index());
+    Share share = shares == null ? null : shares.get(process);
+    return share != null && share.hash.equals(head.hash()) ? share.signature : null;
+  }
+
+  /**
+   * Makes a certificate for the longest possible history that is held here, and writes it to this
+   * process's mark.
+   */
+  public void show() {
+    for (Map.Entry<Long, SortedMap<Integer, Share>> each : byIndex.descendingMap().entrySet()) {
+      long index = each.getKey();
+      SortedMap<Integer, Share> shares = each.getValue();
+      Share leaders = shares.get(epoch.leader);
+      if (leaders != null
+          && history.find(leaders.hash) != null
+          && show(new LogHead(epoch.number, index, leaders.hash), shares)) {
+        byIndex.headMap(index, true).clear();
+        return;
+      }
+    }
+  }
+
+  private boolean show(LogHead head, SortedMap<Integer, Share> shares) {
+    SortedMap<Integer, Value> signatures = new TreeMap<>();
+    for (Map.Entry<Integer, Share> each : shares.entrySet()) {
+      if (each.getValue().hash.equals(head.hash())) {
+        signatures.put(each.getKey(), each.getValue().signature);
+      }
+    }
+    if (signatures.size() < rules.signers(epoch.actives.size())) {
+      return false;
+    }
+    for (Map.Entry<Integer, Value> each : signatures.entrySet()) {
+      if (!proofs.isSigned(each.getKey(), head, each.getValue())) {
+        peers.guilty(each.getKey(), Finding.Guilt.FALSE_STEP);
+        shares.remove(each.getKey());
+        return false;
+      }
+    }
+    mark.show(proofs.certificate(head, signatures), head);
+    return true;
+  }
+}

@@ -1,0 +1,103 @@
+package org.remora.byzantine.log.format;
+
+import org.remora.byzantine.Certificate;
+import org.remora.memory.OwnSlot;
+import org.remora.memory.Region;
+
+/**
+ * The numbers of a {@code ByzantineLog}, which explains and checks them, and the limits and the
+ * layout of the region that follow from them.
+ */
+public record Config(
+    int number,
+    int processes,
+    int faults,
+    int ring,
+    int entryBytes,
+    long patienceNanos,
+    int checkpointEvery,
+    int entriesMax,
+    int checkpointBytes,
+    int chunkBytes,
+    int clients,
+    int administrator) {
+  /** Upper bound for the numbers of a request and a signature of its own. */
+  public static final int REQUEST_BYTES = 128;
+
+  /**
+   * The most checkpoints that a correct process signs before one of them becomes stable: those at
+   * regular intervals of entries and of bytes, and one at the end of the log.
+   */
+  public int checkpointsMax() {
+    long entries = (long) entriesMax + ring;
+    long regular = entries / checkpointEvery + entries * entryBytes / checkpointBytes;
+    return (int) Math.min(Math.min(entries, regular) + 2, Integer.MAX_VALUE);
+  }
+
+  /** The bytes of waiting requests from one replica or client at which a replica refuses more. */
+  public long waitingBytes() {
+    return Math.max(2L * entryBytes, 2L * checkpointBytes / (processes + clients));
+  }
+
+  /** The most bytes of a command. */
+  public int commandBytes() {
+    return entryBytes - REQUEST_BYTES;
+  }
+
+  /** The most bytes of a command or question of a client. */
+  public int clientBytes() {
+    return commandBytes() - Operation.HEADER_BYTES;
+  }
+
+  /** The pause before a memory or process that could not help is asked again. */
+  public long pauseNanos() {
+    return Math.max(1, patienceNanos / 32);
+  }
+
+  /** The time for which one process is asked for a state, as long as some answer in time. */
+  public long turnNanos() {
+    return Math.max(1, patienceNanos / 4);
+  }
+
+  /** The region that every memory must hold. */
+  public Region region() {
+    int entryBytesMax = RingEntry.HEADER_BYTES + entryBytes + Certificate.SIGNATURE_BYTES_MAX;
+    return Region.fenced(
+        number,
+        "byzantine-log",
+        processes,
+        faults,
+        share(),
+        Math.max(certificateBytes() + stableBytes(), entryBytesMax));
+  }
+
+  /** Upper bound for a certificate, including the head that it proves. */
+  private int certificateBytes() {
+    return 256 + (faults + 1) * (2 * Integer.BYTES + Certificate.SIGNATURE_BYTES_MAX);
+  }
+
+  /** Upper bound for the proof of a stable checkpoint. */
+  private int stableBytes() {
+    return 256 + processes * (2 * Integer.BYTES + Certificate.SIGNATURE_BYTES_MAX);
+  }
+
+  /** Upper bound for the f + 1 reports of an epoch. */
+  public int reportsBytes() {
+    return Integer.BYTES + (faults + 1) * (certificateBytes() + stableBytes() + 256);
+  }
+
+  /** The number of registers of each process. */
+  public int share() {
+    return OwnSlot.REGISTERS + ring;
+  }
+
+  /** The first register of a process, where its mark begins. */
+  public int firstRegister(int process) {
+    return (process - 1) * share();
+  }
+
+  /** The register for an entry in a process's ring. */
+  public int ringRegister(int process, long index) {
+    return firstRegister(process) + OwnSlot.REGISTERS + (int) (index % ring);
+  }
+}

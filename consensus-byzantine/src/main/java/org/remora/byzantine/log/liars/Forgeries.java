@@ -1,0 +1,93 @@
+package org.remora.byzantine.log.liars;
+
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.remora.byzantine.Certificate;
+import org.remora.byzantine.Statement;
+import org.remora.byzantine.log.core.Core;
+import org.remora.byzantine.log.format.Checkpoint;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.RequestSignature;
+import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.state.RequestExecutor;
+import org.remora.memory.Coin;
+import org.remora.memory.Links;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Value;
+
+/**
+ * Forges checkpoints, requests and other data for a {@code Liar}, the Byzantine replica of tests.
+ */
+public final class Forgeries {
+  private static final int FLOOD_REQUESTS = 4;
+
+  private Forgeries() {}
+
+  /** Shows a false state and false claims, and asks for entries and chunks that do not exist. */
+  public static void showFalseState(Core liar) {
+    Coin coin = liar.context.process().coin();
+    long index = (1L + coin.below(12)) * liar.context.config().checkpointEvery();
+    Value history =
+        coin.flip() ? liar.history.decided().hash : Statement.digest(Value.ofWord(index));
+    List<Value> parts = List.of(liar.executor.capture().next(), Value.of("forged"));
+    Snapshot snapshot =
+        Snapshot.of(index, history, parts.iterator(), liar.context.config().chunkBytes());
+    Checkpoint forged = snapshot.checkpoint;
+    liar.checkpoints.keep(snapshot);
+    Value signature = liar.context.proofs().sign(forged);
+    liar.peers.broadcast(Message.of(Kind.CHECKPOINT, 0, forged.encode(), signature));
+    SortedMap<Integer, Value> signatures = new TreeMap<>();
+    for (int p = 1; p <= liar.context.config().processes(); p++) {
+      if (p == liar.context.self() || coin.below(4) == 0) {
+        signatures.put(p, signature);
+      }
+    }
+    Certificate proof = new Certificate(forged.encode(), signatures);
+    liar.peers.broadcast(Message.of(Kind.STABLE, 0, proof.encode()));
+    long far = coin.below(Long.MAX_VALUE);
+    liar.peers.broadcast(new Message(Kind.DECIDED, 0, far, history, Value.EMPTY, Value.EMPTY));
+    liar.peers.broadcast(new Message(Kind.FETCH, far, index, history, Value.EMPTY, Value.EMPTY));
+    liar.peers.broadcast(new Message(Kind.WANT, 0, 0, history, Value.EMPTY, Value.EMPTY));
+  }
+
+  /**
+   * Orders a request in the name of another replica, if the liar leads; otherwise it passes that on
+   * to the leader.
+   */
+  public static void orderFalseRequest(Core liar) {
+    int victim = 1 + liar.context.self() % liar.context.config().processes();
+    Value signature = liar.context.process().signer().sign(Value.EMPTY);
+    liar.requests.order(
+        request(victim, liar.executor.appliedUpTo(victim) + 1, signature),
+        new CompletableFuture<>());
+  }
+
+  /**
+   * Sends requests whose signatures take time to refute, and a proposal that takes room until its
+   * epoch.
+   */
+  public static void flood(Config config, ProcessContext liar, int to, Message decided) {
+    Links links = liar.links(Message.CHANNEL, Message::notation);
+    Value signature = liar.signer().sign(decided.hash());
+    for (int i = 0; i < FLOOD_REQUESTS; i++) {
+      Request forged =
+          request(liar.self(), 1 + liar.coin().below(RequestExecutor.AHEAD_MAX), signature);
+      links.send(to, Message.of(Kind.REQUEST, 0, forged.encode()).encode());
+    }
+    long epoch = liar.self() + (1_000 + decided.index()) * config.processes();
+    links.send(
+        to,
+        Message.of(Kind.PROPOSE, epoch, Value.of(new byte[config.entryBytes()]), signature)
+            .encode());
+  }
+
+  private static Request request(int sender, long number, Value signature) {
+    return new Request(
+        sender, 0, number, 0, Value.of("forged"), RequestSignature.single(signature).encode());
+  }
+}

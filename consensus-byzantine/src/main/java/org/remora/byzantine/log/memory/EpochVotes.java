@@ -1,0 +1,203 @@
+package org.remora.byzantine.log.memory;
+
+import java.util.Arrays;
+import java.util.function.LongConsumer;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Peers;
+import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.memory.Clock;
+import org.remora.memory.EarlierRuns;
+import org.remora.memory.Memory;
+import org.remora.memory.Outcome;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Region;
+import org.remora.memory.Value;
+
+/**
+ * Handles the votes to move to a later epoch, that is, to another leader. Such a vote is called a
+ * wish, and is sent to the memories. Each memory stores a current epoch number, and refuses
+ * operations of other epochs. A memory raises its number to e once f + 1 processes have wished for
+ * epoch e or a later one. At most f processes are Byzantine, so they cannot raise the number on
+ * their own. This process stays in its current epoch until it sees a higher number at some memory.
+ */
+public final class EpochVotes {
+  private final Config config;
+  private final ProcessContext process;
+  private final Clock clock;
+  private final ByzantineLogRules rules;
+  private final Region region;
+  private final Status status;
+  private final Peers peers;
+  private final int self;
+  private final int majority;
+  private final LongConsumer reached;
+
+  /** By process, the highest epoch that it has wished for. */
+  private final long[] told;
+
+  /**
+   * By memory, the number of wishes in flight. There can be a second one, because other processes
+   * may have wished after the first was sent.
+   */
+  private final int[] asked;
+
+  /** By memory, whether a timer is set to ask it again. */
+  private final boolean[] again;
+
+  /**
+   * Votes of a process that has wished for nothing yet.
+   *
+   * @param reached gets the epoch of each memory that answers
+   */
+  public EpochVotes(Context context, LongConsumer reached) {
+    config = context.config();
+    process = context.process();
+    clock = context.clock();
+    rules = context.rules();
+    region = context.region();
+    status = context.status();
+    peers = context.peers();
+    self = context.self();
+    majority = context.majority();
+    this.reached = reached;
+    told = new long[config.processes() + 1];
+    asked = new int[process.memories() + 1];
+    again = new boolean[asked.length];
+  }
+
+  /**
+   * Finds an epoch at least as high as any in which an earlier run of this process has signed
+   * something. That run signed in an epoch only after a majority of the memories had reached it.
+   */
+  public void findEpoch(LongConsumer highest) {
+    if (process.earlierRuns() == EarlierRuns.NONE || !rules.forgoesEarlierEpochs()) {
+      highest.accept(0);
+      return;
+    }
+    long[] found = {0, 0};
+    for (int number = 1; number < asked.length; number++) {
+      find(
+          process.memory(number),
+          epoch -> {
+            found[0] = Math.max(found[0], epoch);
+            if (++found[1] == majority) {
+              highest.accept(found[0]);
+            }
+          });
+    }
+  }
+
+  private void find(Memory memory, LongConsumer answer) {
+    memory.wish(
+        region,
+        0,
+        (outcome, epoch) -> {
+          if (outcome == Outcome.ACK) {
+            answer.accept(epoch);
+          } else {
+            clock.after(config.pauseNanos(), () -> find(memory, answer));
+          }
+        });
+  }
+
+  /** Wishes for an epoch, or repeats the wish, at all memories and processes. */
+  public void want(long epoch) {
+    if (epoch >= told[self]) {
+      told[self] = epoch;
+      peers.broadcast(Message.of(Kind.WISH, epoch, Value.EMPTY));
+      askAll();
+    }
+  }
+
+  /**
+   * This process has entered an epoch. Sends its wish to the memories, because some may still be in
+   * a lower epoch.
+   */
+  public void entered(long epoch) {
+    if (epoch > told[self]) {
+      want(epoch);
+    } else {
+      askAll();
+    }
+  }
+
+  /** The highest epoch that this process has wished for. */
+  public long own() {
+    return told[self];
+  }
+
+  /** Wishes to leave the current epoch, or repeats that wish. */
+  public void leave() {
+    want(Math.max(told[self], status.epoch() + 1));
+  }
+
+  /** Another process wishes for an epoch. */
+  public void told(int from, long epoch) {
+    if (from == self || epoch <= told[from]) {
+      return;
+    }
+    told[from] = epoch;
+    long joint = joint();
+    if (joint > told[self]) {
+      // One of these f + 1 processes is correct, and f + 1 wishes must reach every memory.
+      want(joint);
+    } else if (joint > status.epoch()) {
+      askAll();
+    }
+  }
+
+  /** The highest epoch that f + 1 processes wish for. */
+  private long joint() {
+    long[] ascending = told.clone();
+    Arrays.sort(ascending);
+    return ascending[ascending.length - 1 - config.faults()];
+  }
+
+  private void askAll() {
+    for (int number = 1; number < asked.length; number++) {
+      ask(number);
+    }
+  }
+
+  /** Sends this process's wish to a memory, which answers with its epoch. */
+  public void ask(int number) {
+    long wish = told[self];
+    if (asked[number] == 2 || status.isStopped()) {
+      return;
+    }
+    asked[number]++;
+    process
+        .memory(number)
+        .wish(
+            region,
+            wish,
+            (outcome, epoch) -> {
+              asked[number]--;
+              if (outcome == Outcome.ACK) {
+                reached.accept(epoch);
+              }
+              boolean behind = outcome != Outcome.ACK || epoch < status.epoch();
+              if (told[self] > wish) {
+                ask(number);
+              } else if (behind || joint() > status.epoch()) {
+                askLater(number);
+              }
+            });
+  }
+
+  private void askLater(int number) {
+    if (!again[number]) {
+      again[number] = true;
+      clock.after(
+          config.pauseNanos(),
+          () -> {
+            again[number] = false;
+            ask(number);
+          });
+    }
+  }
+}

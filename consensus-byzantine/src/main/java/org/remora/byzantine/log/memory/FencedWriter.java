@@ -1,0 +1,76 @@
+package org.remora.byzantine.log.memory;
+
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.memory.Clock;
+import org.remora.memory.Memory;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Region;
+import org.remora.memory.Value;
+
+/**
+ * Sends memory writes that are tagged with the number of an epoch. Each memory stores its current
+ * epoch number, and refuses a write whose tag differs from that number. This class retries each
+ * write until it succeeds or this process leaves the epoch.
+ */
+public final class FencedWriter {
+  private final Config config;
+  private final ProcessContext process;
+  private final Clock clock;
+  private final ByzantineLogRules rules;
+  private final Region region;
+  private final Status status;
+  private final IntConsumer refused;
+
+  /**
+   * A writer for all epochs of a replica.
+   *
+   * @param refused gets the number of a memory that has refused an operation, to ask it for its
+   *     epoch
+   */
+  public FencedWriter(Context context, IntConsumer refused) {
+    config = context.config();
+    process = context.process();
+    clock = context.clock();
+    rules = context.rules();
+    region = context.region();
+    status = context.status();
+    this.refused = refused;
+  }
+
+  /**
+   * Writes a register at a memory.
+   *
+   * @param ended gets whether the write took effect. No attempt is in flight after that
+   */
+  void write(int memory, long epoch, int register, Value value, Consumer<Boolean> ended) {
+    if (status.epoch() != epoch || status.isStopped()) {
+      ended.accept(false);
+      return;
+    }
+    Memory tagged = rules.forWrites(process.memory(memory), epoch);
+    tagged.write(
+        region,
+        register,
+        value,
+        outcome -> {
+          switch (outcome) {
+            case ACK -> ended.accept(true);
+            // The write took effect already or never will, so it may be repeated.
+            case UNKNOWN -> write(memory, epoch, register, value, ended);
+            // The memory is in a lower or a higher epoch. A refusal is no answer.
+            case NAK -> later(memory, () -> write(memory, epoch, register, value, ended));
+          }
+        });
+  }
+
+  /** Asks a memory that has refused an operation for its epoch, and runs the task after a pause. */
+  void later(int memory, Runnable task) {
+    refused.accept(memory);
+    clock.after(config.pauseNanos(), task);
+  }
+}

@@ -1,0 +1,146 @@
+package org.remora.byzantine.log.memory;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Value;
+
+/**
+ * Writes log entries to the memories while this process is the leader. Every memory has a ring
+ * buffer for this process's entries. At most one write is in flight for each position of a ring
+ * buffer, even if this process loses and regains leadership. Otherwise an older write could land
+ * late and replace a newer one. Entries may therefore queue up for a slow memory.
+ *
+ * <p>A queued write is dropped once f + 1 processes have signed a prefix of the log that includes
+ * its entry, and this process has stored their signatures at a majority of the memories ({@link
+ * CertificateWriter}). The entry is then decided without that write.
+ */
+public final class RingWriter {
+  private final Config config;
+  private final ProcessContext process;
+  private final ByzantineLogRules rules;
+  private final Status status;
+  private final int self;
+  private final int majority;
+  private final CertificateWriter mark;
+  private final FencedWriter writer;
+
+  /** By memory and position, whether a write is in flight. */
+  private final boolean[][] busy;
+
+  /** By memory, the entries that are still to be written there, by index. */
+  private final List<TreeMap<Long, Value>> waiting = new ArrayList<>();
+
+  /** By index, which memories have the entry. */
+  private final TreeMap<Long, boolean[]> holders = new TreeMap<>();
+
+  private long epoch;
+  private Runnable acknowledged = () -> {};
+
+  /** A writer that is idle until {@link #begin}. */
+  public RingWriter(Context context, CertificateWriter mark, FencedWriter writer) {
+    config = context.config();
+    process = context.process();
+    rules = context.rules();
+    status = context.status();
+    self = context.self();
+    majority = context.majority();
+    this.mark = mark;
+    this.writer = writer;
+
+    busy = new boolean[process.memories() + 1][config.ring()];
+    for (int memory = 0; memory < busy.length; memory++) {
+      waiting.add(new TreeMap<>());
+    }
+  }
+
+  /** This process begins to lead an epoch. {@code listener} runs after each write in that epoch. */
+  public void begin(long leading, Runnable listener) {
+    epoch = leading;
+    acknowledged = listener;
+    waiting.forEach(Map::clear);
+    holders.clear();
+  }
+
+  /** Writes an entry at every memory. */
+  public void write(long index, Value entry) {
+    holders.put(index, new boolean[busy.length]);
+    for (int memory = 1; memory < busy.length; memory++) {
+      waiting.get(memory).put(index, entry);
+      write(memory);
+    }
+  }
+
+  /** This process's mark covers the history up to an index at a majority of the memories. */
+  public void covered(long index) {
+    waiting.forEach(entries -> entries.headMap(index, true).clear());
+    holders.headMap(index, true).clear();
+  }
+
+  /** Writes the entries that wait for a memory, except at positions with a write in flight. */
+  public void write(int memory) {
+    if (epoch != status.epoch()
+        || status.isStopped()
+        || (rules.marksFirst() && !mark.isAt(memory))) {
+      return;
+    }
+    Iterator<Map.Entry<Long, Value>> entries = waiting.get(memory).entrySet().iterator();
+    while (entries.hasNext()) {
+      Map.Entry<Long, Value> entry = entries.next();
+      long index = entry.getKey();
+      int position = (int) (index % config.ring());
+      if (!busy[memory][position] || !rules.writesOneByOne()) {
+        entries.remove();
+        write(memory, position, index, entry.getValue());
+      }
+    }
+  }
+
+  private void write(int memory, int position, long index, Value entry) {
+    long written = epoch;
+    busy[memory][position] = true;
+    writer.write(
+        memory,
+        written,
+        config.ringRegister(self, index),
+        entry,
+        done -> {
+          busy[memory][position] = false;
+          if (written == status.epoch() && done) {
+            boolean[] found = holders.get(index);
+            if (found != null) {
+              found[memory] = true;
+            }
+            acknowledged.run();
+          }
+          write(memory);
+        });
+  }
+
+  /** Whether a majority of the memories has an entry. */
+  public boolean isAtMajority(long index) {
+    boolean[] found = holders.get(index);
+    if (found == null) {
+      return false;
+    }
+    int count = 0;
+    for (int memory = 1; memory < found.length; memory++) {
+      boolean marked = mark.isAt(memory) && mark.coveredAt(memory) >= index;
+      if (found[memory] || (marked && !rules.countsMarksApart())) {
+        count++;
+      }
+    }
+    if (count >= majority) {
+      holders.remove(index);
+      return true;
+    }
+    return false;
+  }
+}

@@ -1,0 +1,203 @@
+package org.remora.byzantine.log.request;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.Successor;
+import org.remora.byzantine.log.memory.ReadIndex;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.History;
+import org.remora.byzantine.log.state.RequestExecutor;
+import org.remora.memory.Clock;
+import org.remora.memory.Value;
+
+/**
+ * Answers read-only queries linearizably. For each group of queries that arrive together, this
+ * process finds the highest log index that may have been decided. To find that index, it uses the
+ * class {@link ReadIndex}, which reads a majority of the memories. The search begins only after the
+ * queries have arrived. The queries are answered once this process has applied all entries up to
+ * that index.
+ *
+ * <p>A Byzantine leader can write entries that are never decided, and the queries would then wait
+ * for ever. So if an answer takes too long, or a new epoch begins, the queries are appended to the
+ * log like commands.
+ */
+public final class Reads {
+  private final Context context;
+  private final Config config;
+  private final Clock clock;
+  private final ByzantineLogRules rules;
+  private final Status status;
+  private final History history;
+  private final RequestExecutor executor;
+  private final RequestPool requests;
+  private final Failures failures;
+
+  /** Questions that arrived after the current round began. */
+  private final List<Question> waiting = new ArrayList<>();
+
+  /** The questions of the current round; empty if there is none. */
+  private final List<Question> asked = new ArrayList<>();
+
+  /** The number of the current round. */
+  private long round;
+
+  /** The index that must be applied before the current round is answered. */
+  private long reach;
+
+  private @Nullable ReadIndex readIndex;
+
+  /** The timer after which the current round is ordered in the log; null once it was. */
+  private Clock.@Nullable Timer timer;
+
+  /** The reads of one replica. It orders late ones through {@code requests}. */
+  public Reads(
+      Context context,
+      History history,
+      RequestExecutor executor,
+      RequestPool requests,
+      Failures failures) {
+    this.context = context;
+    config = context.config();
+    clock = context.clock();
+    rules = context.rules();
+    status = context.status();
+    this.history = history;
+    this.executor = executor;
+    this.requests = requests;
+    this.failures = failures;
+  }
+
+  private record Question(Value question, CompletableFuture<Value> answer) {}
+
+  /** Answers a question in the next round. The future fails if the replica or the log ends. */
+  public void read(Value question, CompletableFuture<Value> answer) {
+    Throwable end = status.failure();
+    if (end != null) {
+      answer.completeExceptionally(Status.stopped(end));
+    } else if (!rules.looksBeforeAnswering()) {
+      executor.query(question, answer);
+    } else {
+      waiting.add(new Question(question, answer));
+      begin();
+    }
+  }
+
+  private void begin() {
+    if (!asked.isEmpty() || waiting.isEmpty() || status.isStopped()) {
+      return;
+    }
+    asked.addAll(waiting);
+    waiting.clear();
+    round++;
+    reach = Long.MAX_VALUE;
+    timer = clock.after(Math.max(1, config.patienceNanos() / 2), this::order);
+    if (status.epoch() == 0) {
+      order();
+      return;
+    }
+    if (readIndex == null) {
+      readIndex = new ReadIndex(context, history);
+    }
+    readIndex.begin(
+        index -> {
+          if (index == ReadIndex.NOTHING) {
+            order();
+          } else {
+            reach = index;
+            decided();
+          }
+        });
+  }
+
+  /** More entries are decided and applied here. */
+  public void decided() {
+    if (!asked.isEmpty() && history.decided().index >= reach) {
+      answer();
+    }
+  }
+
+  /** This process has entered another epoch. The memories refuse the reads of the current look. */
+  public void entered() {
+    if (readIndex != null) {
+      readIndex.cancel();
+      readIndex = null;
+    }
+    if (reach == Long.MAX_VALUE) {
+      order();
+    }
+  }
+
+  /**
+   * Orders the current round in the log, at most once. When its place is applied, so is everything
+   * before it.
+   */
+  private void order() {
+    if (timer == null || asked.isEmpty()) {
+      return;
+    }
+    timer.cancel();
+    timer = null;
+    long number = round;
+    CompletableFuture<Value> placed = new CompletableFuture<>();
+    var unused =
+        placed.whenComplete(
+            (place, failure) -> {
+              if (number != round || asked.isEmpty()) {
+                return; // The round was answered meanwhile.
+              }
+              if (failure == null) {
+                answer();
+              } else {
+                end().forEach(each -> each.answer.completeExceptionally(failure));
+                begin();
+              }
+            });
+    requests.append(Value.BOTTOM, placed);
+  }
+
+  private void answer() {
+    Successor successor = executor.successor();
+    for (Question each : end()) {
+      if (successor != null && rules.leavesReadsToTheSuccessor()) {
+        each.answer.completeExceptionally(failures.ended(successor));
+      } else {
+        executor.query(each.question, each.answer);
+      }
+    }
+    begin();
+  }
+
+  /** Ends the current round and returns its questions. */
+  private List<Question> end() {
+    List<Question> due = List.copyOf(asked);
+    asked.clear();
+    if (readIndex != null) {
+      readIndex.cancel();
+    }
+    if (timer != null) {
+      timer.cancel();
+      timer = null;
+    }
+    return due;
+  }
+
+  /**
+   * Fails all questions: the replica has stopped. This may run on any thread, so it does not touch
+   * the timer.
+   */
+  public void fail(RuntimeException why) {
+    if (readIndex != null) {
+      readIndex.cancel();
+    }
+    List<Question> due = new ArrayList<>(asked);
+    due.addAll(waiting);
+    asked.clear();
+    waiting.clear();
+    due.forEach(each -> each.answer.completeExceptionally(why));
+  }
+}

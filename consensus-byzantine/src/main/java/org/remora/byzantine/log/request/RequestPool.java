@@ -1,0 +1,503 @@
+package org.remora.byzantine.log.request;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Finding;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Peers;
+import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.Entry;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.Reply;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.RequestId;
+import org.remora.byzantine.log.format.Successor;
+import org.remora.byzantine.log.state.RequestExecutor;
+import org.remora.memory.Clock;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Value;
+
+/**
+ * The pending requests at this process: its own, those of other replicas, and those of clients.
+ * Each sender may have at most {@link RequestExecutor#AHEAD_MAX} pending requests. This process
+ * sends its own requests to the leader. If such a request is not decided in time, this process
+ * sends it to all processes. If another sender's request is not decided in time, this process
+ * forwards it to the leader.
+ *
+ * <p>Each other process and each client has a quota of {@link Config#waitingBytes} bytes for the
+ * pending requests that arrive from it. Once the quota is full, further requests from that source
+ * are refused. This process limits its own outstanding requests to half a quota, and sends more as
+ * earlier ones are applied.
+ *
+ * <p>A forwarded request is charged to the quota of the forwarding process, not to that of the
+ * original sender. Otherwise a Byzantine sender could make a correct leader look faulty. It would
+ * fill its own quota at the leader, and then give one more request to a follower. The follower
+ * would forward that request, and the leader would refuse it. The follower would then wait in vain
+ * and suspect the leader.
+ */
+public final class RequestPool {
+  private static final int SPREADS_APART_MAX = 16;
+
+  /** Watches the requests. */
+  public interface Listener {
+    /** Whether a new request is spread without waiting; {@code own} if it is this process's. */
+    boolean spreadsAtOnce(boolean own);
+
+    /** A request has begun to wait. */
+    void added();
+  }
+
+  private final Config config;
+  private final ProcessContext process;
+  private final Clock clock;
+  private final Proofs proofs;
+  private final Status status;
+  private final Peers peers;
+  private final int self;
+  private final RequestExecutor executor;
+  private final Failures failures;
+  private final Listener listener;
+
+  /** In order of arrival. */
+  private final Map<RequestId, Waiting> known = new LinkedHashMap<>();
+
+  /** A random number that distinguishes the requests of this run from those of earlier runs. */
+  private long run;
+
+  private long last;
+
+  /** By sender, how many of its requests are known. */
+  private final int[] counts;
+
+  /** By the process or client that they came from, the bytes of the known requests. */
+  private final long[] held;
+
+  /** The known requests that are still to be sent, in order. */
+  private final Set<Waiting> unsent = new LinkedHashSet<>();
+
+  /** The bytes of the known requests that count as sent. */
+  private long sentBytes;
+
+  /**
+   * The value of {@link #sentBytes} at which sending pauses. It is one entry when an epoch begins,
+   * and grows as sent requests are applied. Otherwise, on overloaded links, the requests would
+   * delay the messages that the epoch needs to begin.
+   */
+  private long window;
+
+  /** The numbers of this process's unanswered requests. */
+  private final TreeSet<Long> own = new TreeSet<>();
+
+  /** The processes whose messages with requests are dropped unread. */
+  private final BitSet ignored = new BitSet();
+
+  /** An empty pool. It asks {@code executor} which requests can still take effect. */
+  public RequestPool(
+      Context context, RequestExecutor executor, Failures failures, Listener listener) {
+    config = context.config();
+    process = context.process();
+    clock = context.clock();
+    proofs = context.proofs();
+    status = context.status();
+    peers = context.peers();
+    self = context.self();
+    this.executor = executor;
+    this.failures = failures;
+    this.listener = listener;
+    counts = new int[config.processes() + config.clients() + 1];
+    held = new long[counts.length];
+    window = config.entryBytes();
+  }
+
+  /** Begins a run. Call this before the first request. */
+  public void begin() {
+    run = process.nonceBelow(Long.MAX_VALUE);
+  }
+
+  private static final class Waiting {
+    Request request;
+
+    /** The future that gets the result; null for a request of another process. */
+    final @Nullable CompletableFuture<Value> answer;
+
+    /** The future that gets the {@link Reply} to a client; null if none waits here. */
+    @Nullable CompletableFuture<Value> reply;
+
+    long since;
+
+    /** Whether this process, as leader of the current epoch, has put the request into an entry. */
+    boolean appended;
+
+    /** The process or client that the request came from, and its size at that time. */
+    final int source;
+
+    final int bytes;
+
+    /** Whether it counts in {@link #sentBytes}. */
+    boolean sent;
+
+    /** How often it was due to be {@linkplain #spread spread} in this epoch. */
+    int spreads;
+
+    Waiting(Request request, int source, @Nullable CompletableFuture<Value> answer, long since) {
+      this.request = request;
+      this.source = source;
+      bytes = request.bytes();
+      this.answer = answer;
+      this.since = since;
+    }
+  }
+
+  /** Submits a command of this process. */
+  public void append(Value command, CompletableFuture<Value> answer) {
+    Throwable end = status.failure();
+    if (end != null) {
+      answer.completeExceptionally(Status.stopped(end));
+      return;
+    }
+    Successor successor = executor.successor();
+    if (successor != null) {
+      answer.completeExceptionally(failures.ended(successor));
+      return;
+    }
+    long number = Math.max(last, executor.appliedUpTo(self)) + 1;
+    while (isUsed(new RequestId(self, 0, number))) {
+      number++; // used by an earlier run
+    }
+    if (!executor.isOpen(new RequestId(self, 0, number))) {
+      answer.completeExceptionally(
+          new IllegalStateException(
+              "command rejected: this replica has reached its limit of "
+                  + RequestExecutor.AHEAD_MAX
+                  + " unanswered commands"));
+      return;
+    }
+    last = number;
+    own.add(number);
+    long answered = own.first() - 1;
+    add(new Request(self, run, number, answered, command, Value.EMPTY), self, answer);
+  }
+
+  private boolean isUsed(RequestId id) {
+    return executor.isApplied(id) || known.containsKey(id);
+  }
+
+  private RequestId id(Request request) {
+    return RequestId.of(request, config);
+  }
+
+  private Waiting add(Request request, int source, @Nullable CompletableFuture<Value> answer) {
+    Waiting waiting = new Waiting(request, source, answer, clock.now());
+    known.put(id(request), waiting);
+    counts[request.client()]++;
+    held[source] += waiting.bytes;
+    waiting.spreads = listener.spreadsAtOnce(answer != null) ? 1 : 0;
+    if (!status.leads() && (answer != null || waiting.spreads > 0)) {
+      unsent.add(waiting);
+      send();
+    }
+    listener.added();
+    return waiting;
+  }
+
+  private @Nullable Waiting remove(RequestId id) {
+    Waiting waiting = known.remove(id);
+    if (waiting != null) {
+      counts[id.sender()]--;
+      held[waiting.source] -= waiting.bytes;
+      if (waiting.sent) {
+        sentBytes -= waiting.bytes;
+        window = Math.min(window + waiting.bytes, config.waitingBytes() / 2);
+        send();
+      } else if (!unsent.isEmpty()) {
+        unsent.remove(waiting);
+      }
+    }
+    return waiting;
+  }
+
+  /**
+   * Another process has sent a request, its own or one that it forwards. That may be a request of
+   * an earlier run of this process. The others wait for it, so this process must order it, too.
+   */
+  public void received(int from, Value body) {
+    if (ignored.get(from)) {
+      return;
+    }
+    Request request;
+    try {
+      request = Request.decode(body);
+    } catch (MalformedValueException garbage) {
+      return;
+    }
+    boolean own = request.client() == self && request.run() == run;
+    if (!own
+        && request.command().length() <= config.commandBytes()
+        && executor.isOpen(id(request))
+        && hasRoom(request.client(), from)
+        && !known.containsKey(id(request))) {
+      if (proofs.isProven(request)) {
+        add(request, from, null);
+      } else {
+        // A correct process sends only requests that it has signed or checked. A liar could
+        // otherwise make this process check signatures without end.
+        peers.guilty(from, Finding.Guilt.FALSE_STEP);
+        ignore(from);
+      }
+    }
+  }
+
+  private boolean hasRoom(int sender, int source) {
+    return counts[sender] < RequestExecutor.AHEAD_MAX && held[source] < config.waitingBytes();
+  }
+
+  /** The bytes of all known requests. */
+  public long bytes() {
+    return Arrays.stream(held).sum();
+  }
+
+  /** The bytes of the known requests that came from one process or client. */
+  public long bytesFrom(int source) {
+    return held[source];
+  }
+
+  /** Drops all further requests that a process sends. */
+  public void ignore(int process) {
+    ignored.set(process);
+  }
+
+  /**
+   * A client has sent a request, whose signature was checked.
+   *
+   * @param reply gets the {@link Reply}. If the client sends the request again before that, the
+   *     earlier future gets {@link Reply#LATER}, so that at most one future waits for each request
+   */
+  public void order(Request request, CompletableFuture<Value> reply) {
+    RequestId id = id(request);
+    Reply settled = settled(id);
+    if (settled != null) {
+      reply.complete(settled.encode());
+      return;
+    }
+    Waiting waiting = known.get(id);
+    if (waiting == null) {
+      if (!executor.isOpen(id) || !hasRoom(id.sender(), id.sender())) {
+        // This replica may be behind the others, which have answered the client's last requests.
+        reply.complete(Reply.LATER.encode());
+        return;
+      }
+      waiting = add(request, id.sender(), null);
+    }
+    CompletableFuture<Value> before = waiting.reply;
+    waiting.reply = reply;
+    if (before != null) {
+      before.complete(Reply.LATER.encode());
+    }
+  }
+
+  /** The reply to a request that was applied, or never will be; null if it still may be. */
+  private @Nullable Reply settled(RequestId id) {
+    if (executor.isApplied(id)) {
+      return executor.reply(id);
+    }
+    if (executor.hasEnded(id)) {
+      return Reply.ENDED;
+    }
+    Successor successor = executor.successor();
+    return successor == null ? null : new Reply(Reply.Kind.SUCCEEDED, successor.encode());
+  }
+
+  /** Takes the requests for the next entry; empty if none is waiting. */
+  public List<Request> take() {
+    List<Request> taken = new ArrayList<>();
+    int bytes = Entry.HEADER_BYTES;
+    for (Waiting waiting : known.values()) {
+      if (!waiting.appended && executor.isOpen(id(waiting.request))) {
+        bytes += waiting.request.bytes();
+        if (bytes > config.entryBytes()) {
+          break;
+        }
+        waiting.appended = true;
+        taken.add(waiting.request);
+      }
+    }
+    return taken;
+  }
+
+  /** This process has entered an epoch. Sends its own requests to the new leader. */
+  public void entered() {
+    long now = clock.now();
+    unsent.clear();
+    sentBytes = 0;
+    window = config.entryBytes();
+    for (Waiting waiting : known.values()) {
+      waiting.since = now;
+      waiting.appended = false;
+      waiting.sent = false;
+      waiting.spreads = 0;
+      if (waiting.answer != null && !status.leads()) {
+        unsent.add(waiting);
+      }
+    }
+    send();
+  }
+
+  /**
+   * Requests are late. Sends own requests to all processes, and those of others to the leader. A
+   * request is repeated at growing intervals, because the cause may be overloaded links.
+   */
+  public void spread() {
+    for (Waiting waiting : known.values()) {
+      waiting.spreads++;
+      boolean isDue =
+          Integer.bitCount(waiting.spreads) == 1 || waiting.spreads % SPREADS_APART_MAX == 0;
+      if (isDue && waiting.sent) {
+        waiting.sent = false;
+        sentBytes -= waiting.bytes;
+      }
+      // Adding it again puts the queue in order of age, so that the oldest request is sent first.
+      if (unsent.remove(waiting) || isDue) {
+        unsent.add(waiting);
+      }
+    }
+    send();
+  }
+
+  /** Sends as many of the unsent requests as the window allows. */
+  private void send() {
+    while (!unsent.isEmpty()) {
+      Waiting waiting = unsent.iterator().next();
+      if (sentBytes > 0 && sentBytes + waiting.bytes > window) {
+        return;
+      }
+      unsent.remove(waiting);
+      waiting.sent = true;
+      sentBytes += waiting.bytes;
+      if (waiting.answer != null && waiting.spreads > 0) {
+        peers.broadcast(message(waiting));
+      } else if (status.leader() != 0 && !status.leads()) {
+        peers.send(status.leader(), message(waiting));
+      }
+    }
+  }
+
+  /** Encodes a request. A request of this replica is signed when it is sent for the first time. */
+  private Message message(Waiting waiting) {
+    if (waiting.request.signature().length() == 0) {
+      waiting.request = proofs.sign(waiting.request);
+    }
+    return Message.of(Kind.REQUEST, 0, waiting.request.encode());
+  }
+
+  /**
+   * The time since which the oldest request has been waiting in this epoch; {@link Long#MAX_VALUE}
+   * if there is none.
+   */
+  public long since() {
+    return known.isEmpty() ? Long.MAX_VALUE : known.values().iterator().next().since;
+  }
+
+  /** A request was applied. */
+  public void applied(Request request, Value result, @Nullable RuntimeException thrown) {
+    Waiting waiting = remove(id(request));
+    if (waiting == null) {
+      return;
+    }
+    if (waiting.answer == null) {
+      reply(waiting);
+      return;
+    }
+    own.remove(request.number());
+    if (request.run() != run) {
+      append(waiting.request.command(), waiting.answer); // An earlier run has used the number.
+    } else if (thrown == null) {
+      waiting.answer.complete(result);
+    } else {
+      waiting.answer.completeExceptionally(thrown);
+    }
+  }
+
+  /** Answers a client whose request was applied, or can no longer be. */
+  private void reply(Waiting waiting) {
+    CompletableFuture<Value> reply = waiting.reply;
+    if (reply != null) {
+      Reply settled = settled(id(waiting.request));
+      reply.complete((settled == null ? Reply.ENDED : settled).encode());
+    }
+  }
+
+  /**
+   * Drops the requests of ended sessions, or all if the log has ended. They are never applied, so
+   * this process would otherwise wait for them, and leave epoch after epoch.
+   */
+  public void dropClosed() {
+    Successor successor = executor.successor();
+    for (RequestId id : List.copyOf(known.keySet())) {
+      if (successor == null && !executor.hasEnded(id)) {
+        continue;
+      }
+      Waiting waiting = remove(id);
+      if (waiting == null) {
+        continue;
+      }
+      if (successor != null && waiting.answer != null) {
+        own.remove(id.number());
+        waiting.answer.completeExceptionally(failures.ended(successor));
+      } else {
+        reply(waiting);
+      }
+    }
+  }
+
+  /** A snapshot of other replicas was installed, in which more requests are applied. */
+  public void restored() {
+    for (RequestId id : List.copyOf(known.keySet())) {
+      Waiting waiting = executor.isApplied(id) ? remove(id) : null;
+      if (waiting == null) {
+        continue;
+      }
+      CompletableFuture<Value> answer = waiting.answer;
+      if (answer == null) {
+        reply(waiting);
+        continue;
+      }
+      own.remove(id.number());
+      RequestExecutor.Answer found = executor.answer(id);
+      if (found == null || found.run() != run) {
+        append(waiting.request.command(), answer); // An earlier run has used the number.
+      } else if (found.failure().isEmpty()) {
+        answer.complete(found.result());
+      } else {
+        answer.completeExceptionally(failures.threw(found.failure()));
+      }
+    }
+    dropClosed();
+  }
+
+  /** Fails all waiting requests: the replica has stopped. */
+  public void fail(RuntimeException why) {
+    for (Waiting waiting : List.copyOf(known.values())) {
+      if (waiting.answer != null) {
+        waiting.answer.completeExceptionally(why);
+      }
+      if (waiting.reply != null) {
+        waiting.reply.completeExceptionally(why);
+      }
+    }
+    known.clear();
+    unsent.clear();
+  }
+}

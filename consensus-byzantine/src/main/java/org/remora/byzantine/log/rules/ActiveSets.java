@@ -1,0 +1,70 @@
+package org.remora.byzantine.log.rules;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.remora.memory.ProcessSet;
+
+/**
+ * Computes the leader and the active processes of an epoch of the Byzantine log, from the epoch's
+ * number. Its active processes ("actives") are the f + 1 processes that sign the log, including the
+ * leader.
+ *
+ * <p>The sets of actives repeat in a cycle that contains every set of f + 1 processes. At least f +
+ * 1 processes are correct, so each cycle has an epoch in which all actives are correct.
+ *
+ * <p>For three processes the sets are (1, 2), (2, 3) and (3, 1). The first process of each pair is
+ * the leader.
+ */
+public final class ActiveSets {
+  private final int processes;
+
+  /**
+   * One bit mask for all sets that are rotations of each other. Bit d stands for the process at
+   * distance d from the leader, so the lowest bit is the leader.
+   */
+  private final List<Integer> patterns = new ArrayList<>();
+
+  /** The cycle for n processes, of which f may be Byzantine. */
+  public ActiveSets(int processes, int faults) {
+    this.processes = processes;
+    for (int pattern = 1; pattern < 1 << processes; pattern += 2) {
+      if (Integer.bitCount(pattern) == faults + 1 && isLowestRotation(pattern)) {
+        patterns.add(pattern);
+      }
+    }
+  }
+
+  private boolean isLowestRotation(int pattern) {
+    int all = (1 << processes) - 1;
+    for (int by = 1; by < processes; by++) {
+      int rotated = ((pattern << by) & all) | (pattern >> (processes - by));
+      if (rotated < pattern) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** The number of epochs in a cycle: by its end every set has been active. */
+  public long cycle() {
+    return (long) patterns.size() * processes;
+  }
+
+  /** The leader of an epoch, from epoch 1 on. */
+  public int leader(long epoch) {
+    return 1 + (int) ((epoch - 1) % processes);
+  }
+
+  /** The actives of an epoch, from epoch 1 on. */
+  public ProcessSet actives(long epoch) {
+    int pattern = patterns.get((int) ((epoch - 1) / processes % patterns.size()));
+    int[] members = new int[Integer.bitCount(pattern)];
+    int count = 0;
+    for (int distance = 0; distance < processes; distance++) {
+      if (((pattern >> distance) & 1) == 1) {
+        members[count++] = 1 + (leader(epoch) - 1 + distance) % processes;
+      }
+    }
+    return ProcessSet.of(members);
+  }
+}

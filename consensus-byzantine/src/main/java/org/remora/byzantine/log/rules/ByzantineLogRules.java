@@ -1,0 +1,263 @@
+package org.remora.byzantine.log.rules;
+
+import org.remora.memory.Memory;
+
+/**
+ * The safety rules of the Byzantine log, each with its reason. To test the checkers, a {@code
+ * BrokenRule} disables exactly one rule. The checkers must then detect a safety violation.
+ */
+public class ByzantineLogRules {
+  /** No rule is broken. */
+  public static final ByzantineLogRules KEPT = new ByzantineLogRules();
+
+  /**
+   * How many of an epoch's actives must sign a certificate: all. Only then is one of the signers
+   * correct.
+   */
+  public int signers(int actives) {
+    return actives;
+  }
+
+  /**
+   * How many reports an epoch begins with: f + 1. Only then is one of them from a correct process.
+   */
+  public int reports(int faults) {
+    return faults + 1;
+  }
+
+  /**
+   * How many memories must answer a read: a majority, so that they share a memory with every other
+   * majority.
+   */
+  public int answers(int majority) {
+    return majority;
+  }
+
+  /**
+   * A memory as seen by a reader in an epoch: it answers only in that epoch. Otherwise a process
+   * that begins an epoch could read a memory that still accepts writes of the previous one, and
+   * miss a decision.
+   */
+  public Memory forReads(Memory memory, long epoch) {
+    return memory.at(epoch);
+  }
+
+  /**
+   * A memory as seen by a writer in an epoch: it accepts writes only in that epoch. Otherwise a
+   * replaced leader could decide an entry after the next epoch has read the memories.
+   */
+  public Memory forWrites(Memory memory, long epoch) {
+    return memory.at(epoch);
+  }
+
+  /**
+   * Whether a signature counts only for the signed history, and not for its prefixes. Otherwise the
+   * first signatures of an epoch would also certify a history that is shorter than its beginning.
+   * That certificate would displace those of all lower epochs, and their decisions with them.
+   */
+  public boolean certifiesExactly() {
+    return true;
+  }
+
+  /**
+   * Whether an epoch adopts entries that only the previous leader has signed. That leader may have
+   * decided them alone.
+   */
+  public boolean adoptsTheTail() {
+    return true;
+  }
+
+  /**
+   * Whether the certificate of the highest epoch wins, not the longest history. A longer history of
+   * a lower epoch was abandoned when the higher epoch began.
+   */
+  public boolean prefersHigherEpochs() {
+    return true;
+  }
+
+  /**
+   * Whether a certificate decides only once a majority of the memories has it. Otherwise the
+   * processes that begin the next epoch may not find it.
+   */
+  public boolean awaitsMarks() {
+    return true;
+  }
+
+  /**
+   * Whether a position of the ring is overwritten only once a majority has a mark that covers its
+   * entry. Otherwise an entry that the leader decided alone could disappear before anybody has
+   * found it.
+   */
+  public boolean keepsUncovered() {
+    return true;
+  }
+
+  /**
+   * Whether a new leader writes entries only once a majority has its first certificate. Otherwise
+   * the new entries overwrite those of its earlier epochs while no mark covers them.
+   */
+  public boolean marksFirst() {
+    return true;
+  }
+
+  /**
+   * Whether at most one write to a register is in flight at a memory. Otherwise an older write
+   * could land late and replace a newer one that was already counted.
+   */
+  public boolean writesOneByOne() {
+    return true;
+  }
+
+  /**
+   * Whether memories with an entry and memories with a mark beyond it are counted separately. The
+   * processes that begin the next epoch read the marks at one majority and the ring at another. If
+   * one minority had the entry and another minority had the mark, these reads could miss both.
+   */
+  public boolean countsMarksApart() {
+    return true;
+  }
+
+  /**
+   * Whether a restarted process signs nothing in epochs in which its previous run may have signed.
+   * It has lost those signatures and could contradict them.
+   */
+  public boolean forgoesEarlierEpochs() {
+    return true;
+  }
+
+  /**
+   * Whether a restarted process reads its mark at a memory before it writes one there. Otherwise it
+   * could overwrite a higher certificate, with which its previous run has decided.
+   */
+  public boolean recallsItsMark() {
+    return true;
+  }
+
+  /**
+   * Whether the two registers of a mark are written in turn. The end of an epoch can interrupt a
+   * write and leave its register torn. A single register would then lose the previous certificate,
+   * which may have decided.
+   */
+  public boolean alternatesRegisters() {
+    return true;
+  }
+
+  /**
+   * How many replicas must sign a checkpoint: n − f. Then a correct replica has that state, and the
+   * correct replicas alone are enough to make the checkpoint stable.
+   *
+   * @param all n − f
+   */
+  public int checkpointSigners(int all) {
+    return all;
+  }
+
+  /** Whether a chunk of a state is checked against the signed root. */
+  public boolean checksChunks() {
+    return true;
+  }
+
+  /**
+   * Whether entries are discarded only once a later checkpoint is stable. Otherwise another replica
+   * may need entries that nobody has.
+   */
+  public boolean forgetsOnlyStable() {
+    return true;
+  }
+
+  /**
+   * Whether a process signs only a limited number of entries beyond the last stable checkpoint.
+   * Otherwise the replicas would have to keep an unbounded number of entries.
+   */
+  public boolean staysNear() {
+    return true;
+  }
+
+  /**
+   * Whether an epoch begins with no entries beyond the limit after the newest stable checkpoint,
+   * except certified ones. Otherwise each Byzantine leader could add entries, and the next epochs
+   * would begin with ever longer histories.
+   */
+  public boolean cutsTheTail() {
+    return true;
+  }
+
+  /**
+   * Whether a leader appends entries beyond the limit after a checkpoint only once its marks prove
+   * a newer stable checkpoint at a majority of the memories. Otherwise the processes that begin the
+   * next epoch may not know that checkpoint, and cut off entries that the leader decided alone.
+   */
+  public boolean marksCheckpoints() {
+    return true;
+  }
+
+  /**
+   * Whether a read is answered only after this replica has applied every entry that may have been
+   * decided before the read arrived.
+   */
+  public boolean looksBeforeAnswering() {
+    return true;
+  }
+
+  /**
+   * Whether a read also checks the leader's ring. The leader may have decided the entries in it.
+   */
+  public boolean looksAtTheRing() {
+    return true;
+  }
+
+  /**
+   * How many replicas must give a client the same answer: f + 1. Only then is one of them correct.
+   */
+  public int equalAnswers(int faults) {
+    return faults + 1;
+  }
+
+  /**
+   * Whether a client's session that has ended can never begin again. Replicas have forgotten which
+   * of its requests were applied, and anybody who has seen one can send it again.
+   */
+  public boolean endsSessionsForGood() {
+    return true;
+  }
+
+  /**
+   * Whether no request is applied after the one that ends the log. The successor begins with the
+   * state at that place, so a later request would be answered and lost.
+   */
+  public boolean endsForGood() {
+    return true;
+  }
+
+  /**
+   * Whether only the administrator can end the log. A Byzantine leader can order a request that a
+   * correct replica would refuse.
+   */
+  public boolean endsForTheAdministrator() {
+    return true;
+  }
+
+  /**
+   * Whether a replica answers no reads once it has applied the end of the log. The successor may
+   * have changed the state since.
+   */
+  public boolean leavesReadsToTheSuccessor() {
+    return true;
+  }
+
+  /**
+   * Whether a log begins only with a state that names it as successor. An earlier state of its
+   * predecessor is certified, too, and so is the end that names another successor.
+   */
+  public boolean beginsWhereNamed() {
+    return true;
+  }
+
+  /**
+   * Whether clients keep their sessions in the successor. Otherwise a request that has taken effect
+   * unanswered would take effect again there.
+   */
+  public boolean keepsSessions() {
+    return true;
+  }
+}

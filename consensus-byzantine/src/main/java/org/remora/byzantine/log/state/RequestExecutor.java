@@ -1,0 +1,379 @@
+package org.remora.byzantine.log.state;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.Entry;
+import org.remora.byzantine.log.format.Operation;
+import org.remora.byzantine.log.format.Reply;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.RequestId;
+import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.format.Successor;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.crash.log.StateMachine;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * Applies decided entries to the state machine, each request exactly once. Whether a request was
+ * already applied follows from the log alone, so all replicas skip the same duplicates. A leader
+ * may order a request twice, and a client may sign two commands under one request number. In both
+ * cases only the first request in the log counts.
+ */
+public final class RequestExecutor {
+  /**
+   * The most by which a request's number may exceed the number up to which all requests of its
+   * client were applied.
+   */
+  public static final int AHEAD_MAX = 1024;
+
+  /** How many sessions of each client are remembered. */
+  public static final int SESSIONS_MAX = 8;
+
+  private final Config config;
+  private final ByzantineLogRules rules;
+  private final StateMachine machine;
+  private final Listener listener;
+
+  /**
+   * By sender, its sessions in ascending order. A replica has one. A client has at most {@value
+   * #SESSIONS_MAX}: the first request of another session ends the lowest one. An ended session is
+   * lower than all that remain, so it cannot begin again. Otherwise an old request would take
+   * effect a second time if somebody sent it again.
+   */
+  private final List<TreeMap<Long, Applied>> bySender = new ArrayList<>();
+
+  /** The log that continues with this state; null until this log ends. */
+  private @Nullable Successor successor;
+
+  /** The index of the entry that ended the log; 0 before that. */
+  private long end;
+
+  /** The total length of the logs before this one, so that indexes grow for the state machine. */
+  private long before;
+
+  private long lastApplied;
+
+  /** Gets the results of requests. */
+  public interface Listener {
+    /** A request was applied. Either there is a result, or the state machine has thrown. */
+    void applied(Request request, Value result, @Nullable RuntimeException thrown);
+
+    /**
+     * Some requests may have become impossible: a client has opened a session, which may have ended
+     * an older one, or the log has ended.
+     */
+    void closed();
+
+    /** The state machine has failed, so its state is unknown. */
+    void failed(Error thrown);
+  }
+
+  /** An executor that has applied nothing. {@code machine} must be in its initial state. */
+  public RequestExecutor(
+      Config config, ByzantineLogRules rules, StateMachine machine, Listener listener) {
+    this.config = config;
+    this.rules = rules;
+    this.machine = machine;
+    this.listener = listener;
+    for (int sender = 0; sender <= config.processes() + config.clients(); sender++) {
+      bySender.add(new TreeMap<>());
+      if (sender <= config.processes()) {
+        bySender.get(sender).put(0L, new Applied(AHEAD_MAX));
+      }
+    }
+  }
+
+  /**
+   * The result of a request.
+   *
+   * @param run the run of the client that sent the request
+   * @param result the result of the state machine; ⊥ if it threw
+   * @param failure the class of the exception that the state machine threw; empty if none
+   */
+  public record Answer(long run, Value result, String failure) {}
+
+  /** The settings and the final state of the log that this one succeeds. */
+  public record Predecessor(Config config, Snapshot snapshot) {}
+
+  /** The applied requests of one session: all up to some number, and a few after it. */
+  private static final class Applied {
+    /** The most by which a request's number may exceed {@code all}. */
+    final int aheadMax;
+
+    long all;
+
+    Applied(int aheadMax) {
+      this.aheadMax = aheadMax;
+    }
+
+    /** Answers that the client may not have received yet, by number. */
+    final TreeMap<Long, Answer> answers = new TreeMap<>();
+
+    boolean contains(long number) {
+      return number <= all || answers.containsKey(number);
+    }
+
+    void add(Request request, Answer answer) {
+      answers.put(request.number(), answer);
+      while (answers.containsKey(all + 1)) {
+        all++;
+      }
+      // The client cannot miss older answers: it sends no further requests before it has them.
+      answers.headMap(all - aheadMax, true).clear();
+      answers
+          .headMap(Math.min(all, request.answered()), true)
+          .values()
+          .removeIf(each -> each.run == request.run());
+    }
+  }
+
+  /** The whole state, in parts: first the table of requests, then the application's state. */
+  public Iterator<Value> capture() {
+    Value next = successor == null ? Value.BOTTOM : successor.encode();
+    ValueWriter writer = new ValueWriter().putValue(next).putLong(end).putLong(before);
+    for (TreeMap<Long, Applied> sessions : bySender) {
+      writer.putInt(sessions.size());
+      sessions.forEach(
+          (session, applied) -> {
+            writer.putLong(session).putLong(applied.all).putInt(applied.answers.size());
+            applied.answers.forEach(
+                (number, answer) ->
+                    writer
+                        .putLong(number)
+                        .putLong(answer.run)
+                        .putValue(answer.result)
+                        .putValue(Value.of(answer.failure)));
+          });
+    }
+    List<Value> parts = new ArrayList<>();
+    parts.add(writer.toValue());
+    machine.capture().forEachRemaining(parts::add);
+    return parts.iterator();
+  }
+
+  /** Replaces the whole state. */
+  public void restore(Snapshot snapshot) {
+    Iterator<Value> parts = snapshot.parts();
+    Value first = parts.next();
+    ValueReader reader = new ValueReader(first);
+    reader.takeValue();
+    successor = successor(first);
+    end = reader.takeLong();
+    before = reader.takeLong();
+    for (int sender = 0; sender < bySender.size(); sender++) {
+      TreeMap<Long, Applied> sessions = bySender.get(sender);
+      sessions.clear();
+      for (int count = reader.takeInt(); count > 0; count--) {
+        Applied applied = new Applied(aheadMax(sender));
+        sessions.put(reader.takeLong(), applied);
+        applied.all = reader.takeLong();
+        for (int left = reader.takeInt(); left > 0; left--) {
+          applied.answers.put(
+              reader.takeLong(),
+              new Answer(reader.takeLong(), reader.takeValue(), reader.takeValue().asText()));
+        }
+      }
+    }
+    reader.end();
+    machine.restore(parts);
+    lastApplied = snapshot.checkpoint.index();
+  }
+
+  /** The successor that a state names, by its first part; null if the log had not ended. */
+  public static @Nullable Successor successor(Value firstPart) {
+    Value named = new ValueReader(firstPart).takeValue();
+    return named.isBottom() ? null : Successor.decode(named);
+  }
+
+  /**
+   * Begins with the final state of the log that this one succeeds. Clients keep their sessions, so
+   * a request that has taken effect there does not take effect again. Requests of replicas begin
+   * anew: each replica knows which of its own have taken effect.
+   */
+  public void succeed(Predecessor from) {
+    RequestExecutor old = new RequestExecutor(from.config(), rules, machine, listener);
+    old.restore(from.snapshot());
+    before = old.before + old.end;
+    if (rules.keepsSessions()) {
+      for (int client = Math.min(config.clients(), old.config.clients()); client > 0; client--) {
+        bySender.set(
+            config.processes() + client, old.bySender.get(old.config.processes() + client));
+      }
+    }
+  }
+
+  /** The log that continues with this state; null if this log has not ended. */
+  public @Nullable Successor successor() {
+    return successor;
+  }
+
+  /** The index of the entry that ended the log; 0 if it has not ended. */
+  public long end() {
+    return end;
+  }
+
+  private int aheadMax(int sender) {
+    return sender <= config.processes() ? AHEAD_MAX : AHEAD_MAX / SESSIONS_MAX;
+  }
+
+  private @Nullable Applied applied(RequestId id) {
+    return bySender.get(id.sender()).get(id.session());
+  }
+
+  /**
+   * The result of a request; null if it was not applied, or if its client has confirmed the answer.
+   */
+  public @Nullable Answer answer(RequestId id) {
+    Applied applied = applied(id);
+    return applied == null ? null : applied.answers.get(id.number());
+  }
+
+  /**
+   * The reply to a request that was applied; {@link Reply#ENDED} if its result is no longer kept.
+   */
+  public Reply reply(RequestId id) {
+    Answer answer = answer(id);
+    if (answer == null) {
+      return Reply.ENDED;
+    }
+    return answer.failure().isEmpty()
+        ? new Reply(Reply.Kind.RESULT, answer.result())
+        : new Reply(Reply.Kind.FAILURE, Value.of(answer.failure()));
+  }
+
+  /** The number up to which all requests of a replica were applied. */
+  public long appliedUpTo(int replica) {
+    return Objects.requireNonNull(bySender.get(replica).get(0L)).all;
+  }
+
+  /** Whether a request has taken effect in a session that has not ended. */
+  public boolean isApplied(RequestId id) {
+    Applied applied = applied(id);
+    return applied != null && applied.contains(id.number());
+  }
+
+  /** Whether the session of a request has ended, so that the request can no longer take effect. */
+  public boolean hasEnded(RequestId id) {
+    TreeMap<Long, Applied> sessions = bySender.get(id.sender());
+    return rules.endsSessionsForGood()
+        && sessions.size() >= SESSIONS_MAX
+        && id.session() < sessions.firstKey();
+  }
+
+  /** Whether a request would take effect if it were applied next. */
+  public boolean isOpen(RequestId id) {
+    if ((successor != null && rules.endsForGood())
+        || id.sender() < 1
+        || id.sender() >= bySender.size()
+        || id.number() < 1
+        || hasEnded(id)) {
+      return false;
+    }
+    Applied applied = applied(id);
+    return applied == null
+        ? id.number() <= aheadMax(id.sender())
+        : !applied.contains(id.number()) && id.number() <= applied.all + applied.aheadMax;
+  }
+
+  /** The index of the last entry that the state includes; 0 if there is none. */
+  public long lastApplied() {
+    return lastApplied;
+  }
+
+  /** Applies the next entry. Requests that are not {@linkplain #isOpen open} are skipped. */
+  public void apply(long index, Value encoded) {
+    lastApplied = index;
+    Entry entry = Entry.decode(encoded);
+    if (entry == null) {
+      // A correct active never signs such an entry. If it was decided anyway, all replicas skip it.
+      return;
+    }
+    for (Request request : entry.requests()) {
+      if (isOpen(RequestId.of(request, config))) {
+        apply(index, request);
+      }
+    }
+  }
+
+  private void apply(long index, Request request) {
+    Value result = Value.BOTTOM;
+    RuntimeException thrown = null;
+    try {
+      result = Objects.requireNonNull(result(index, request));
+    } catch (RuntimeException answer) {
+      thrown = answer; // Every replica gets the same exception: it is the command's result.
+    } catch (Error broken) {
+      listener.failed(broken);
+      return;
+    }
+    // Only the class: the message of an exception may differ between replicas.
+    String failure = thrown == null ? "" : thrown.getClass().getName();
+    RequestId id = RequestId.of(request, config);
+    TreeMap<Long, Applied> sessions = bySender.get(id.sender());
+    boolean opens = !sessions.containsKey(id.session());
+    sessions
+        .computeIfAbsent(id.session(), session -> new Applied(aheadMax(id.sender())))
+        .add(request, new Answer(request.run(), result, failure));
+    if (sessions.size() > SESSIONS_MAX) {
+      sessions.pollFirstEntry();
+    }
+    listener.applied(request, result, thrown);
+    if (opens || end == index) {
+      listener.closed();
+    }
+  }
+
+  private Value result(long index, Request request) {
+    if (request.client() <= config.processes()) {
+      return request.command().isBottom() ? Value.EMPTY : execute(index, request.command());
+    }
+    Operation operation = Operation.decode(request.command());
+    if (operation == null) {
+      throw new MalformedValueException("a client has signed a malformed request");
+    }
+    return switch (operation.kind()) {
+      case QUESTION -> machine.query(operation.content());
+      case COMMAND -> execute(index, operation.content());
+      case END -> end(index, request.client() - config.processes(), operation.content());
+      case FETCH ->
+          throw new MalformedValueException(
+              "invalid log entry: it contains a FETCH request, and such requests must never be"
+                  + " written to the log");
+    };
+  }
+
+  /** Applies a copy: a state machine that keeps the command would else keep its whole entry. */
+  private Value execute(long index, Value command) {
+    return machine.apply(before + index, Value.copyOf(command.asBuffer(), 0, command.length()));
+  }
+
+  private Value end(long index, int client, Value content) {
+    Successor next = Successor.decode(content);
+    if (next == null || (client != config.administrator() && rules.endsForTheAdministrator())) {
+      throw new MalformedValueException(
+          "a request to close the log permanently must come from the administrator client,"
+              + " and must name a successor log");
+    }
+    successor = next;
+    end = index;
+    return next.note();
+  }
+
+  /** Queries the state machine at once. The future gets its answer or its exception. */
+  public void query(Value question, CompletableFuture<Value> answer) {
+    try {
+      answer.complete(machine.query(question));
+    } catch (RuntimeException thrown) {
+      answer.completeExceptionally(thrown);
+    }
+  }
+}

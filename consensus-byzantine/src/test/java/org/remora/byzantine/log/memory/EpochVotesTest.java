@@ -1,0 +1,35 @@
+package org.remora.byzantine.log.memory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+import org.remora.byzantine.log.context.Rig;
+
+/** Tests {@link EpochVotes} alone. */
+class EpochVotesTest {
+  private final Rig rig = new Rig();
+  private long reached;
+
+  private EpochVotes votes(int process) {
+    return new EpochVotes(rig.context(process), epoch -> reached = Math.max(reached, epoch));
+  }
+
+  @Test
+  void oneVoteEndsNoEpochButTwoDo() {
+    votes(1).want(7);
+    rig.pass(Rig.TIMEOUT);
+    assertThat(reached).isZero();
+    votes(2).want(5);
+    rig.pass(Rig.TIMEOUT);
+    assertThat(reached).isEqualTo(5);
+  }
+
+  @Test
+  void aProcessJoinsTheVotesOfTwoOthers() {
+    EpochVotes votes = votes(1);
+    votes.told(2, 9);
+    assertThat(votes.own()).isZero();
+    votes.told(3, 4);
+    assertThat(votes.own()).isEqualTo(4);
+  }
+}
