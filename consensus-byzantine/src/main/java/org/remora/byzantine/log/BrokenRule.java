@@ -2,11 +2,13 @@ package org.remora.byzantine.log;
 
 import org.remora.byzantine.log.liars.AnyEpoch;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.crash.log.StateMachine;
 import org.remora.memory.Memory;
+import org.remora.memory.ProcessContext;
 
 /**
- * Known-wrong variants of the Byzantine log, each with one safety rule broken. They test the
- * checkers: a checker that finds no violation under such a variant is itself broken.
+ * Mutations: known-wrong variants of the Byzantine log, each with one safety rule broken. They test
+ * the checkers: a checker that finds no violation under such a variant is itself broken.
  */
 public enum BrokenRule {
   /** The signatures of all actives but one make a certificate. */
@@ -263,6 +265,14 @@ public enum BrokenRule {
 
   BrokenRule(ByzantineLogRules rules) {
     this.rules = rules;
+  }
+
+  /**
+   * Starts a replica that breaks this rule, in place of {@link ByzantineLog#join(ProcessContext,
+   * StateMachine)}.
+   */
+  public ByzantineReplica join(ByzantineLog log, ProcessContext process, StateMachine machine) {
+    return log.join(process, machine, rules);
   }
 
   ByzantineLogRules rules() {

@@ -370,9 +370,14 @@ public record ByzantineLog(
     return join(process, machine, ByzantineLogRules.KEPT, state);
   }
 
-  /** Starts a replica that breaks one safety rule. For testing checkers only. */
+  /**
+   * Starts a replica that breaks one safety rule. For testing checkers only.
+   *
+   * @deprecated Use {@link BrokenRule#join}.
+   */
+  @Deprecated
   public ByzantineReplica join(ProcessContext process, StateMachine machine, BrokenRule broken) {
-    return join(process, machine, broken.rules());
+    return broken.join(this, process, machine);
   }
 
   ByzantineReplica join(ProcessContext process, StateMachine machine, ByzantineLogRules rules) {

@@ -71,7 +71,7 @@ class LogInKitTest {
     @Override
     public void start(ProcessContext process, Value input, Consumer<Value> decide) {
       ByzantineReplica replica =
-          broken == null ? LOG.join(process, new First()) : LOG.join(process, new First(), broken);
+          broken == null ? LOG.join(process, new First()) : broken.join(LOG, process, new First());
       replica.append(input).thenAccept(decide);
     }
   }
