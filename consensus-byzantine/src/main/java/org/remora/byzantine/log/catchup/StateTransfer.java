@@ -26,10 +26,8 @@ public final class StateTransfer extends ChunkFetcher {
   private static final int DOUBLINGS_MAX = 5;
 
   private final Config config;
-
   private final Status status;
   private final Peers peers;
-
   private final History history;
   private final Decider decider;
   private final Supplier<@Nullable Checkpoint> stable;
@@ -53,10 +51,8 @@ public final class StateTransfer extends ChunkFetcher {
         context.self(),
         context.rules().checksChunks());
     config = context.config();
-
     status = context.status();
     peers = context.peers();
-
     this.history = history;
     this.decider = decider;
     this.stable = stable;

@@ -40,7 +40,8 @@ import org.remora.memory.Value;
 /**
  * One replica of a Byzantine log. This class makes the parts and connects them: it passes each
  * message to its part, and each decision, new epoch and installed state to all parts that it
- * concerns. No part knows this class. Up to f replicas may be Byzantine.
+ * concerns. No part knows this class. Its fields are open only to the facade, the liars and tests.
+ * Up to f replicas may be Byzantine.
  *
  * <p>The leader and the other replicas decide by different rules:
  *

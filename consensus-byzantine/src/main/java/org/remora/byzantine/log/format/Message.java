@@ -94,7 +94,7 @@ public record Message(Kind kind, long epoch, long index, Value hash, Value body,
     return new Message(kind, head.epoch(), head.index(), head.hash(), body, signature);
   }
 
-  /** The head in the history that the message is about. */
+  /** The head of the history that the message is about. */
   public LogHead head() {
     return new LogHead(epoch, index, hash);
   }
