@@ -1,15 +1,21 @@
 package org.remora.byzantine.log;
 
+import org.remora.byzantine.log.liars.AnyEpoch;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.crash.log.StateMachine;
+import org.remora.memory.Memory;
+import org.remora.memory.ProcessContext;
+
 /**
- * Known-wrong variants of the Byzantine log, each with one safety rule broken. They test the
- * checkers: a checker that finds no violation under such a variant is itself broken.
+ * Mutations: known-wrong variants of the Byzantine log, each with one safety rule broken. They test
+ * the checkers: a checker that finds no violation under such a variant is itself broken.
  */
 public enum BrokenRule {
   /** The signatures of all actives but one make a certificate. */
   CERTIFY_WITHOUT_ONE(
       new ByzantineLogRules() {
         @Override
-        int signers(int actives) {
+        public int signers(int actives) {
           return actives - 1;
         }
       }),
@@ -17,7 +23,7 @@ public enum BrokenRule {
   BEGIN_WITH_FEWER_INPUTS(
       new ByzantineLogRules() {
         @Override
-        int reports(int faults) {
+        public int reports(int faults) {
           return faults;
         }
       }),
@@ -25,7 +31,7 @@ public enum BrokenRule {
   READ_AT_A_MINORITY(
       new ByzantineLogRules() {
         @Override
-        int answers(int majority) {
+        public int answers(int majority) {
           return majority - 1;
         }
       }),
@@ -33,7 +39,7 @@ public enum BrokenRule {
   FORGET_THE_TAIL(
       new ByzantineLogRules() {
         @Override
-        boolean adoptsTheTail() {
+        public boolean adoptsTheTail() {
           return false;
         }
       }),
@@ -41,7 +47,7 @@ public enum BrokenRule {
   PREFER_THE_LONGEST(
       new ByzantineLogRules() {
         @Override
-        boolean prefersHigherEpochs() {
+        public boolean prefersHigherEpochs() {
           return false;
         }
       }),
@@ -49,7 +55,7 @@ public enum BrokenRule {
   DECIDE_WITHOUT_MARK(
       new ByzantineLogRules() {
         @Override
-        boolean awaitsMarks() {
+        public boolean awaitsMarks() {
           return false;
         }
       }),
@@ -57,7 +63,7 @@ public enum BrokenRule {
   OVERWRITE_UNCOVERED(
       new ByzantineLogRules() {
         @Override
-        boolean keepsUncovered() {
+        public boolean keepsUncovered() {
           return false;
         }
       }),
@@ -65,7 +71,7 @@ public enum BrokenRule {
   WRITE_BEFORE_MARKING(
       new ByzantineLogRules() {
         @Override
-        boolean marksFirst() {
+        public boolean marksFirst() {
           return false;
         }
       }),
@@ -73,7 +79,7 @@ public enum BrokenRule {
   WRITE_TOGETHER(
       new ByzantineLogRules() {
         @Override
-        boolean writesOneByOne() {
+        public boolean writesOneByOne() {
           return false;
         }
       }),
@@ -81,7 +87,7 @@ public enum BrokenRule {
   COUNT_MARKS_WITH_ENTRIES(
       new ByzantineLogRules() {
         @Override
-        boolean countsMarksApart() {
+        public boolean countsMarksApart() {
           return false;
         }
       }),
@@ -89,7 +95,7 @@ public enum BrokenRule {
   SIGN_AGAIN(
       new ByzantineLogRules() {
         @Override
-        boolean forgoesEarlierEpochs() {
+        public boolean forgoesEarlierEpochs() {
           return false;
         }
       }),
@@ -97,7 +103,7 @@ public enum BrokenRule {
   TRUST_ONE_CHECKPOINT(
       new ByzantineLogRules() {
         @Override
-        int checkpointSigners(int all) {
+        public int checkpointSigners(int all) {
           return 1;
         }
       }),
@@ -105,7 +111,7 @@ public enum BrokenRule {
   TAKE_ANY_CHUNK(
       new ByzantineLogRules() {
         @Override
-        boolean checksChunks() {
+        public boolean checksChunks() {
           return false;
         }
       }),
@@ -113,7 +119,7 @@ public enum BrokenRule {
   FORGET_BEFORE_STABLE(
       new ByzantineLogRules() {
         @Override
-        boolean forgetsOnlyStable() {
+        public boolean forgetsOnlyStable() {
           return false;
         }
       }),
@@ -121,7 +127,7 @@ public enum BrokenRule {
   SIGN_WITHOUT_LIMIT(
       new ByzantineLogRules() {
         @Override
-        boolean staysNear() {
+        public boolean staysNear() {
           return false;
         }
       }),
@@ -129,7 +135,7 @@ public enum BrokenRule {
   CARRY_EVERYTHING(
       new ByzantineLogRules() {
         @Override
-        boolean cutsTheTail() {
+        public boolean cutsTheTail() {
           return false;
         }
       }),
@@ -137,7 +143,7 @@ public enum BrokenRule {
   APPEND_BEFORE_MARKING_CHECKPOINTS(
       new ByzantineLogRules() {
         @Override
-        boolean marksCheckpoints() {
+        public boolean marksCheckpoints() {
           return false;
         }
       }),
@@ -145,7 +151,7 @@ public enum BrokenRule {
   ANSWER_WITHOUT_LOOKING(
       new ByzantineLogRules() {
         @Override
-        boolean looksBeforeAnswering() {
+        public boolean looksBeforeAnswering() {
           return false;
         }
       }),
@@ -153,7 +159,7 @@ public enum BrokenRule {
   OVERLOOK_THE_RING(
       new ByzantineLogRules() {
         @Override
-        boolean looksAtTheRing() {
+        public boolean looksAtTheRing() {
           return false;
         }
       }),
@@ -161,7 +167,7 @@ public enum BrokenRule {
   BELIEVE_ONE_ANSWER(
       new ByzantineLogRules() {
         @Override
-        int equalAnswers(int faults) {
+        public int equalAnswers(int faults) {
           return 1;
         }
       }),
@@ -169,7 +175,7 @@ public enum BrokenRule {
   REOPEN_SESSIONS(
       new ByzantineLogRules() {
         @Override
-        boolean endsSessionsForGood() {
+        public boolean endsSessionsForGood() {
           return false;
         }
       }),
@@ -177,7 +183,7 @@ public enum BrokenRule {
   APPLY_AFTER_THE_END(
       new ByzantineLogRules() {
         @Override
-        boolean endsForGood() {
+        public boolean endsForGood() {
           return false;
         }
       }),
@@ -185,7 +191,7 @@ public enum BrokenRule {
   END_FOR_ANY_CLIENT(
       new ByzantineLogRules() {
         @Override
-        boolean endsForTheAdministrator() {
+        public boolean endsForTheAdministrator() {
           return false;
         }
       }),
@@ -193,7 +199,7 @@ public enum BrokenRule {
   READ_AFTER_THE_END(
       new ByzantineLogRules() {
         @Override
-        boolean leavesReadsToTheSuccessor() {
+        public boolean leavesReadsToTheSuccessor() {
           return false;
         }
       }),
@@ -201,7 +207,7 @@ public enum BrokenRule {
   BEGIN_ANYWHERE(
       new ByzantineLogRules() {
         @Override
-        boolean beginsWhereNamed() {
+        public boolean beginsWhereNamed() {
           return false;
         }
       }),
@@ -209,7 +215,7 @@ public enum BrokenRule {
   FORGET_SESSIONS(
       new ByzantineLogRules() {
         @Override
-        boolean keepsSessions() {
+        public boolean keepsSessions() {
           return false;
         }
       }),
@@ -217,23 +223,23 @@ public enum BrokenRule {
   READ_IN_ANY_EPOCH(
       new ByzantineLogRules() {
         @Override
-        boolean fencesReads() {
-          return false;
+        public Memory forReads(Memory memory, long epoch) {
+          return new AnyEpoch(memory);
         }
       }),
   /** A memory accepts a write in any epoch, whatever its tag. */
   WRITE_IN_ANY_EPOCH(
       new ByzantineLogRules() {
         @Override
-        boolean fencesWrites() {
-          return false;
+        public Memory forWrites(Memory memory, long epoch) {
+          return new AnyEpoch(memory);
         }
       }),
   /** In a certificate, a signature over a history also counts for the prefixes of that history. */
   CERTIFY_PREFIXES(
       new ByzantineLogRules() {
         @Override
-        boolean certifiesExactly() {
+        public boolean certifiesExactly() {
           return false;
         }
       }),
@@ -241,7 +247,7 @@ public enum BrokenRule {
   MARK_WITHOUT_READING(
       new ByzantineLogRules() {
         @Override
-        boolean recallsItsMark() {
+        public boolean recallsItsMark() {
           return false;
         }
       }),
@@ -249,7 +255,7 @@ public enum BrokenRule {
   MARK_IN_ONE_REGISTER(
       new ByzantineLogRules() {
         @Override
-        boolean alternatesRegisters() {
+        public boolean alternatesRegisters() {
           return false;
         }
       });
@@ -259,6 +265,14 @@ public enum BrokenRule {
 
   BrokenRule(ByzantineLogRules rules) {
     this.rules = rules;
+  }
+
+  /**
+   * Starts a replica that breaks this rule, in place of {@link ByzantineLog#join(ProcessContext,
+   * StateMachine)}.
+   */
+  public ByzantineReplica join(ByzantineLog log, ProcessContext process, StateMachine machine) {
+    return log.join(process, machine, rules);
   }
 
   ByzantineLogRules rules() {

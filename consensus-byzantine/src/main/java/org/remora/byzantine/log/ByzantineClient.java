@@ -8,7 +8,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Signatures;
+import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.format.Operation;
+import org.remora.byzantine.log.format.Reply;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.Successor;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.crash.log.SessionEndedException;
 import org.remora.memory.Clock;
 import org.remora.memory.Signer;
@@ -31,10 +37,10 @@ import org.remora.memory.ValueWriter;
  */
 public final class ByzantineClient {
   /** The most unanswered requests of a client. Further ones fail. */
-  public static final int REQUESTS_MAX = 64;
+  public static final int REQUESTS_MAX = Request.UNANSWERED_MAX;
 
   /** How many sessions of each client the replicas remember: those with the highest numbers. */
-  public static final int SESSIONS_MAX = 8;
+  public static final int SESSIONS_MAX = RequestExecutor.SESSIONS_MAX;
 
   private static final int DOUBLINGS_MAX = 5;
 
@@ -122,14 +128,7 @@ public final class ByzantineClient {
     this.clock = Objects.requireNonNull(clock);
     this.connections = Objects.requireNonNull(connections);
     this.rules = rules;
-    Value identity = log.identity(signer.group());
-    proofs =
-        new Proofs(
-            log,
-            new ActiveSets(log.processes(), log.faults()),
-            new Signatures(self, signer, log.number(), identity),
-            identity,
-            rules);
+    proofs = new Proofs(log.config(), self, signer, log.identity(signer.group()), rules);
   }
 
   /**
@@ -216,7 +215,7 @@ public final class ByzantineClient {
               FinalStateFetcher started =
                   new FinalStateFetcher(log, proofs, rules, clock, this::fetch);
               fetcher = started;
-              started.next();
+              started.begin();
               return started.found;
             })
         .thenApply(

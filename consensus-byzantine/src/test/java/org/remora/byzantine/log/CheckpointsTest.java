@@ -9,7 +9,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.Finding;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.liars.MessageInterceptor;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 import org.remora.sim.Fault;
@@ -21,6 +24,8 @@ class CheckpointsTest {
 
   private final List<Journal> journals = new ArrayList<>();
   private final List<ByzantineReplica> replicas = new ArrayList<>();
+
+  private final InvariantChecker invariants = new InvariantChecker();
 
   private static ByzantineLog log(int processes) {
     return ByzantineLog.of(0, processes)
@@ -41,14 +46,18 @@ class CheckpointsTest {
     for (int p = 1; p <= log.processes(); p++) {
       journals.add(new Journal());
       replicas.add(
-          log.join(new MessageInterceptor(world.process(p), script), journals.get(p - 1), rules));
+          invariants.watch(
+              log.join(
+                  new MessageInterceptor(world.process(p), script), journals.get(p - 1), rules)));
     }
     world.onRestart(
         again -> {
           int place = again.self() - 1;
           journals.set(place, new Journal());
           replicas.set(
-              place, log.join(new MessageInterceptor(again, script), journals.get(place), rules));
+              place,
+              invariants.watch(
+                  log.join(new MessageInterceptor(again, script), journals.get(place), rules)));
         });
     return world;
   }
@@ -58,7 +67,7 @@ class CheckpointsTest {
     for (int i = 0; i < commands; i++) {
       CompletableFuture<Value> answer =
           replicas.get(replica - 1).append(Value.of("command" + journals.get(0).applied.size()));
-      world.run(answer::isDone, EVENTS_MAX / 10);
+      invariants.run(world, answer::isDone, EVENTS_MAX / 10);
       if (!answer.isDone()) {
         return false;
       }
@@ -67,7 +76,7 @@ class CheckpointsTest {
   }
 
   private long decided(int replica) {
-    return replicas.get(replica - 1).core.decided.index;
+    return replicas.get(replica - 1).core.history.decided().index;
   }
 
   @Test
@@ -78,7 +87,8 @@ class CheckpointsTest {
     assertThat(decided(1)).isEqualTo(300);
     for (ByzantineReplica replica : replicas) {
       assertThat(replica.core.history.size()).isLessThanOrEqualTo(2 * log.entriesMax() + 1);
-      assertThat(replica.core.checkpoints.size()).isLessThanOrEqualTo(log.checkpointsMax() + 1);
+      assertThat(replica.core.checkpoints.size())
+          .isLessThanOrEqualTo(log.config().checkpointsMax() + 1);
     }
   }
 
@@ -86,14 +96,16 @@ class CheckpointsTest {
   void aFalseChunkIsRefusedAndTheNextReplicaAsked() {
     assertThat(stateAfterFalseChunks(ByzantineLogRules.KEPT)).isEqualTo(journals.get(0).applied);
     assertThat(journals.get(4).restored).isPositive();
-    assertThat(replicas.get(4).core.findings()).extracting(Finding::process).containsExactly(1);
+    assertThat(replicas.get(4).core.peers.findings())
+        .extracting(Finding::process)
+        .containsExactly(1);
   }
 
   @Test
   void elseItBecomesTheState() {
     assertThat(stateAfterFalseChunks(BrokenRule.TAKE_ANY_CHUNK.rules()))
         .isNotEqualTo(journals.get(0).applied);
-    assertThat(replicas.get(4).core.end()).isNotNull();
+    assertThat(replicas.get(4).core.status.failure()).isNotNull();
   }
 
   /**
@@ -111,8 +123,11 @@ class CheckpointsTest {
             new Fault.ProcessRestart(5, restart * Clock.DELAY_NANOS, 0));
     assertThat(append(world, 1, 33)).isTrue();
     assertThat(world.delays()).isLessThan((double) restart);
-    world.run(
-        () -> world.delays() > restart && (decided(5) >= 33 || replicas.get(4).core.end() != null),
+    invariants.run(
+        world,
+        () ->
+            world.delays() > restart
+                && (decided(5) >= 33 || replicas.get(4).core.status.failure() != null),
         EVENTS_MAX);
     return journals.get(4).applied;
   }
@@ -159,7 +174,7 @@ class CheckpointsTest {
                     ? null
                     : message);
     assertThat(append(world, 1, 7)).isTrue();
-    world.run(() -> decided(3) >= 7, EVENTS_MAX);
+    invariants.run(world, () -> decided(3) >= 7, EVENTS_MAX);
     return decided(3) >= 7;
   }
 

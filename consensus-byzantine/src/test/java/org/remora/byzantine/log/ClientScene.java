@@ -3,10 +3,15 @@ package org.remora.byzantine.log;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Signatures;
+import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.format.Operation;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 
@@ -28,6 +33,7 @@ final class ClientScene {
   final SimWorld world;
   final List<Journal> journals = new ArrayList<>();
   final List<ByzantineReplica> replicas = new ArrayList<>();
+  private final InvariantChecker invariants = new InvariantChecker();
   private final ByzantineLogRules rules;
   private final Mouth mouth;
   private final Guise guise;
@@ -76,7 +82,7 @@ final class ClientScene {
 
   private ByzantineReplica join(ProcessContext process, Journal journal) {
     ProcessContext member = guise.of(ClientLinks.member(process, log.processes()));
-    ByzantineReplica replica = log.join(member, journal, rules, beginning);
+    ByzantineReplica replica = invariants.watch(log.join(member, journal, rules, beginning));
     ClientLinks.serve(
         process,
         request ->
@@ -93,13 +99,8 @@ final class ClientScene {
   /** What a client signs with. */
   Proofs proofs(int client) {
     int self = log.processes() + client;
-    Value identity = log.identity(world.process(self).signer().group());
-    return new Proofs(
-        log,
-        new ActiveSets(log.processes(), log.faults()),
-        new Signatures(self, world.process(self).signer(), log.number(), identity),
-        identity,
-        rules);
+    Signer signer = world.process(self).signer();
+    return new Proofs(log.config(), self, signer, log.identity(signer.group()), rules);
   }
 
   Request request(int client, long session, long number, String command) {
@@ -127,8 +128,13 @@ final class ClientScene {
   }
 
   Value await(CompletableFuture<Value> answer) {
-    world.run(answer::isDone, 200_000);
+    run(answer::isDone, 200_000);
     return answer.getNow(Value.of("no answer"));
+  }
+
+  /** Runs until {@code done}, and checks the invariants after every event. */
+  SimWorld.End run(BooleanSupplier done, long eventsMax) {
+    return invariants.run(world, done, eventsMax);
   }
 
   void pass(int delays) {
@@ -137,6 +143,6 @@ final class ClientScene {
         .process(log.processes() + 1)
         .clock()
         .after(delays * Clock.DELAY_NANOS, () -> over[0] = true);
-    world.run(() -> over[0], 200_000);
+    run(() -> over[0], 200_000);
   }
 }

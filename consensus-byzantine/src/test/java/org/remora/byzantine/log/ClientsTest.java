@@ -10,7 +10,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.Finding;
-import org.remora.byzantine.log.Reply.Kind;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Reply;
+import org.remora.byzantine.log.format.Reply.Kind;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.RequestSignature;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.crash.log.SessionEndedException;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
@@ -47,7 +53,7 @@ class ClientsTest {
   }
 
   private static void sendAsReplica(ClientScene scene, int from, Message message) {
-    scene.world.process(from).links(Core.CHANNEL, Message::notation).send(1, message.encode());
+    scene.world.process(from).links(Message.CHANNEL, Message::notation).send(1, message.encode());
   }
 
   @Test
@@ -72,7 +78,7 @@ class ClientsTest {
     }
     scene.pass(5);
     assertThat(scene.world.costs().verifications() - before).isOne();
-    assertThat(scene.replicas.get(0).core.findings())
+    assertThat(scene.replicas.get(0).core.peers.findings())
         .extracting(Finding::process)
         .containsExactly(3);
   }
@@ -132,7 +138,7 @@ class ClientsTest {
             });
     CompletableFuture<Value> answer = client.append(Value.of("a"));
     assertThat(answer).isNotDone();
-    scene.world.run(answer::isDone, 20_000);
+    scene.run(answer::isDone, 20_000);
     assertThat(answer).isCompletedExceptionally();
     assertThat(asked).containsExactly(1, 2, 3, 1);
   }
@@ -190,7 +196,7 @@ class ClientsTest {
               }
             });
     CompletableFuture<Value> result = client.append(Value.of("a"));
-    scene.world.run(() -> !first.isEmpty(), 1_000);
+    scene.run(() -> !first.isEmpty(), 1_000);
     Value lie = new Reply(Kind.RESULT, Value.ofWord(99)).encode();
     first.get(0).accept(lie);
     first.get(0).accept(lie);
@@ -210,7 +216,7 @@ class ClientsTest {
       commands.add("c" + i);
       assertThat(scene.await(client.append(Value.of("c" + i))).word()).isEqualTo(i);
     }
-    assertThat(scene.replicas.get(1).core.epoch.number).isGreaterThan(1);
+    assertThat(scene.replicas.get(1).core.status.epoch()).isGreaterThan(1);
     assertThat(scene.journals.get(1).applied).isEqualTo(commands);
   }
 
@@ -229,7 +235,7 @@ class ClientsTest {
       scene.await(scene.replicas.get(0).append(Value.of("other" + i)));
     }
     assertThat(scene.world.delays()).isLessThan((double) restart);
-    scene.world.run(
+    scene.run(
         () -> scene.world.delays() > restart && scene.journals.get(2).applied.size() == 40,
         400_000);
     assertThat(scene.journals.get(2).restored).isPositive();
@@ -241,14 +247,14 @@ class ClientsTest {
   void ofTwoCommandsUnderOneNumberTheFirstInTheLogCounts() {
     ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     scene.pass(20);
-    long epoch = scene.replicas.get(0).core.epoch.number;
+    long epoch = scene.replicas.get(0).core.status.epoch();
     CompletableFuture<Value> one = scene.ask(1, scene.signed(1, 1, 1, "one"));
     CompletableFuture<Value> other = scene.ask(2, scene.signed(1, 1, 1, "other"));
     assertThat(scene.await(one)).isEqualTo(scene.await(other));
     scene.pass(500);
     for (int p = 0; p < 3; p++) {
       assertThat(scene.journals.get(p).applied).containsExactly("one");
-      assertThat(scene.replicas.get(p).core.epoch.number).isEqualTo(epoch);
+      assertThat(scene.replicas.get(p).core.status.epoch()).isEqualTo(epoch);
     }
   }
 
@@ -288,7 +294,7 @@ class ClientsTest {
   void aRequestOfAnEndedSessionEndsNoEpoch() {
     ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
     scene.pass(20);
-    long epoch = scene.replicas.get(0).core.epoch.number;
+    long epoch = scene.replicas.get(0).core.status.epoch();
     CompletableFuture<Value> low = scene.ask(2, scene.signed(1, 1, 1, "low"));
     CompletableFuture<Value> alsoLow = scene.ask(3, scene.signed(1, 1, 1, "low"));
     for (int session = 2; session <= 1 + ByzantineClient.SESSIONS_MAX; session++) {
@@ -297,7 +303,7 @@ class ClientsTest {
     assertThat(reply(scene.await(low))).isEqualTo(Reply.ENDED);
     assertThat(reply(scene.await(alsoLow))).isEqualTo(Reply.ENDED);
     scene.pass(1_000);
-    assertThat(scene.replicas.get(0).core.epoch.number).isEqualTo(epoch);
+    assertThat(scene.replicas.get(0).core.status.epoch()).isEqualTo(epoch);
     assertThat(scene.journals.get(1).applied)
         .hasSize(ByzantineClient.SESSIONS_MAX)
         .doesNotContain("low");
@@ -323,8 +329,8 @@ class ClientsTest {
     assertThat(reply(scene.await(scene.ask(1, large))).kind()).isEqualTo(Kind.REFUSED);
     scene.pass(500);
     for (int p = 0; p < 3; p++) {
-      assertThat(scene.replicas.get(p).core.decided.index).isZero();
-      assertThat(scene.replicas.get(p).core.findings()).isEmpty();
+      assertThat(scene.replicas.get(p).core.history.decided().index).isZero();
+      assertThat(scene.replicas.get(p).core.peers.findings()).isEmpty();
     }
   }
 

@@ -10,6 +10,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.RingEntry;
 import org.remora.memory.Clock;
 import org.remora.memory.Costs;
 import org.remora.memory.Value;
@@ -25,6 +27,11 @@ class CommonCaseTest {
           .withRing(32)
           .withPatienceNanos(2_000 * Clock.DELAY_NANOS)
           .install(world, journals);
+  private final InvariantChecker invariants = new InvariantChecker();
+
+  CommonCaseTest() {
+    replicas.forEach(invariants::watch);
+  }
 
   @Test
   void anEntryTakesTwoDelaysAtTheLeaderAndThreeAtTheOtherActive() {
@@ -38,7 +45,7 @@ class CommonCaseTest {
       for (int replica = 0; replica < 3; replica++) {
         int count = i;
         Journal journal = journals.get(replica);
-        world.run(() -> journal.applied.size() == count, 10_000);
+        invariants.run(world, () -> journal.applied.size() == count, 10_000);
         delays.add(world.delays() - start);
       }
       assertThat(delays).containsExactly(2.0, 3.0, 4.0);
@@ -85,7 +92,7 @@ class CommonCaseTest {
   void aLyingLeaderDelaysAReadButDoesNotHoldIt() {
     append(1, "first");
     settle(1);
-    ByzantineLog log = replicas.get(0).core.log;
+    Config log = replicas.get(0).core.context.config();
     Value lie = new RingEntry(1, 1_000_000, Value.EMPTY, Value.EMPTY).encode();
     for (int memory = 1; memory <= 3; memory++) {
       world
@@ -97,7 +104,7 @@ class CommonCaseTest {
     double start = world.delays();
     assertThat(read(2).word()).isEqualTo(1);
     assertThat(world.delays() - start).isBetween(1_000.0, 1_010.0);
-    assertThat(replicas.get(1).core.epoch.number).isEqualTo(1);
+    assertThat(replicas.get(1).core.status.epoch()).isEqualTo(1);
   }
 
   /**
@@ -116,9 +123,9 @@ class CommonCaseTest {
     settle(1);
     double wished = world.delays();
     replicas.get(last - 1).core.votes.leave();
-    world.run(() -> replicas.get(1).core.epoch.number == 2, 100_000);
+    invariants.run(world, () -> replicas.get(1).core.status.epoch() == 2, 100_000);
     append(2, "second");
-    world.run(() -> journals.get(1).applied.size() == 2, 100_000);
+    invariants.run(world, () -> journals.get(1).applied.size() == 2, 100_000);
     assertThat(world.delays() - wished).isEqualTo(delays, offset(0.01));
   }
 
@@ -129,17 +136,17 @@ class CommonCaseTest {
     settle(1);
     world.crashProcess(1);
     append(2, "second");
-    world.run(() -> replicas.get(2).core.votes.own() == 2, 100_000);
+    invariants.run(world, () -> replicas.get(2).core.votes.own() == 2, 100_000);
     double wished = world.delays();
-    world.run(() -> replicas.get(1).core.epoch.number == 2, 100_000);
+    invariants.run(world, () -> replicas.get(1).core.status.epoch() == 2, 100_000);
     assertThat(world.delays() - wished).isEqualTo(3, offset(0.01));
-    world.run(() -> journals.get(1).applied.size() == 2, 100_000);
+    invariants.run(world, () -> journals.get(1).applied.size() == 2, 100_000);
     assertThat(world.delays() - wished).isEqualTo(13, offset(0.01));
   }
 
   private Value read(int replica) {
     CompletableFuture<Value> answer = replicas.get(replica - 1).read(Value.EMPTY);
-    world.run(answer::isDone, 10_000);
+    invariants.run(world, answer::isDone, 10_000);
     return answer.join();
   }
 
@@ -149,9 +156,10 @@ class CommonCaseTest {
 
   /** Runs until all have applied so much, and no write is on its way. */
   private void settle(int count) {
-    world.run(() -> journals.stream().allMatch(j -> j.applied.size() == count), 100_000);
+    invariants.run(
+        world, () -> journals.stream().allMatch(j -> j.applied.size() == count), 100_000);
     boolean[] over = {false};
     world.process(1).clock().after(3 * Clock.DELAY_NANOS, () -> over[0] = true);
-    world.run(() -> over[0], 1_000);
+    invariants.run(world, () -> over[0], 1_000);
   }
 }

@@ -3,7 +3,8 @@ package org.remora.byzantine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 import org.remora.sim.Fault;
@@ -36,7 +37,7 @@ class EarlierRequestsTest {
     scene.append(1, "earlier");
     scene.passUntil(RESTART + 10);
     assertThat(scene.replica(2).core.requests.since()).isLessThan(Long.MAX_VALUE);
-    assertThat(scene.replica(2).core.decided.index).isZero();
+    assertThat(scene.replica(2).core.history.decided().index).isZero();
     scene.world.crashProcess(3);
     return scene;
   }
@@ -48,12 +49,12 @@ class EarlierRequestsTest {
   @Test
   void theNewRunOrdersThem() {
     Scene scene = run();
-    scene.world.run(() -> journal(scene, 2).applied.contains("earlier"), 100_000);
+    scene.run(() -> journal(scene, 2).applied.contains("earlier"), 100_000);
     assertThat(journal(scene, 2).applied).containsExactly("earlier");
     scene.passUntil(3_000);
-    long epoch = scene.replica(2).core.epoch.number;
+    long epoch = scene.replica(2).core.status.epoch();
     scene.passUntil(10_000);
-    assertThat(scene.replica(2).core.epoch.number).isEqualTo(epoch);
+    assertThat(scene.replica(2).core.status.epoch()).isEqualTo(epoch);
   }
 
   /** The earlier run may have used the same number. */
@@ -61,7 +62,7 @@ class EarlierRequestsTest {
   void commandsOfTheNewRunTakeEffectToo() {
     Scene scene = run();
     var answer = scene.append(1, "later");
-    scene.world.run(answer::isDone, 100_000);
+    scene.run(answer::isDone, 100_000);
     scene.passUntil(3_000);
     assertThat(answer).isCompleted();
     assertThat(journal(scene, 1).applied).containsOnlyOnce("later");

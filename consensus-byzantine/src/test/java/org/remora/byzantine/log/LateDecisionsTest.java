@@ -3,7 +3,8 @@ package org.remora.byzantine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Value;
 
 /**
@@ -15,7 +16,7 @@ class LateDecisionsTest {
 
   /** Whether a register holds a mark of process 2 or 3. */
   private static boolean isMarkOfOthers(int register) {
-    return Scene.isMark(register) && register >= Scene.LOG.share();
+    return Scene.isMark(register) && register >= Scene.LOG.config().share();
   }
 
   /**
@@ -52,12 +53,12 @@ class LateDecisionsTest {
       scene.endEpoch();
     }
     scene.world.crashProcess(1);
-    assertThat(scene.replica(2).core.decided.index).isZero();
-    assertThat(scene.replica(3).core.decided.index).isZero();
+    assertThat(scene.replica(2).core.history.decided().index).isZero();
+    assertThat(scene.replica(3).core.history.decided().index).isZero();
     var decided = scene.append(2, "decided");
-    scene.world.run(decided::isDone, 100_000);
+    scene.run(decided::isDone, 100_000);
     assertThat(decided).isDone();
-    assertThat(scene.replica(2).core.decided.index).isGreaterThan(3L * RING);
+    assertThat(scene.replica(2).core.history.decided().index).isGreaterThan(3L * RING);
   }
 
   /** The marks of process 2 are slow, but it signs in time. */
@@ -68,16 +69,18 @@ class LateDecisionsTest {
             new Delays.Script() {
               @Override
               public boolean delaysWrite(int memory, long epoch, int register, Value value) {
-                return memory > 1 && isMarkOfOthers(register) && register < 2 * Scene.LOG.share();
+                return memory > 1
+                    && isMarkOfOthers(register)
+                    && register < 2 * Scene.LOG.config().share();
               }
             },
             ByzantineLogRules.KEPT);
     scene.pass(20);
     for (int i = 1; i <= 5 * RING; i++) {
       var answer = scene.append(1, "command" + i);
-      scene.world.run(answer::isDone, 20_000);
+      scene.run(answer::isDone, 20_000);
     }
-    assertThat(scene.replica(1).core.decided.index).isEqualTo(5L * RING);
-    assertThat(scene.replica(1).core.epoch.number).isEqualTo(1);
+    assertThat(scene.replica(1).core.history.decided().index).isEqualTo(5L * RING);
+    assertThat(scene.replica(1).core.status.epoch()).isEqualTo(1);
   }
 }

@@ -3,7 +3,8 @@ package org.remora.byzantine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Value;
 
 /**
@@ -22,19 +23,19 @@ class LongHistoriesTest {
     ByzantineLogRules rules =
         new ByzantineLogRules() {
           @Override
-          boolean cutsTheTail() {
+          public boolean cutsTheTail() {
             return cutsTheTail;
           }
         };
     ByzantineLogRules lawless =
         new ByzantineLogRules() {
           @Override
-          boolean cutsTheTail() {
+          public boolean cutsTheTail() {
             return cutsTheTail;
           }
 
           @Override
-          boolean staysNear() {
+          public boolean staysNear() {
             return false;
           }
         };
@@ -44,7 +45,7 @@ class LongHistoriesTest {
             new Delays.Script() {
               @Override
               public boolean delaysWrite(int memory, long epoch, int register, Value value) {
-                return Scene.isMark(register) && register >= LOG.share();
+                return Scene.isMark(register) && register >= LOG.config().share();
               }
             },
             (from, to, message, send) ->
@@ -64,9 +65,9 @@ class LongHistoriesTest {
       scene.endEpoch();
     }
     scene.pass(20);
-    assertThat(scene.replica(2).core.decided.index).isZero();
-    assertThat(scene.replica(2).core.epoch.number).isEqualTo(EPOCHS + 1);
-    return scene.replica(2).core.epoch.settled();
+    assertThat(scene.replica(2).core.history.decided().index).isZero();
+    assertThat(scene.replica(2).core.status.epoch()).isEqualTo(EPOCHS + 1);
+    return scene.replica(2).core.epoch().settled();
   }
 
   @Test

@@ -8,7 +8,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Finding;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.state.History;
 import org.remora.memory.Value;
 
 /**
@@ -38,7 +40,7 @@ class LongMessagesTest {
     scene.pass(20);
     scene.world.process(1).links(1, Message::notation).send(2, message.encode());
     scene.pass(2);
-    assertThat(scene.replica(2).core.findings())
+    assertThat(scene.replica(2).core.peers.findings())
         .extracting(Finding::process, Finding::guilt)
         .containsExactly(tuple(1, Finding.Guilt.MALFORMED_MESSAGE));
   }

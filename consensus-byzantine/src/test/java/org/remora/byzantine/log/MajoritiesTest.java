@@ -3,6 +3,8 @@ package org.remora.byzantine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.remora.byzantine.log.format.CertificateRecord;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Value;
 
 /**
@@ -30,7 +32,7 @@ class MajoritiesTest {
       if (!Scene.isMark(register)) {
         return memory != 1;
       }
-      boolean leaders = register < Scene.LOG.share();
+      boolean leaders = register < Scene.LOG.config().share();
       return CertificateRecord.decode(value, 3).head().index() > 0 && !(leaders && memory == 2);
     }
 
@@ -43,12 +45,12 @@ class MajoritiesTest {
   private static Scene run(ByzantineLogRules rules) {
     Scene scene = new Scene(new Slow(), rules);
     var first = scene.append(1, "first");
-    scene.world.run(() -> scene.replica(1).core.mark.shown().index() == 1, 10_000);
+    scene.run(() -> scene.replica(1).core.mark.shown().index() == 1, 10_000);
     scene.pass(5);
     assertThat(first.isDone()).isEqualTo(!rules.countsMarksApart());
     scene.endEpoch();
     var second = scene.append(3, "second");
-    scene.world.run(() -> first.isDone() && second.isDone(), 20_000);
+    scene.run(() -> first.isDone() && second.isDone(), 20_000);
     return scene;
   }
 

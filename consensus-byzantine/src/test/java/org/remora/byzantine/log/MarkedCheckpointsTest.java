@@ -6,7 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.format.CertificateRecord;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Value;
 
 /**
@@ -47,7 +49,7 @@ class MarkedCheckpointsTest {
             rules);
     for (int i = 1; i <= LOG.entriesMax(); i++) {
       CompletableFuture<Value> answer = scene.append(1, "command" + i);
-      scene.world.run(answer::isDone, 20_000);
+      scene.run(answer::isDone, 20_000);
     }
     scene.pass(5);
     assertThat(scene.replica(1).core.checkpoints.index()).isPositive();
@@ -59,7 +61,7 @@ class MarkedCheckpointsTest {
     slow[0] = false;
     late.forEach(Runnable::run);
     CompletableFuture<Value> other = scene.append(3, "other");
-    scene.world.run(() -> last.isDone() && other.isDone(), 20_000);
+    scene.run(() -> last.isDone() && other.isDone(), 20_000);
     scene.pass(10);
     return scene;
   }
@@ -69,7 +71,7 @@ class MarkedCheckpointsTest {
     Scene scene = run(ByzantineLogRules.KEPT);
     long beyond = LOG.entriesMax() + 1L;
     assertThat(scene.decided(1, beyond)).isEqualTo(scene.decided(3, beyond));
-    assertThat(scene.replica(1).core.end()).isNull();
+    assertThat(scene.replica(1).core.status.failure()).isNull();
   }
 
   @Test

@@ -7,6 +7,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
 import org.remora.tests.support.Search;

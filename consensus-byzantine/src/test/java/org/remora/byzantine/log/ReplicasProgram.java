@@ -11,8 +11,13 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.contenders.LogWorlds;
-import org.remora.byzantine.log.History.Node;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.core.Core;
+import org.remora.byzantine.log.format.Checkpoint;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.liars.MessageInterceptor;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.Clock;
 import org.remora.memory.Coin;
 import org.remora.memory.Machine;
@@ -45,6 +50,7 @@ final class ReplicasProgram implements Program {
   private static final Requirement LIVENESS =
       Requirement.of("liveness", run -> ((ReplicasProgram) run.program()).stall());
 
+  private final InvariantChecker invariants = new InvariantChecker();
   private final ByzantineLogRules rules;
   private ByzantineLog log;
   private Set<Integer> liars;
@@ -181,7 +187,7 @@ final class ReplicasProgram implements Program {
         };
     ByzantineReplica replica = log.join(new MessageInterceptor(process, script), journal, rules);
     journals.add(journal);
-    correct.add(replica);
+    correct.add(invariants.watch(replica));
     seen.add(new Seen(replica.core));
     live(replica, clock, coin);
   }
@@ -295,21 +301,27 @@ final class ReplicasProgram implements Program {
     return isDone() ? null : unanswered + " are not answered, " + progress(correct);
   }
 
-  /** Checks the bounds on memory use, and that equal histories gave equal states. */
+  /**
+   * Checks the invariants, the bounds on memory use, and that equal histories gave equal states.
+   */
   private boolean isBroken() {
+    String violation = invariants.violation();
+    if (violation != null) {
+      broken = violation;
+    }
     for (int i = 0; i < seen.size(); i++) {
       Seen replica = seen.get(i);
       Core core = replica.core;
       String much = tooMuch(replica);
       if (!much.isEmpty()) {
-        broken = "replica " + core.self + much;
+        broken = "replica " + core.context.self() + much;
       }
       Snapshot newest = core.checkpoints.newest();
       if (newest != null && newest != replica.compared) {
         replica.compared = newest;
         Checkpoint other = states.putIfAbsent(newest.checkpoint.index(), newest.checkpoint);
         if (other != null && !other.equals(newest.checkpoint)) {
-          broken = "replica " + core.self + " has another state: " + newest.checkpoint;
+          broken = "replica " + core.context.self() + " has another state: " + newest.checkpoint;
         }
       }
     }
@@ -321,28 +333,23 @@ final class ReplicasProgram implements Program {
     Core core = useful.core;
     Checkpoint last = core.checkpoints.stable();
     stable = Math.max(stable, last == null ? 0 : last.index());
-    long decided = core.decided.index;
-    long settled = core.epoch.settled();
+    long decided = core.history.decided().index;
+    long settled = core.epoch().settled();
     if (Math.max(decided, settled) > stable + log.entriesMax()) {
       return " has settled " + settled + " entries after checkpoint " + stable;
     }
     long first = core.history.root().index;
-    long passed = last == null ? 0 : Math.min(last.index(), decided);
-    if (passed - first >= log.entriesMax() + log.checkpointEvery()) {
-      return " has decided " + decided + " entries, with " + last + ", and keeps all from " + first;
-    }
+
     if (useful.decided < decided) {
       useful.decided = decided;
-      useful.epoch = core.epoch.number;
+      useful.epoch = core.status.epoch();
     }
     long rivals = core.history.size() - (decided - first) - 1;
-    long epochs = core.epoch.number - useful.epoch + 2;
+    long epochs = core.status.epoch() - useful.epoch + 2;
     if (rivals > epochs * (3 + log.processes()) * log.ring()) {
       return " keeps " + rivals + " undecided entries after " + epochs + " epochs";
     }
-    return core.checkpoints.size() > log.checkpointsMax() + log.processes()
-        ? " keeps " + core.checkpoints.size() + " states"
-        : "";
+    return "";
   }
 
   private boolean isDone() {
@@ -356,9 +363,9 @@ final class ReplicasProgram implements Program {
             r ->
                 r.process()
                     + ": epoch "
-                    + r.core.epoch.number
+                    + r.core.status.epoch()
                     + ", decided "
-                    + r.core.decided.index)
+                    + r.core.history.decided().index)
         .toList()
         .toString();
   }
@@ -371,18 +378,19 @@ final class ReplicasProgram implements Program {
       return Optional.of(broken);
     }
     for (ByzantineReplica replica : correct) {
-      if (replica.core.end() != null) {
-        return Optional.of("replica " + replica.process() + " has stopped: " + replica.core.end());
+      if (replica.core.status.failure() != null) {
+        return Optional.of(
+            "replica " + replica.process() + " has stopped: " + replica.core.status.failure());
       }
-      if (replica.core.findings().stream()
+      if (replica.core.peers.findings().stream()
           .anyMatch(finding -> !liars.contains(finding.process()))) {
-        return Optional.of("a correct process is accused: " + replica.core.findings());
+        return Optional.of("a correct process is accused: " + replica.core.peers.findings());
       }
       for (ByzantineReplica other : correct) {
-        Node one = replica.core.decided;
-        Node node = other.core.decided;
-        while (node.parent != null && node.index > one.index) {
-          node = node.parent;
+        Node one = replica.core.history.decided();
+        Node node = other.core.history.decided();
+        while (node.parent() != null && node.index > one.index) {
+          node = node.parent();
         }
         if (node.index == one.index && !node.hash.equals(one.hash)) {
           return Optional.of(

@@ -6,6 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.RequestSignature;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Value;
 
 /**
@@ -15,7 +19,7 @@ import org.remora.memory.Value;
 class RequestSignatureTest {
   private final ClientScene scene = ClientScene.of(ByzantineLogRules.KEPT, ClientScene.HONEST);
   private final Proofs client = scene.proofs(1);
-  private final Proofs replica = scene.replicas.get(0).core.proofs;
+  private final Proofs replica = scene.replicas.get(0).core.context.proofs();
 
   private List<Request> signed(int count) {
     return client.sign(

@@ -3,10 +3,13 @@ package org.remora.byzantine.log;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
-import org.remora.byzantine.log.History.Node;
+import org.remora.byzantine.log.liars.MessageInterceptor;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.Clock;
 import org.remora.memory.OwnSlot;
 import org.remora.memory.ProcessContext;
@@ -24,6 +27,7 @@ final class Scene {
   final List<Delays> processes = new ArrayList<>();
   final List<ByzantineReplica> replicas = new ArrayList<>();
   final List<Journal> journals = new ArrayList<>();
+  private final InvariantChecker invariants = new InvariantChecker();
 
   Scene(Delays.Script script, ByzantineLogRules rules) {
     this(LOG, script, (from, to, message, send) -> message, process -> rules);
@@ -70,7 +74,7 @@ final class Scene {
       Delays process = wrapper.apply(world.process(p));
       processes.add(process);
       journals.add(new Journal());
-      replicas.add(log.join(process, journals.get(p - 1), rules.apply(p)));
+      replicas.add(invariants.watch(log.join(process, journals.get(p - 1), rules.apply(p))));
     }
     world.onRestart(
         again -> {
@@ -79,13 +83,14 @@ final class Scene {
           int number = again.self();
           journals.set(number - 1, new Journal());
           replicas.set(
-              number - 1, log.join(process, journals.get(number - 1), rules.apply(number)));
+              number - 1,
+              invariants.watch(log.join(process, journals.get(number - 1), rules.apply(number))));
         });
   }
 
   /** Whether a register holds a mark; else it is of a ring. */
   static boolean isMark(int register) {
-    return register % LOG.share() < OwnSlot.REGISTERS;
+    return register % LOG.config().share() < OwnSlot.REGISTERS;
   }
 
   ByzantineReplica replica(int number) {
@@ -94,6 +99,11 @@ final class Scene {
 
   CompletableFuture<Value> append(int replica, String command) {
     return replica(replica).append(Value.of(command));
+  }
+
+  /** Runs until {@code done}, and checks the invariants after every event. */
+  SimWorld.End run(BooleanSupplier done, long eventsMax) {
+    return invariants.run(world, done, eventsMax);
   }
 
   void pass(int delays) {
@@ -108,15 +118,15 @@ final class Scene {
   private void pass(int process, long nanos) {
     boolean[] over = {nanos <= 0};
     world.process(process).clock().after(Math.max(1, nanos), () -> over[0] = true);
-    world.run(() -> over[0], 100_000);
+    run(() -> over[0], 100_000);
   }
 
   /** Replicas 2 and 3 end the epoch; then what was under way reaches the memories, too late. */
   void endEpoch() {
-    long next = replica(2).core.epoch.number + 1;
+    long next = replica(2).core.status.epoch() + 1;
     replica(2).core.votes.leave();
     replica(3).core.votes.leave();
-    world.run(
+    run(
         () -> IntStream.rangeClosed(1, 3).allMatch(m -> world.epoch(m, log.region()) == next),
         10_000);
     processes.forEach(process -> process.releaseWrites(0));
@@ -124,9 +134,9 @@ final class Scene {
 
   /** The history up to an index, as a replica has decided it; ⊥ if it has not. */
   Value decided(int replica, long index) {
-    Node node = replica(replica).core.decided;
-    while (node.index > index && node.parent != null) {
-      node = node.parent;
+    Node node = replica(replica).core.history.decided();
+    while (node.index > index && node.parent() != null) {
+      node = node.parent();
     }
     return node.index == index ? node.hash : Value.BOTTOM;
   }

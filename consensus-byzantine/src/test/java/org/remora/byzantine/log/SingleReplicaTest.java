@@ -6,6 +6,9 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.remora.byzantine.Certificate;
+import org.remora.byzantine.log.core.Core;
+import org.remora.byzantine.log.format.Checkpoint;
+import org.remora.byzantine.log.state.History;
 import org.remora.memory.Value;
 
 /**
@@ -19,14 +22,14 @@ class SingleReplicaTest {
     Scene scene = new Scene(ByzantineLog.of(0, 1), (from, to, message, send) -> message);
     Core core = scene.replica(1).core;
     Value hash = Value.of(new byte[History.HASH_BYTES]);
-    Checkpoint old = new Checkpoint(core.log.checkpointEvery(), hash, 1, hash);
+    Checkpoint old = new Checkpoint(core.context.config().checkpointEvery(), hash, 1, hash);
     var signatures = new TreeMap<Integer, Value>();
-    signatures.put(1, core.proofs.sign(old));
+    signatures.put(1, core.context.proofs().sign(old));
     core.checkpoints.shown(1, new Certificate(old.encode(), signatures).encode());
     assertThat(core.checkpoints.stable()).isEqualTo(old);
     core.transfer.begin();
     var answer = scene.append(1, "command");
-    scene.world.run(answer::isDone, 20_000);
+    scene.run(answer::isDone, 20_000);
     assertThat(answer).isDone();
   }
 }

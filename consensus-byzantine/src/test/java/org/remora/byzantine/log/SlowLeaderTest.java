@@ -6,7 +6,11 @@ import java.util.function.IntBinaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.core.Core;
+import org.remora.byzantine.log.epoch.LeaderSpeed;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.liars.MessageInterceptor;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
@@ -94,7 +98,7 @@ class SlowLeaderTest {
   }
 
   private long epoch() {
-    return replica(3).epoch.number;
+    return replica(3).status.epoch();
   }
 
   @ParameterizedTest
@@ -200,7 +204,7 @@ class SlowLeaderTest {
     every(TIMEOUT / 10, () -> client.append(Value.EMPTY));
     pass(60);
     long settled = epoch();
-    Core follower = replica(1 + replica(3).epoch.leader % 3);
+    Core follower = replica(1 + replica(3).status.leader() % 3);
     int doublings = follower.speed.doublings();
     assertThat(doublings).isPositive();
 

@@ -6,7 +6,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -41,7 +43,7 @@ class SlowSourcesTest {
               nanos,
               () -> {
                 due = true;
-                scene.replica(1).core.send(to, chunk ? message : firstOf(message));
+                scene.replica(1).core.peers.send(to, chunk ? message : firstOf(message));
                 due = false;
               });
       return null;
@@ -76,12 +78,12 @@ class SlowSourcesTest {
     slow.scene = scene;
     for (int i = 1; i <= entries; i++) {
       var answer = scene.append(1, "command" + i);
-      scene.world.run(answer::isDone, 20_000);
+      scene.run(answer::isDone, 20_000);
     }
     scene.passUntil(RESTART + 1);
-    assertThat(scene.replica(3).core.decided.index).isZero();
-    scene.world.run(() -> scene.replica(3).core.decided.index == entries, 200_000);
-    assertThat(scene.replica(3).core.decided.index).isEqualTo(entries);
+    assertThat(scene.replica(3).core.history.decided().index).isZero();
+    scene.run(() -> scene.replica(3).core.history.decided().index == entries, 200_000);
+    assertThat(scene.replica(3).core.history.decided().index).isEqualTo(entries);
     return scene.world.delays() - RESTART;
   }
 
@@ -104,7 +106,7 @@ class SlowSourcesTest {
             },
             new Fault.ProcessRestart(3, RESTART * Clock.DELAY_NANOS, 0));
     for (int i = 1; i <= 40; i++) {
-      scene.world.run(scene.append(1, "command" + i)::isDone, 20_000);
+      scene.run(scene.append(1, "command" + i)::isDone, 20_000);
     }
     scene.passUntil(RESTART + 1_000);
     assertThat(requests[0]).isBetween(5, 25);

@@ -7,6 +7,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import org.remora.byzantine.log.rules.ActiveSets;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 
 /**
  * A model of the log's protocol, small enough to try every execution: 3 processes, of which one may
@@ -225,7 +227,8 @@ final class SmallWorld {
           }
         }
         for (int memory = 0; memory < memories; memory++) {
-          if (state[memory] == state[at(p) + EPOCH] || !rules.fencesWrites()) {
+          if (state[memory] == state[at(p) + EPOCH]
+              || rules == BrokenRule.WRITE_IN_ANY_EPOCH.rules()) {
             writeMark(state, p, memory);
             writeRing(state, p, memory);
           }
@@ -252,7 +255,8 @@ final class SmallWorld {
       return;
     }
     for (int memory = 0; memory < memories; memory++) {
-      if ((state[memory] != epoch && rules.fencesReads()) || isRead(state, p, memory) == 1) {
+      if ((state[memory] != epoch && rules != BrokenRule.READ_IN_ANY_EPOCH.rules())
+          || isRead(state, p, memory) == 1) {
         continue;
       }
       int[] next = state.clone();

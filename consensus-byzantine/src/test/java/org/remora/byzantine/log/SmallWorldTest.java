@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.byzantine.log.SmallWorld.Result;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.tests.support.Search;
 
 /**

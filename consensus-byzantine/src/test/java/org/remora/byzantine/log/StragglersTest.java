@@ -3,6 +3,9 @@ package org.remora.byzantine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.remora.byzantine.log.format.CertificateRecord;
+import org.remora.byzantine.log.format.RingEntry;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Value;
 
 /**
@@ -45,7 +48,7 @@ class StragglersTest {
     scene.pass(5);
     scene.endEpoch();
     var last = scene.append(3, "last");
-    scene.world.run(last::isDone, 20_000);
+    scene.run(last::isDone, 20_000);
     scene.pass(20);
     return scene;
   }

@@ -12,7 +12,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.Certificate;
-import org.remora.byzantine.log.Reply.Kind;
+import org.remora.byzantine.log.core.Core;
+import org.remora.byzantine.log.format.Checkpoint;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Operation;
+import org.remora.byzantine.log.format.Reply;
+import org.remora.byzantine.log.format.Reply.Kind;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.format.Successor;
+import org.remora.byzantine.log.liars.MessageInterceptor;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Signer;
@@ -79,7 +89,7 @@ class SuccessionTest {
             rules);
     CompletableFuture<FinalState> state =
         administrator.end(NEXT, Value.EMPTY, Value.of("in room 2"));
-    scene.world.run(state::isDone, EVENTS_MAX);
+    scene.run(state::isDone, EVENTS_MAX);
     assertThat(state).isCompleted();
     return state.join();
   }
@@ -121,7 +131,7 @@ class SuccessionTest {
     scene.pass(50);
     for (ByzantineReplica replica : scene.replicas) {
       CompletableFuture<Value> answer = replica.append(Value.of("a"));
-      scene.world.run(answer::isDone, EVENTS_MAX);
+      scene.run(answer::isDone, EVENTS_MAX);
       assertThatThrownBy(answer::join).hasCauseInstanceOf(LogEndedException.class);
     }
   }
@@ -143,7 +153,7 @@ class SuccessionTest {
     ClientScene next = next(end(scene), rules);
     assertThat(next.await(next.client(1, 1).append(Value.of("a"))).word()).isEqualTo(1);
     CompletableFuture<Value> answer = scene.replicas.get(0).read(Value.EMPTY);
-    scene.world.run(answer::isDone, EVENTS_MAX);
+    scene.run(answer::isDone, EVENTS_MAX);
     assertThat(answer).isDone();
     return answer;
   }
@@ -172,7 +182,7 @@ class SuccessionTest {
               var unused = scene.ask(to, request);
             });
     CompletableFuture<Value> answer = client.append(Value.of("a"));
-    scene.world.run(() -> scene.journals.get(0).applied.size() == 1, EVENTS_MAX);
+    scene.run(() -> scene.journals.get(0).applied.size() == 1, EVENTS_MAX);
     ClientScene next = next(end(scene), rules);
     moved(client, next);
     next.await(answer);
@@ -204,7 +214,8 @@ class SuccessionTest {
     Value late = scene.signed(1, 1, 1, "late");
     var unusedReply = scene.ask(1, late);
     scene.pass(50);
-    assertThat(scene.replicas).allSatisfy(r -> assertThat(r.core.decided.index).isEqualTo(2));
+    assertThat(scene.replicas)
+        .allSatisfy(r -> assertThat(r.core.history.decided().index).isEqualTo(2));
     return List.of(kind(scene.await(scene.ask(2, late))), kind(scene.await(scene.ask(3, late))));
   }
 
@@ -229,7 +240,7 @@ class SuccessionTest {
     assertThat(kind(scene.await(scene.ask(1, request)))).isEqualTo(Kind.REFUSED);
     scene.replicas.get(0).core.requests.received(1, request);
     scene.pass(50);
-    assertThat(scene.replicas.get(1).core.decided.index).isEqualTo(1);
+    assertThat(scene.replicas.get(1).core.history.decided().index).isEqualTo(1);
     return scene.replicas.get(1).core.executor.successor() != null;
   }
 
@@ -268,7 +279,7 @@ class SuccessionTest {
     scene.pass(50);
     ClientScene next = next(end(scene, rules, lie.apply(scene.replicas.get(0).core)), rules);
     next.pass(50);
-    assertThat(next.replicas).allSatisfy(r -> assertThat(r.core.end()).isNull());
+    assertThat(next.replicas).allSatisfy(r -> assertThat(r.core.status.failure()).isNull());
     return next.journals.get(0).applied;
   }
 
@@ -290,9 +301,12 @@ class SuccessionTest {
             .toValue();
     Snapshot snapshot =
         Snapshot.of(
-            8, core.decided.hash, List.of(named, Value.of("forged")).iterator(), OLD.chunkBytes());
+            8,
+            core.history.decided().hash,
+            List.of(named, Value.of("forged")).iterator(),
+            OLD.chunkBytes());
     SortedMap<Integer, Value> signatures = new TreeMap<>();
-    signatures.put(1, core.proofs.sign(snapshot.checkpoint));
+    signatures.put(1, core.context.proofs().sign(snapshot.checkpoint));
     return shown(new Certificate(snapshot.checkpoint.encode(), signatures).encode(), snapshot);
   }
 
@@ -304,8 +318,8 @@ class SuccessionTest {
     Checkpoint last = Objects.requireNonNull(liar.checkpoints.stable());
     Checkpoint later = new Checkpoint(5, last.history(), last.chunks(), last.root());
     SortedMap<Integer, Value> signatures = new TreeMap<>();
-    signatures.put(1, liar.proofs.sign(later));
-    signatures.put(2, scene.replicas.get(1).core.proofs.sign(later));
+    signatures.put(1, liar.context.proofs().sign(later));
+    signatures.put(2, scene.replicas.get(1).core.context.proofs().sign(later));
     Value proof = new Certificate(later.encode(), signatures).encode();
     FinalState state = end(scene, ByzantineLogRules.KEPT, List.of(proof, Value.EMPTY));
     assertThat(state.parts().subList(1, parts.size())).isEqualTo(parts.subList(1, parts.size()));
@@ -348,7 +362,7 @@ class SuccessionTest {
               }
             });
     CompletableFuture<FinalState> state = administrator.end(NEXT, Value.EMPTY, Value.EMPTY);
-    scene.world.run(state::isDone, EVENTS_MAX);
+    scene.run(state::isDone, EVENTS_MAX);
     assertThat(state).isCompleted();
   }
 
@@ -423,7 +437,7 @@ class SuccessionTest {
               }
             });
     CompletableFuture<FinalState> state = administrator.end(NEXT, Value.EMPTY, Value.EMPTY);
-    scene.world.run(() -> unanswered.size() == 2, EVENTS_MAX);
+    scene.run(() -> unanswered.size() == 2, EVENTS_MAX);
     assertThat(state).isNotDone();
     administrator.close();
     assertThat(state).isCompletedExceptionally();
@@ -465,7 +479,7 @@ class SuccessionTest {
         old(ByzantineLogRules.KEPT, new Fault.ProcessRestart(3, restart * Clock.DELAY_NANOS, 0));
     end(scene);
     assertThat(scene.world.delays()).isLessThan((double) restart);
-    scene.world.run(
+    scene.run(
         () ->
             scene.world.delays() > restart
                 && scene.replicas.get(2).core.checkpoints.finalPart(0).length() > 0,

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.log.Message.Kind;
+import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.memory.Clock;
 import org.remora.sim.Fault;
 
@@ -20,7 +20,7 @@ class TimeoutsTest {
   private static final int CRASH = 2_000;
 
   private static void enter(Scene scene, int epoch) {
-    while (scene.replica(2).core.epoch.number < epoch) {
+    while (scene.replica(2).core.status.epoch() < epoch) {
       scene.endEpoch();
       scene.pass(3);
     }
@@ -37,14 +37,14 @@ class TimeoutsTest {
             new Fault.ProcessRestart(3, restart * Clock.DELAY_NANOS, 0));
     enter(scene, EPOCH - 1);
     var decided = scene.append(2, "decided");
-    scene.world.run(decided::isDone, 20_000);
+    scene.run(decided::isDone, 20_000);
     scene.passUntil(CRASH);
-    assertThat(scene.replica(3).core.epoch.number).isEqualTo(EPOCH - 1);
+    assertThat(scene.replica(3).core.status.epoch()).isEqualTo(EPOCH - 1);
     scene.world.crashProcess(1);
     scene.replica(2).core.votes.leave();
     scene.replica(3).core.votes.leave();
     scene.passUntil(restart + 1_000);
-    assertThat(scene.replica(3).core.epoch.number).isGreaterThan(EPOCH);
+    assertThat(scene.replica(3).core.status.epoch()).isGreaterThan(EPOCH);
   }
 
   /** The beginning of the epoch is slow, so that the timer is set again, and long. */
@@ -65,8 +65,8 @@ class TimeoutsTest {
     scene.passUntil(CRASH - 500);
     late.forEach(Runnable::run);
     var first = scene.append(2, "first");
-    scene.world.run(first::isDone, 20_000);
-    assertThat(scene.replica(2).core.epoch.number).isEqualTo(EPOCH);
+    scene.run(first::isDone, 20_000);
+    assertThat(scene.replica(2).core.status.epoch()).isEqualTo(EPOCH);
     scene.passUntil(CRASH);
     scene.world.crashProcess(1);
     var second = scene.append(2, "second");
