@@ -22,7 +22,10 @@ import javax.tools.ToolProvider;
 /** The {@code remora} command of an earlier release, built from the history of this repository. */
 final class EarlierRelease {
   /** Release 0.1 of December 2026. */
-  private static final String COMMIT = "af19900";
+  static final String RELEASE_01 = "af19900";
+
+  /** The commit that the records in {@code org.remora.tests.upgrade} are named after. */
+  static final String RECORDED = "7143f597";
 
   private EarlierRelease() {}
 
@@ -32,13 +35,13 @@ final class EarlierRelease {
    * @param directory an empty one, which must stay as long as the classes are used
    * @return a class path
    */
-  static String build(Path directory) throws Exception {
+  static String build(String commit, Path directory) throws Exception {
     Path sources = directory.resolve("sources.zip");
     Path classes = Files.createDirectory(directory.resolve("classes"));
-    assumeThat(git("cat-file", "-e", COMMIT + "^{commit}"))
-        .as("git has commit %s, whose release is upgraded; fetch the whole history", COMMIT)
+    assumeThat(git("cat-file", "-e", commit + "^{commit}"))
+        .as("git has commit %s, whose release is upgraded; fetch the whole history", commit)
         .isZero();
-    assertThat(git("archive", "--format=zip", "--output=" + sources, COMMIT)).isZero();
+    assertThat(git("archive", "--format=zip", "--output=" + sources, commit)).isZero();
     // Its classes stand before today's, whose libraries it uses.
     String classPath = classes + File.pathSeparator + System.getProperty("java.class.path");
     try (FileSystem zip = FileSystems.newFileSystem(sources)) {
@@ -65,7 +68,10 @@ final class EarlierRelease {
     try (Stream<Path> files = Files.walk(top)) {
       return files
           .filter(
-              file -> file.toString().matches("/(?!tests|bench/[^h]).*/src/main/java/.*\\.java"))
+              file ->
+                  file.toString()
+                      .matches(
+                          "/(?!tests|examples|bench/(?!harness|subjects)).*/src/main/java/.*\\.java"))
           .filter(file -> !file.endsWith("module-info.java"))
           .toList();
     }

@@ -14,8 +14,8 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A group of release 0.1 is upgraded member by member while clients use it, as docs/UPGRADING.md
- * describes. No acknowledged change is lost, and none is applied twice.
+ * A group of an earlier release is upgraded member by member while clients use it, as
+ * docs/UPGRADING.md describes. No acknowledged change is lost, and none is applied twice.
  */
 @Tag("campaign")
 class RollingUpgradeTest {
@@ -37,7 +37,7 @@ class RollingUpgradeTest {
 
   @BeforeAll
   static void build() throws Exception {
-    old = EarlierRelease.build(release);
+    old = EarlierRelease.build(EarlierRelease.RELEASE_01, release);
   }
 
   @AfterEach
@@ -48,29 +48,35 @@ class RollingUpgradeTest {
   @Test
   @Tag("nightly")
   void replicasFirst() throws Exception {
-    upgrade(List.of(-1, -2, -3, 1, 2, 3));
+    upgrade(old, List.of(-1, -2, -3, 1, 2, 3));
   }
 
   @Test
   @Tag("nightly")
   void memoriesFirst() throws Exception {
-    upgrade(List.of(1, 2, 3, -1, -2, -3));
+    upgrade(old, List.of(1, 2, 3, -1, -2, -3));
   }
 
   /** As where each machine has one of both. */
   @Test
   void memoryAndReplicaInTurn() throws Exception {
-    upgrade(List.of(1, -1, 2, -2, 3, -3));
+    upgrade(old, List.of(1, -1, 2, -2, 3, -3));
+  }
+
+  @Test
+  void fromCommit7143f597(@TempDir Path classes) throws Exception {
+    upgrade(EarlierRelease.build(EarlierRelease.RECORDED, classes), List.of(1, -1, 2, -2, 3, -3));
   }
 
   /**
    * Upgrades members in this order.
    *
+   * @param from the class path of the earlier release
    * @param order memory m as m, replica p as -p
    */
-  private void upgrade(List<Integer> order) throws Exception {
+  private void upgrade(String from, List<Integer> order) throws Exception {
     System.out.println("seed " + seed);
-    try (StoreCluster cluster = StoreCluster.ofRelease01(directory, old, LOG)) {
+    try (StoreCluster cluster = StoreCluster.ofRelease01(directory, from, LOG)) {
       cluster.startAll();
       try (StoreLoad load = new StoreLoad(cluster, 4, 3, seed)) {
         load.awaitAnswers(300);
@@ -78,7 +84,7 @@ class RollingUpgradeTest {
           restart(cluster, load, order.get(i), TODAY);
           if (i + 1 < order.size()) {
             // One that is still to be upgraded crashes, and comes back among newer ones.
-            restart(cluster, load, order.get(random.nextInt(i + 1, order.size())), old);
+            restart(cluster, load, order.get(random.nextInt(i + 1, order.size())), from);
           }
         }
         load.endAndCheck(1, 2, 3);
