@@ -39,20 +39,23 @@
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
-        <configuration>
-          <archive>
-            <manifestEntries>
-              <!-- There is no module-info: it would have to require DiSNI, which has no module name. -->
-              <Automatic-Module-Name>org.remora.verbs</Automatic-Module-Name>
-            </manifestEntries>
-          </archive>
-        </configuration>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>default-testCompile</id>
+            <configuration>
+              <!-- In the module, the public suites of the tests would count as exported API. -->
+              <useModulePath>false</useModulePath>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <argLine>-Xmx${test.heap} ${test.jvm} -Djqwik.database=target/jqwik-${surefire.forkNumber} ${disni.exports}</argLine>
+          <!-- Tests start other JVMs with their own class path. -->
+          <useModulePath>false</useModulePath>
         </configuration>
       </plugin>
     </plugins>
