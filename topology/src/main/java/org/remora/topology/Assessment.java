@@ -6,6 +6,22 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import org.remora.topology.bounds.Connectivity;
+import org.remora.topology.bounds.DefiniteCheck;
+import org.remora.topology.bounds.EdgeWeights;
+import org.remora.topology.bounds.GrowthCheck;
+import org.remora.topology.bounds.HaemersBound;
+import org.remora.topology.bounds.Laplacian;
+import org.remora.topology.bounds.QuotientBound;
+import org.remora.topology.bounds.SeedCertificate;
+import org.remora.topology.bounds.SpectrumBounds;
+import org.remora.topology.bounds.UniversalBound;
+import org.remora.topology.build.Layers;
+import org.remora.topology.build.PolarityGraph;
+import org.remora.topology.build.PrimePowerField;
+import org.remora.topology.core.SeedStream;
+import org.remora.topology.search.AdversarySearch;
+import org.remora.topology.search.SplitSearch;
 
 /**
  * The known bounds on how many crashes consensus tolerates on a graph of shared-memory links.
@@ -59,14 +75,15 @@ public record Assessment(
             () -> {
               effort.listener().accept("looking for crashes that stop consensus");
               SeedStream chance = new SeedStream(coins, "attack");
-              return AdversarySearch.search(graph, effort.attackSteps(graph), chance);
+              return AdversarySearch.search(graph.adjacency(), effort.attackSteps(graph), chance);
             });
     CompletableFuture<Split> parted =
         attack.thenApplyAsync(
             found -> {
               effort.listener().accept("looking for two sets of nodes with no memory in common");
               long steps = Math.max(20_000L, Math.min(20L * graph.nodes(), 2_000_000L));
-              return SplitSearch.search(graph, found, steps, new SeedStream(coins, "split"));
+              return SplitSearch.search(
+                  graph.adjacency(), found, steps, new SeedStream(coins, "split"));
             });
     try {
       return assess(graph, origin, coins, effort, attack, parted);
@@ -209,7 +226,7 @@ public record Assessment(
         || PolarityGraph.nodes(q) > 5 * graph.nodes() + 100) {
       return false;
     }
-    CompactGraph part = PolarityGraph.of(q, graph.nodes());
+    CompactGraph part = new CompactGraph(PolarityGraph.of(q, graph.nodes()));
     for (int v = 0; v < part.nodes(); v++) {
       for (int i = 0; i < part.degree(v); i++) {
         if (!graph.hasEdge(v, part.neighbour(v, i))) {
@@ -222,7 +239,7 @@ public record Assessment(
 
   /** Bounds on the eigenvalues; more {@code patience} gives tighter ones in large graphs. */
   static SpectrumBounds spectrum(CompactGraph graph, Seed coins, double patience) {
-    Laplacian laplacian = new Laplacian(graph);
+    Laplacian laplacian = new Laplacian(graph.adjacency());
     if (graph.nodes() <= DefiniteCheck.NODES_MAX) {
       return DefiniteCheck.of(laplacian);
     }
@@ -235,7 +252,7 @@ public record Assessment(
     int n = graph.nodes();
     double chance = bounds.failureLog2();
     int haemers = HaemersBound.tolerance(n, bounds);
-    int quotient = QuotientTest.tolerance(n, graph.maxDegree(), bounds, haemers);
+    int quotient = QuotientBound.tolerance(n, graph.maxDegree(), bounds, haemers);
     return List.of(
         new Certificate(Certificate.Kind.PAPER, HaemersBound.paperTolerance(n, bounds), chance),
         new Certificate(Certificate.Kind.HAEMERS, haemers, chance),
@@ -249,7 +266,7 @@ public record Assessment(
   /** The certificate that follows from optimised edge weights. */
   static Certificate weighted(CompactGraph graph) {
     int iterations = Math.max(20, Math.min(150, 60_000 / graph.nodes()));
-    Laplacian laplacian = EdgeWeights.improve(graph, iterations);
+    Laplacian laplacian = EdgeWeights.improve(graph.adjacency(), iterations);
     SpectrumBounds bounds = DefiniteCheck.of(laplacian);
     return Certificate.sure(
         Certificate.Kind.WEIGHTED, HaemersBound.tolerance(graph.nodes(), bounds));

@@ -9,6 +9,7 @@ import java.util.OptionalDouble;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.core.EdgeList;
 
 /**
  * The devices and cables that a graph file lists. Unlike a plain graph, this record keeps ports,
@@ -28,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  * @param notes what the parser merged, dropped or guessed, one phrase each; empty for most files
  */
 public record Cabling(List<Node> nodes, List<Cable> cables, List<String> notes) {
-  /** The largest number of cables in one file. */
-  static final int CABLES_MAX = PlanRequest.LINKS_MAX;
-
   /** Copies the lists. */
   public Cabling {
     nodes = List.copyOf(nodes);

@@ -6,21 +6,31 @@ import java.util.Map;
 import org.jgrapht.Graph;
 import org.jgrapht.graph.DefaultEdge;
 import org.jgrapht.graph.SimpleGraph;
+import org.remora.topology.core.Adjacency;
+import org.remora.topology.core.EdgeList;
 
 /**
- * An undirected simple graph in compressed sparse row (CSR) format. The algorithms of this package
+ * An undirected simple graph in compressed sparse row (CSR) format. The algorithms of this module
  * work on this format.
  *
  * <p>Nodes are {@code 0..nodes()-1}; the neighbours of a node are sorted. An instance never changes
  * and may be read by any number of threads. Memory: {@code 4·(n + 1 + 2·edges)} bytes.
  */
 public final class CompactGraph {
-  private final int[] offsets;
-  private final int[] targets;
+  private final Adjacency adjacency;
 
-  private CompactGraph(int[] offsets, int[] targets) {
-    this.offsets = offsets;
-    this.targets = targets;
+  CompactGraph(Adjacency adjacency) {
+    this.adjacency = adjacency;
+  }
+
+  /** Builds a graph from a list, and silently drops loops and duplicates. */
+  static CompactGraph of(int nodes, EdgeList edges) {
+    return new CompactGraph(Adjacency.of(nodes, edges));
+  }
+
+  /** The same graph in the form that the subpackages take; not a copy. */
+  Adjacency adjacency() {
+    return adjacency;
   }
 
   /**
@@ -34,8 +44,8 @@ public final class CompactGraph {
   public static CompactGraph ofEdges(int nodes, int[] from, int[] to) {
     EdgeList edges = new EdgeList(from.length);
     for (int i = 0; i < from.length; i++) {
-      requireNode(nodes, from[i]);
-      requireNode(nodes, to[i]);
+      Adjacency.requireNode(nodes, from[i]);
+      Adjacency.requireNode(nodes, to[i]);
       if (from[i] == to[i]) {
         throw new BadGraphException("node " + (from[i] + 1) + " is linked to itself");
       }
@@ -46,59 +56,6 @@ public final class CompactGraph {
       throw new BadGraphException("an edge is listed twice: " + edges.firstDuplicate());
     }
     return graph;
-  }
-
-  private static void requireNode(int nodes, int node) {
-    if (node < 0 || node >= nodes) {
-      throw new BadGraphException(
-          "unknown node " + (node + 1) + ": the graph has nodes 1 to " + nodes);
-    }
-  }
-
-  /** Builds a graph from a list, and silently drops loops and duplicates. */
-  static CompactGraph of(int nodes, EdgeList edges) {
-    if (nodes < 1) {
-      throw new BadGraphException("a graph needs at least one node");
-    }
-    int[] counts = new int[nodes + 1];
-    for (int i = 0; i < edges.size(); i++) {
-      if (edges.from(i) != edges.to(i)) {
-        counts[edges.from(i) + 1]++;
-        counts[edges.to(i) + 1]++;
-      }
-    }
-    for (int v = 0; v < nodes; v++) {
-      counts[v + 1] += counts[v];
-    }
-    int[] fill = Arrays.copyOf(counts, nodes);
-    int[] rows = new int[counts[nodes]];
-    for (int i = 0; i < edges.size(); i++) {
-      int a = edges.from(i);
-      int b = edges.to(i);
-      if (a != b) {
-        rows[fill[a]++] = b;
-        rows[fill[b]++] = a;
-      }
-    }
-    return new CompactGraph(counts, rows).sortedAndUnique();
-  }
-
-  private CompactGraph sortedAndUnique() {
-    int n = nodes();
-    int[] newOffsets = new int[n + 1];
-    int kept = 0;
-    for (int v = 0; v < n; v++) {
-      Arrays.sort(targets, offsets[v], offsets[v + 1]);
-      int previous = -1;
-      for (int i = offsets[v]; i < offsets[v + 1]; i++) {
-        if (targets[i] != previous) {
-          previous = targets[i];
-          targets[kept++] = previous;
-        }
-      }
-      newOffsets[v + 1] = kept;
-    }
-    return new CompactGraph(newOffsets, Arrays.copyOf(targets, kept));
   }
 
   /**
@@ -141,33 +98,29 @@ public final class CompactGraph {
 
   /** How many nodes the graph has. */
   public int nodes() {
-    return offsets.length - 1;
+    return adjacency.nodes();
   }
 
   /** How many edges the graph has, each counted once. */
   public int edges() {
-    return targets.length / 2;
+    return adjacency.edges();
   }
 
   /** How many neighbours {@code node} has. */
   public int degree(int node) {
-    return offsets[node + 1] - offsets[node];
+    return adjacency.degree(node);
   }
 
   /**
    * The {@code i}-th neighbour of {@code node}, in ascending order, {@code 0 <= i < degree(node)}.
    */
   public int neighbour(int node, int i) {
-    return targets[offsets[node] + i];
+    return adjacency.neighbour(node, i);
   }
 
   /** The largest degree. */
   public int maxDegree() {
-    int max = 0;
-    for (int v = 0; v < nodes(); v++) {
-      max = Math.max(max, degree(v));
-    }
-    return max;
+    return adjacency.maxDegree();
   }
 
   /** The smallest degree. */
@@ -186,7 +139,7 @@ public final class CompactGraph {
 
   /** Whether {@code a} and {@code b} are neighbours. */
   public boolean hasEdge(int a, int b) {
-    return Arrays.binarySearch(targets, offsets[a], offsets[a + 1], b) >= 0;
+    return adjacency.hasEdge(a, b);
   }
 
   /** Whether every node can be reached from every other. */
@@ -197,66 +150,32 @@ public final class CompactGraph {
     int count = 1;
     for (int head = 0; head < count; head++) {
       int v = queue[head];
-      for (int i = offsets[v]; i < offsets[v + 1]; i++) {
-        if (!seen[targets[i]]) {
-          seen[targets[i]] = true;
-          queue[count++] = targets[i];
+      for (int i = 0; i < degree(v); i++) {
+        int u = neighbour(v, i);
+        if (!seen[u]) {
+          seen[u] = true;
+          queue[count++] = u;
         }
       }
     }
     return count == nodes();
   }
 
-  /**
-   * Marks the closed neighbourhood N[set]: the members and all their neighbours.
-   *
-   * @throws BadGraphException if a member is no node of this graph
-   */
-  boolean[] closedNeighbourhood(int[] set) {
-    boolean[] covered = new boolean[nodes()];
-    for (int v : set) {
-      requireNode(nodes(), v);
-      covered[v] = true;
-      for (int i = offsets[v]; i < offsets[v + 1]; i++) {
-        covered[targets[i]] = true;
-      }
-    }
-    return covered;
-  }
-
   /** The edges, each once with the smaller end first, in ascending order. */
   EdgeList edgeList() {
-    EdgeList list = new EdgeList(edges());
-    for (int v = 0; v < nodes(); v++) {
-      for (int i = offsets[v]; i < offsets[v + 1]; i++) {
-        if (v < targets[i]) {
-          list.add(v, targets[i]);
-        }
-      }
-    }
-    return list;
-  }
-
-  /** Row starts, shared for speed: not to be written. */
-  int[] rawOffsets() {
-    return offsets;
-  }
-
-  /** Row contents, shared for speed: not to be written. */
-  int[] rawTargets() {
-    return targets;
+    return adjacency.edgeList();
   }
 
   @Override
   public boolean equals(Object other) {
     return other instanceof CompactGraph graph
-        && Arrays.equals(offsets, graph.offsets)
-        && Arrays.equals(targets, graph.targets);
+        && Arrays.equals(adjacency.offsets(), graph.adjacency.offsets())
+        && Arrays.equals(adjacency.targets(), graph.adjacency.targets());
   }
 
   @Override
   public int hashCode() {
-    return 31 * Arrays.hashCode(offsets) + Arrays.hashCode(targets);
+    return 31 * Arrays.hashCode(adjacency.offsets()) + Arrays.hashCode(adjacency.targets());
   }
 
   @Override

@@ -5,6 +5,8 @@ import java.io.Writer;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.core.EdgeList;
+import org.remora.topology.io.Csv;
 
 /**
  * Lists the shared-memory links of a {@link Plan} by host and by physical port of the host's

@@ -2,6 +2,8 @@ package org.remora.topology;
 
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.core.SeedStream;
+import org.remora.topology.search.AdversarySearch;
 
 /**
  * Computes exactly how many crashes the consensus algorithm Hybrid Ben-Or tolerates on a graph of
@@ -115,7 +117,7 @@ public final class ExactTolerance {
     // A good first set makes the bound effective from the start. It affects only the time of the
     // search.
     SeedStream chance = new SeedStream(new Seed("00"), "exact-start");
-    Witness start = AdversarySearch.search(graph, 2_000L * graph.nodes(), chance);
+    Witness start = AdversarySearch.search(graph.adjacency(), 2_000L * graph.nodes(), chance);
     ExactTolerance search = new ExactTolerance(graph, progress);
     return search.run(start);
   }

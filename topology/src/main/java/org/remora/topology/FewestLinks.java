@@ -5,6 +5,9 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.core.EdgeList;
+import org.remora.topology.core.SeedStream;
+import org.remora.topology.search.AdversarySearch;
 
 /**
  * Finds the fewest additional links that let a small graph tolerate one more crash.
@@ -122,7 +125,7 @@ final class FewestLinks {
 
   /** Looks for another bad set by annealing; exact search would find it, too, but later. */
   private boolean attack(CompactGraph graph) {
-    Witness found = AdversarySearch.search(graph, 400L * n, chance);
+    Witness found = AdversarySearch.search(graph.adjacency(), 400L * n, chance);
     return found.size() >= size && add(found);
   }
 
@@ -132,7 +135,7 @@ final class FewestLinks {
     for (int v : witness.survivors()) {
       survivors |= 1L << v;
     }
-    boolean[] covered = plan.graph().closedNeighbourhood(witness.survivors());
+    boolean[] covered = plan.graph().adjacency().closedNeighbourhood(witness.survivors());
     for (int v = 0; v < n; v++) {
       reach |= covered[v] ? 1L << v : 0;
     }

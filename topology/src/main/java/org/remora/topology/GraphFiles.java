@@ -14,6 +14,14 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.core.EdgeList;
+import org.remora.topology.io.CsvGraph;
+import org.remora.topology.io.DotGraph;
+import org.remora.topology.io.GmlGraph;
+import org.remora.topology.io.GraphMlGraph;
+import org.remora.topology.io.JsonTree;
+import org.remora.topology.io.NodeLinkGraph;
+import org.remora.topology.io.Table;
 
 /**
  * Reads and writes graph files. The file extension selects the format. The planner's own JSON files
@@ -191,8 +199,8 @@ public final class GraphFiles {
     try (Writer out = Files.newBufferedWriter(file, StandardCharsets.UTF_8)) {
       switch (kind(file)) {
         case "json" -> PlanJson.write(plan, out);
-        case "csv" -> CsvGraph.write(plan, out);
-        case "dot" -> DotGraph.write(plan, out);
+        case "csv" -> CsvGraph.write(plan, plan.graph().edgeList(), out);
+        case "dot" -> DotGraph.write(plan, plan.graph().edgeList(), out);
         default -> GraphMlGraph.write(plan, out);
       }
     } catch (NoSuchFileException e) {

@@ -9,6 +9,7 @@ import javax.xml.stream.XMLOutputFactory;
 import javax.xml.stream.XMLStreamException;
 import javax.xml.stream.XMLStreamWriter;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.core.EdgeList;
 
 /**
  * Draws the graph of a {@link Plan} as SVG, and marks the smallest known set of crashes that stops
@@ -72,7 +73,7 @@ public final class GraphPicture {
     for (int v : survivors) {
       survivor[v] = true;
     }
-    reached = plan.graph().closedNeighbourhood(survivors);
+    reached = plan.graph().adjacency().closedNeighbourhood(survivors);
     angle = new double[n];
     double places = place();
     labels = longest(plan.labels()) * FONT * CHARACTER + 16;

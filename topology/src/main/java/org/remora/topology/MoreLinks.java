@@ -4,6 +4,12 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.bounds.Connectivity;
+import org.remora.topology.bounds.DefiniteCheck;
+import org.remora.topology.bounds.Lanczos;
+import org.remora.topology.bounds.Laplacian;
+import org.remora.topology.core.EdgeList;
+import org.remora.topology.core.SeedStream;
 
 /**
  * Finds a few additional links that raise a graph's proved crash tolerance. There are two
@@ -153,7 +159,7 @@ final class MoreLinks {
   private Certificate certify(EdgeList far, int count) {
     CompactGraph graph = links.with(first(far, count));
     List<Certificate> found = new ArrayList<>(Assessment.simple(graph, Construction.GIVEN));
-    found.addAll(Assessment.spectral(graph, DefiniteCheck.of(new Laplacian(graph))));
+    found.addAll(Assessment.spectral(graph, DefiniteCheck.of(new Laplacian(graph.adjacency()))));
     if (plan.tolerance().certifiedBy() == Certificate.Kind.WEIGHTED) {
       found.add(Assessment.weighted(graph));
     }
@@ -162,7 +168,7 @@ final class MoreLinks {
 
   /** Links between nodes at opposite ends of the eigenvector of the smallest eigenvalue. */
   private EdgeList farLinks() {
-    Laplacian laplacian = new Laplacian(plan.graph());
+    Laplacian laplacian = new Laplacian(plan.graph().adjacency());
     double[] start = Lanczos.randomStart(n, new SeedStream(new Seed("00"), "more-links"));
     Lanczos lanczos = new Lanczos(laplacian, start, Math.min(n - 1, 120), true);
     double[] slow = lanczos.vector(lanczos.low());

@@ -8,6 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.core.EdgeList;
+import org.remora.topology.io.HostFinder;
 
 /**
  * A physical network: hosts, the switches between them, and the groups of hosts that fail together.

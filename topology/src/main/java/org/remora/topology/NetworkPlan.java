@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.core.SeedStream;
 
 /**
  * A plan that says which hosts of a physical network share memory, with a report on how many

@@ -7,6 +7,8 @@ import org.jgrapht.Graph;
 import org.jgrapht.graph.DefaultEdge;
 import org.jgrapht.graph.SimpleGraph;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.bounds.SpectrumBounds;
+import org.remora.topology.core.EdgeList;
 
 /**
  * The planner's result: a graph that says which nodes share memory, with proofs of how many crashes

@@ -7,6 +7,10 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.build.Layers;
+import org.remora.topology.build.TopUp;
+import org.remora.topology.core.EdgeList;
+import org.remora.topology.core.SeedStream;
 
 /**
  * Adds nodes to a {@link Plan} or removes nodes from it, while keeping most of the existing links.
@@ -141,7 +145,7 @@ public final class PlanChange {
       origin = new Construction.Other("a change of: " + plan.construction().name());
     }
     int[] zoneOf = zones == null ? new int[0] : zones.raw();
-    CompactGraph graph = TopUp.fill(wired, budgets, zoneOf, chance);
+    CompactGraph graph = new CompactGraph(TopUp.fill(wired.adjacency(), budgets, zoneOf, chance));
     return Planner.assess(
         labels,
         graph,

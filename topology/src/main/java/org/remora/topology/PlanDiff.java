@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.remora.topology.core.EdgeList;
 
 /**
  * The nodes and shared-memory links that differ between an earlier and a later {@link Plan}.

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.io.JsonTree;
 
 /**
  * Reads and writes a {@link Plan} as JSON, with the schema {@value #SCHEMA}. A plan is a graph of

@@ -3,6 +3,7 @@ package org.remora.topology;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.build.RackLift;
 
 /**
  * The parameters from which the {@link Planner} chooses a graph of shared-memory links. Immutable;
@@ -72,7 +73,7 @@ public record PlanRequest(
     if (zones != null && zones.names().size() < 2) {
       throw new BadGraphException("a plan with zones needs at least two zones");
     }
-    if (evenSpread && (zones == null || !RackLift.fits(zones))) {
+    if (evenSpread && (zones == null || !RackLift.fits(zones.sizes()))) {
       throw new BadGraphException(
           "to spread each node's links evenly over the zones, there must be at least three"
               + " zones, all of the same size");

@@ -2,6 +2,9 @@ package org.remora.topology;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.remora.topology.bounds.DefiniteCheck;
+import org.remora.topology.bounds.SpectrumBounds;
+import org.remora.topology.bounds.UniversalBound;
 
 /**
  * Checks every claim of a {@link Plan}, such as how many crashes its graph tolerates, by

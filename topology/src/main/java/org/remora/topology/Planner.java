@@ -6,6 +6,17 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.bounds.SeedCertificate;
+import org.remora.topology.bounds.UniversalBound;
+import org.remora.topology.build.Layers;
+import org.remora.topology.build.PolarityGraph;
+import org.remora.topology.build.RackLift;
+import org.remora.topology.build.SmallGraphs;
+import org.remora.topology.build.TopUp;
+import org.remora.topology.core.Adjacency;
+import org.remora.topology.core.EdgeList;
+import org.remora.topology.core.SeedStream;
+import org.remora.topology.search.AdversarySearch;
 
 /**
  * Chooses a graph of shared-memory links for a cluster and proves how many crashes the graph
@@ -156,7 +167,7 @@ public final class Planner {
     if (request.zones() != null) {
       List<Built> zoned = new ArrayList<>(List.of(layers(request, d)));
       // A lift is certified by its eigenvalues alone, which take minutes in the largest graphs.
-      if (n <= Assessment.SPECTRUM_NODES && RackLift.fits(request.zones())) {
+      if (n <= Assessment.SPECTRUM_NODES && RackLift.fits(request.zones().sizes())) {
         zoned.add(lift(request, request.zones()));
       }
       return zoned;
@@ -168,7 +179,8 @@ public final class Planner {
       return small(request);
     }
     if (d == 2) {
-      return List.of(new Built(SmallGraphs.ring(n, 1), new Construction.Other("ring")));
+      return List.of(
+          new Built(new CompactGraph(SmallGraphs.ring(n, 1)), new Construction.Other("ring")));
     }
     int polarity = polarityTolerance(n, d);
     if (polarity > 0 && n <= COMPARED_NODES_MAX) {
@@ -192,13 +204,15 @@ public final class Planner {
     int h = n / 2;
     if (n % 2 == 0 || (h % 2 == 1 && request.degree() > h)) {
       return new Built(
-          SmallGraphs.completeBipartite(h, n - h), new Construction.Other("complete bipartite"));
+          new CompactGraph(SmallGraphs.completeBipartite(h, n - h)),
+          new Construction.Other("complete bipartite"));
     }
     if (h % 2 == 0) {
       return new Built(
-          SmallGraphs.ring(n, h / 2), new Construction.Other("ring of near neighbours"));
+          new CompactGraph(SmallGraphs.ring(n, h / 2)),
+          new Construction.Other("ring of near neighbours"));
     }
-    CompactGraph ring = SmallGraphs.ring(n, (h - 1) / 2);
+    CompactGraph ring = new CompactGraph(SmallGraphs.ring(n, (h - 1) / 2));
     // Node v and its near-antipode v + h: a matching of all but one.
     EdgeList edges = ring.edgeList();
     for (int v = 0; v < h; v++) {
@@ -222,16 +236,17 @@ public final class Planner {
 
   private static Built polarity(PlanRequest request) {
     int q = PolarityGraph.smallestOrder(request.nodes(), request.degree());
-    CompactGraph graph = PolarityGraph.of(q, request.nodes());
+    Adjacency graph = PolarityGraph.of(q, request.nodes());
     return new Built(fill(request, graph), new Construction.Polarity(q));
   }
 
-  private static CompactGraph fill(PlanRequest request, CompactGraph graph) {
-    return TopUp.fill(
-        graph,
-        request.budgetOfEach(),
-        request.zoneOfEach(),
-        new SeedStream(request.seed(), "top-up"));
+  private static CompactGraph fill(PlanRequest request, Adjacency graph) {
+    return new CompactGraph(
+        TopUp.fill(
+            graph,
+            request.budgetOfEach(),
+            request.zoneOfEach(),
+            new SeedStream(request.seed(), "top-up")));
   }
 
   /** Random layers of the given degree, topped up to the budgets. */
@@ -254,7 +269,7 @@ public final class Planner {
         new Construction.RandomLayers(
             request.seed(), n, permutations, matchings, choices, List.of());
     EdgeList edges = outer(Layers.replay(origin).edges(), request.zones());
-    return new Built(fill(request, CompactGraph.of(n, edges)), origin);
+    return new Built(fill(request, Adjacency.of(n, edges)), origin);
   }
 
   /** The edges that do not stay within one zone. */
@@ -302,10 +317,10 @@ public final class Planner {
   private static Built lift(PlanRequest request, Zones zones) {
     int racks = zones.names().size();
     int d = request.degree();
-    List<CompactGraph> bases = new ArrayList<>();
+    List<Adjacency> bases = new ArrayList<>();
     int rest = d;
     while (rest >= racks - 1) {
-      bases.add(complete(racks));
+      bases.add(complete(racks).adjacency());
       rest -= racks - 1;
     }
     if (rest >= 2) {
@@ -313,9 +328,9 @@ public final class Planner {
           PlanRequest.of(racks, rest)
               .withSeed(request.seed().derive("racks"))
               .withEffort(Effort.standard().attack(20_000));
-      bases.add(candidates(rackRequest).get(0).graph());
+      bases.add(candidates(rackRequest).get(0).graph().adjacency());
     }
-    CompactGraph lifted = RackLift.of(zones, bases, new SeedStream(request.seed(), "lift"));
+    Adjacency lifted = RackLift.of(zones, bases, new SeedStream(request.seed(), "lift"));
     return new Built(
         fill(request, lifted), new Construction.Other("lift of a graph of " + racks + " racks"));
   }
@@ -335,8 +350,9 @@ public final class Planner {
     int n = request.nodes();
     int d = request.degree();
     List<Built> all = new ArrayList<>();
-    for (Map.Entry<String, CompactGraph> named : SmallGraphs.named(n, d).entrySet()) {
-      all.add(new Built(named.getValue(), new Construction.Other(named.getKey())));
+    for (Map.Entry<String, Adjacency> named : SmallGraphs.named(n, d).entrySet()) {
+      all.add(
+          new Built(new CompactGraph(named.getValue()), new Construction.Other(named.getKey())));
     }
     if (PolarityGraph.smallestOrder(n, d) > 0) {
       all.add(polarity(request));
@@ -358,7 +374,8 @@ public final class Planner {
     int[] fatal = new int[all.size()];
     for (int i = 0; i < fatal.length; i++) {
       SeedStream attack = new SeedStream(request.seed(), "ranking " + i);
-      fatal[i] = AdversarySearch.search(all.get(i).graph(), 400L * n, attack).crashes(n);
+      fatal[i] =
+          AdversarySearch.search(all.get(i).graph().adjacency(), 400L * n, attack).crashes(n);
     }
     List<Integer> order = new ArrayList<>();
     for (int i = 0; i < fatal.length; i++) {
@@ -368,7 +385,8 @@ public final class Planner {
     List<Built> finalists = new ArrayList<>();
     for (int i : order.subList(0, Math.min(4 * FINALISTS, order.size()))) {
       SeedStream attack = new SeedStream(request.seed(), "final " + i);
-      fatal[i] = AdversarySearch.search(all.get(i).graph(), 6_000L * n, attack).crashes(n);
+      fatal[i] =
+          AdversarySearch.search(all.get(i).graph().adjacency(), 6_000L * n, attack).crashes(n);
     }
     List<Integer> last = new ArrayList<>(order.subList(0, Math.min(4 * FINALISTS, order.size())));
     last.sort(Comparator.comparing(i -> -fatal[i]));

@@ -3,6 +3,7 @@ package org.remora.topology;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.core.EdgeList;
 
 /**
  * Shared-memory links to add to a graph, so that consensus survives more crashes.

@@ -2,10 +2,10 @@ package org.remora.topology;
 
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.HexFormat;
 import java.util.Locale;
+import org.remora.topology.core.SeedStream;
 
 /**
  * The seed for all random choices of the {@link Planner}. The same seed gives the same plan on
@@ -66,18 +66,10 @@ public record Seed(String hex) {
 
   /** A seed of 256 bits, derived from this one and {@code label}. */
   Seed derive(String label) {
-    MessageDigest sha = sha256();
+    MessageDigest sha = SeedStream.sha256();
     sha.update(HexFormat.of().parseHex(hex));
     sha.update((byte) 0);
     sha.update(label.getBytes(StandardCharsets.UTF_8));
     return new Seed(HexFormat.of().formatHex(sha.digest()));
-  }
-
-  static MessageDigest sha256() {
-    try {
-      return MessageDigest.getInstance("SHA-256");
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java runtime lacks SHA-256", e);
-    }
   }
 }

@@ -1,5 +1,7 @@
 package org.remora.topology;
 
+import org.remora.topology.bounds.SpectrumBounds;
+
 /**
  * Bounds on the eigenvalues of a graph's Laplacian, except the eigenvalue 0 of the constant vector.
  * Some proofs of crash tolerance start from these bounds.

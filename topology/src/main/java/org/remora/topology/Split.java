@@ -56,8 +56,8 @@ public final class Split {
     if (!areNodes(left, graph.nodes()) || !areNodes(right, graph.nodes())) {
       return false;
     }
-    boolean[] a = graph.closedNeighbourhood(left);
-    boolean[] b = graph.closedNeighbourhood(right);
+    boolean[] a = graph.adjacency().closedNeighbourhood(left);
+    boolean[] b = graph.adjacency().closedNeighbourhood(right);
     for (int v = 0; v < a.length; v++) {
       if (a[v] && b[v]) {
         return false;

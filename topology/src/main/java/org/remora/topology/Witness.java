@@ -52,7 +52,7 @@ public final class Witness {
       }
     }
     int reached = 0;
-    for (boolean covered : graph.closedNeighbourhood(survivors)) {
+    for (boolean covered : graph.adjacency().closedNeighbourhood(survivors)) {
       reached += covered ? 1 : 0;
     }
     return reached <= graph.nodes() / 2;

@@ -9,6 +9,9 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.remora.topology.io.CablingBuilder;
+import org.remora.topology.io.Names;
+import org.remora.topology.io.Table;
 
 /**
  * A table file that lists the nodes of a cluster, one per row, as input for planning the links

@@ -3,6 +3,7 @@ package org.remora.topology;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
+import org.remora.topology.core.EdgeList;
 
 /**
  * How a graph is spread over its zones (such as racks), and how many zones may fail without

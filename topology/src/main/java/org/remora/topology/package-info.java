@@ -14,6 +14,10 @@
  * {@link org.remora.topology.Plan#toGraph}. Inside, nodes are numbered from 0; files and messages
  * to people number them from 1.
  *
+ * <p>The subpackages are not exported: {@code io} parses files, {@code build} constructs graphs,
+ * {@code bounds} proves tolerances, and {@code search} looks for counterexamples. Each uses only
+ * {@code core} and public types of this package.
+ *
  * <p>[ABCGPT18]: Aguilera, Ben-David, Calciu, Guerraoui, Petrank, Toueg, <i>Passing Messages while
  * Sharing Memory</i>, PODC 2018.
  */

@@ -4,6 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.remora.topology.bounds.DefiniteCheck;
+import org.remora.topology.bounds.GrowthCheck;
+import org.remora.topology.bounds.Laplacian;
+import org.remora.topology.bounds.SpectrumBounds;
+import org.remora.topology.core.SeedStream;
 
 /** No certificate may ever exceed the exact tolerance, and no witness fall below it. */
 @Tag("campaign")
@@ -18,7 +23,7 @@ class CertificateCampaignTest {
       int truth = Graphs.tolerance(graph);
       assertThat(ExactTolerance.of(graph).lower()).isEqualTo(truth);
       for (Certificate certificate :
-          Assessment.spectral(graph, DefiniteCheck.of(new Laplacian(graph)))) {
+          Assessment.spectral(graph, DefiniteCheck.of(new Laplacian(graph.adjacency())))) {
         assertThat(certificate.tolerance()).isLessThanOrEqualTo(truth);
       }
       if (graph.isConnected()) {
@@ -50,8 +55,9 @@ class CertificateCampaignTest {
   void onSpectra() {
     for (int i = 0; i < 60; i++) {
       CompactGraph graph = Graphs.regular(200 + 20 * i, 3 + i % 9, i);
-      SpectrumBounds sure = DefiniteCheck.of(new Laplacian(graph));
-      SpectrumBounds likely = GrowthCheck.of(new Laplacian(graph), 250, Graphs.chance(i));
+      SpectrumBounds sure = DefiniteCheck.of(new Laplacian(graph.adjacency()));
+      SpectrumBounds likely =
+          GrowthCheck.of(new Laplacian(graph.adjacency()), 250, Graphs.chance(i));
       assertThat(likely.low()).isLessThanOrEqualTo(sure.low() + 1e-8);
       assertThat(likely.high()).isGreaterThanOrEqualTo(sure.high() - 1e-8);
     }

@@ -7,6 +7,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.topology.build.PolarityGraph;
+import org.remora.topology.build.SmallGraphs;
+import org.remora.topology.core.EdgeList;
+import org.remora.topology.core.SeedStream;
+import org.remora.topology.search.AdversarySearch;
 
 class ExactToleranceTest {
 
@@ -31,7 +36,7 @@ class ExactToleranceTest {
     int missed = 0;
     for (int i = 0; i < 200; i++) {
       CompactGraph graph = Graphs.random(6 + chance.below(10), 30, chance);
-      Witness witness = AdversarySearch.search(graph, 20_000, chance);
+      Witness witness = AdversarySearch.search(graph.adjacency(), 20_000, chance);
       assertThat(witness.refutes(graph)).isTrue();
       missed += witness.crashes(graph.nodes()) > Graphs.tolerance(graph) + 1 ? 1 : 0;
     }
@@ -66,14 +71,14 @@ class ExactToleranceTest {
 
   private static CompactGraph known(String name) {
     return switch (name) {
-      case "petersen" -> SmallGraphs.petersen();
-      case "hypercube4" -> SmallGraphs.hypercube(4);
-      case "hypercube6" -> SmallGraphs.hypercube(6);
-      case "incidence3" -> PolarityGraph.incidence(3);
-      case "polarity5" -> PolarityGraph.of(5, 31);
-      case "polarity7" -> PolarityGraph.of(7, 57);
-      case "hoffmanSingleton" -> SmallGraphs.hoffmanSingleton();
-      case "paley13" -> SmallGraphs.paley(13);
+      case "petersen" -> new CompactGraph(SmallGraphs.petersen());
+      case "hypercube4" -> new CompactGraph(SmallGraphs.hypercube(4));
+      case "hypercube6" -> new CompactGraph(SmallGraphs.hypercube(6));
+      case "incidence3" -> new CompactGraph(PolarityGraph.incidence(3));
+      case "polarity5" -> new CompactGraph(PolarityGraph.of(5, 31));
+      case "polarity7" -> new CompactGraph(PolarityGraph.of(7, 57));
+      case "hoffmanSingleton" -> new CompactGraph(SmallGraphs.hoffmanSingleton());
+      case "paley13" -> new CompactGraph(SmallGraphs.paley(13));
       case "cliques" -> cliques();
       default -> throw new IllegalArgumentException(name);
     };
@@ -96,7 +101,7 @@ class ExactToleranceTest {
   void ringsTolerateTheirFormula() {
     for (int n = 8; n <= 24; n++) {
       for (int pairs = 1; 2 * pairs <= n / 2; pairs++) {
-        assertThat(ExactTolerance.of(SmallGraphs.ring(n, pairs)).lower())
+        assertThat(ExactTolerance.of(new CompactGraph(SmallGraphs.ring(n, pairs))).lower())
             .isEqualTo((n + 1) / 2 + 2 * pairs - 1);
       }
     }
@@ -115,7 +120,7 @@ class ExactToleranceTest {
 
   @Test
   void moreThan128NodesAreRefused() {
-    assertThatThrownBy(() -> ExactTolerance.of(SmallGraphs.ring(129, 1)))
+    assertThatThrownBy(() -> ExactTolerance.of(new CompactGraph(SmallGraphs.ring(129, 1))))
         .isInstanceOf(BadGraphException.class)
         .hasMessageContaining("128");
   }

@@ -2,14 +2,18 @@ package org.remora.topology;
 
 import java.util.Arrays;
 import java.util.List;
+import org.remora.topology.build.Layers;
+import org.remora.topology.build.TopUp;
+import org.remora.topology.core.EdgeList;
+import org.remora.topology.core.SeedStream;
 
 /** Graphs for tests, and brute-force computations to compare results with. */
-final class Graphs {
+public final class Graphs {
   private static final String SEED = "000102030405060708090a0b0c0d0e0f";
 
   private Graphs() {}
 
-  static Seed seed(long number) {
+  public static Seed seed(long number) {
     return new Seed(SEED + String.format("%016x", number));
   }
 
@@ -40,7 +44,7 @@ final class Graphs {
     CompactGraph graph = CompactGraph.of(n, Layers.replay(layers(n, d / 2, d % 2, seed)).edges());
     int[] budgets = new int[n];
     Arrays.fill(budgets, d);
-    return TopUp.fill(graph, budgets, new int[0], chance(seed));
+    return new CompactGraph(TopUp.fill(graph.adjacency(), budgets, new int[0], chance(seed)));
   }
 
   /** The closed neighbourhoods as bit sets; n ≤ 30. */

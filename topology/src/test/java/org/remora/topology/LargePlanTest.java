@@ -6,6 +6,7 @@ import java.io.StringReader;
 import java.io.StringWriter;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.remora.topology.bounds.SeedCertificate;
 
 /** Tests plans so large that the planner may skip the bounds on eigenvalues. */
 class LargePlanTest {

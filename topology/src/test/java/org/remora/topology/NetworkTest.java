@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.topology.build.SmallGraphs;
+import org.remora.topology.core.SeedStream;
 
 class NetworkTest {
   /** A network from cables like {@code a:1-b:2}; nodes in order of appearance. */
@@ -115,7 +117,7 @@ class NetworkTest {
       }
     }
     Network network = network(cables.toString(), null);
-    CompactGraph plan = SmallGraphs.ring(6, 1);
+    CompactGraph plan = new CompactGraph(SmallGraphs.ring(6, 1));
     Connections connections = Connections.of(network, plan, 1);
     assertThat(connections.busiestPort()).isEqualTo(1);
     assertThat(connections.ends()).hasSize(12);

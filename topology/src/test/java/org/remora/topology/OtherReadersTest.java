@@ -17,6 +17,7 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.topology.core.EdgeList;
 
 /**
  * Hundreds of generated files: the links that are read here are those that networkx and Graphviz

@@ -13,6 +13,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.topology.bounds.SeedCertificate;
+import org.remora.topology.build.Layers;
+import org.remora.topology.core.SeedStream;
+import org.remora.topology.search.AdversarySearch;
+import org.remora.topology.search.SplitSearch;
 
 class PlannerTest {
 
@@ -361,8 +366,8 @@ class PlannerTest {
     SeedStream chance = Graphs.chance(61);
     for (int i = 0; i < 100; i++) {
       CompactGraph graph = Graphs.random(6 + chance.below(6), 20, chance);
-      Witness witness = AdversarySearch.search(graph, 5_000, chance);
-      Split split = SplitSearch.search(graph, witness, 20_000, chance);
+      Witness witness = AdversarySearch.search(graph.adjacency(), 5_000, chance);
+      Split split = SplitSearch.search(graph.adjacency(), witness, 20_000, chance);
       assertThat(split.separates(graph)).isTrue();
       int[] reach = Graphs.reach(graph);
       int best = 0;

@@ -6,6 +6,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.remora.topology.bounds.Connectivity;
+import org.remora.topology.core.EdgeList;
+import org.remora.topology.core.SeedStream;
 
 class ReinforcementTest {
   private static Plan audit(CompactGraph graph, @Nullable Zones zones) {

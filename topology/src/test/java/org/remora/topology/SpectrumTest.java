@@ -8,6 +8,21 @@ import org.ejml.data.DMatrixRMaj;
 import org.ejml.dense.row.factory.DecompositionFactory_DDRM;
 import org.ejml.interfaces.decomposition.EigenDecomposition_F64;
 import org.junit.jupiter.api.Test;
+import org.remora.topology.bounds.Connectivity;
+import org.remora.topology.bounds.DefiniteCheck;
+import org.remora.topology.bounds.EdgeWeights;
+import org.remora.topology.bounds.GrowthCheck;
+import org.remora.topology.bounds.HaemersBound;
+import org.remora.topology.bounds.Lanczos;
+import org.remora.topology.bounds.Laplacian;
+import org.remora.topology.bounds.SpectrumBounds;
+import org.remora.topology.bounds.UniversalBound;
+import org.remora.topology.build.PolarityGraph;
+import org.remora.topology.build.SmallGraphs;
+import org.remora.topology.build.TopUp;
+import org.remora.topology.core.EdgeList;
+import org.remora.topology.core.SeedStream;
+import org.remora.topology.search.AdversarySearch;
 
 class SpectrumTest {
 
@@ -35,7 +50,7 @@ class SpectrumTest {
     for (int i = 0; i < 150; i++) {
       CompactGraph graph = Graphs.random(4 + chance.below(60), 10 + chance.below(60), chance);
       double[] truth = eigenvalues(graph);
-      SpectrumBounds bounds = DefiniteCheck.of(new Laplacian(graph));
+      SpectrumBounds bounds = DefiniteCheck.of(new Laplacian(graph.adjacency()));
       assertThat(bounds.low()).isLessThanOrEqualTo(Math.max(0, truth[1]) + 1e-10);
       assertThat(bounds.high()).isGreaterThanOrEqualTo(truth[truth.length - 1] - 1e-10);
       if (truth[1] > 1e-3) {
@@ -50,7 +65,8 @@ class SpectrumTest {
     for (int seed = 0; seed < 12; seed++) {
       CompactGraph graph = Graphs.regular(150 + 40 * seed, 3 + seed % 6, seed);
       double[] truth = eigenvalues(graph);
-      SpectrumBounds bounds = GrowthCheck.of(new Laplacian(graph), 300, Graphs.chance(100 + seed));
+      SpectrumBounds bounds =
+          GrowthCheck.of(new Laplacian(graph.adjacency()), 300, Graphs.chance(100 + seed));
       assertThat(bounds.low()).isLessThanOrEqualTo(truth[1]);
       assertThat(bounds.high()).isGreaterThanOrEqualTo(truth[truth.length - 1]);
       double width = truth[truth.length - 1] - truth[1];
@@ -61,11 +77,15 @@ class SpectrumTest {
   /** A ring's eigenvalues crowd at the ends, where Lanczos' estimate is far inside the truth. */
   @Test
   void randomVectorsShowWhatLanczosMisses() {
-    CompactGraph graph = SmallGraphs.ring(3_000, 1);
+    CompactGraph graph = new CompactGraph(SmallGraphs.ring(3_000, 1));
     double truth = 2 - 2 * Math.cos(2 * Math.PI / 3_000);
     Lanczos guess =
-        new Lanczos(new Laplacian(graph), Lanczos.randomStart(3_000, Graphs.chance(5)), 80, false);
-    SpectrumBounds bounds = GrowthCheck.of(new Laplacian(graph), 400, Graphs.chance(6));
+        new Lanczos(
+            new Laplacian(graph.adjacency()),
+            Lanczos.randomStart(3_000, Graphs.chance(5)),
+            80,
+            false);
+    SpectrumBounds bounds = GrowthCheck.of(new Laplacian(graph.adjacency()), 400, Graphs.chance(6));
     assertThat(guess.low()).isGreaterThan(50 * truth);
     assertThat(bounds.low()).isLessThanOrEqualTo(truth);
     assertThat(bounds.high()).isGreaterThanOrEqualTo(4);
@@ -81,7 +101,7 @@ class SpectrumTest {
     }
     both.add(0, 1_500);
     CompactGraph graph = CompactGraph.of(3_000, both);
-    SpectrumBounds bounds = GrowthCheck.of(new Laplacian(graph), 400, Graphs.chance(7));
+    SpectrumBounds bounds = GrowthCheck.of(new Laplacian(graph.adjacency()), 400, Graphs.chance(7));
     // The truth is below 4/1500: a cut of one edge.
     assertThat(bounds.low()).isLessThan(4.0 / 1_500);
   }
@@ -97,7 +117,7 @@ class SpectrumTest {
   void polarityGraphsHaveTheirClosedForm() {
     for (int q : new int[] {2, 3, 4, 5, 7, 8, 9, 11, 13, 16}) {
       int n = PolarityGraph.nodes(q);
-      CompactGraph graph = PolarityGraph.of(q, n);
+      CompactGraph graph = new CompactGraph(PolarityGraph.of(q, n));
       assertThat(graph.edges()).isEqualTo(q * (q + 1) * (q + 1) / 2);
       assertThat(graph.maxDegree()).isEqualTo(q + 1);
       assertThat(graph.minDegree()).isEqualTo(q);
@@ -129,7 +149,7 @@ class SpectrumTest {
       CompactGraph graph = Graphs.random(5 + chance.below(8), 20 + chance.below(60), chance);
       int n = graph.nodes();
       int truth = Graphs.tolerance(graph);
-      SpectrumBounds bounds = DefiniteCheck.of(new Laplacian(graph));
+      SpectrumBounds bounds = DefiniteCheck.of(new Laplacian(graph.adjacency()));
       for (Certificate certificate : Assessment.spectral(graph, bounds)) {
         assertThat(certificate.tolerance())
             .as("%s %s", certificate, graph)
@@ -150,14 +170,16 @@ class SpectrumTest {
     int[] budgets = new int[n];
     Arrays.setAll(budgets, v -> v % 2 == 0 ? 6 : 10);
     CompactGraph base = Graphs.regular(n, 6, 41);
-    CompactGraph graph = TopUp.fill(base, budgets, new int[0], Graphs.chance(41));
-    SpectrumBounds even = DefiniteCheck.of(new Laplacian(graph));
-    SpectrumBounds better = DefiniteCheck.of(EdgeWeights.improve(graph, 150));
+    CompactGraph graph =
+        new CompactGraph(TopUp.fill(base.adjacency(), budgets, new int[0], Graphs.chance(41)));
+    SpectrumBounds even = DefiniteCheck.of(new Laplacian(graph.adjacency()));
+    SpectrumBounds better = DefiniteCheck.of(EdgeWeights.improve(graph.adjacency(), 150));
     int before = HaemersBound.tolerance(n, even);
     int after = HaemersBound.tolerance(n, better);
     assertThat(after).isGreaterThanOrEqualTo(before + 8);
     assertThat(after)
-        .isLessThan(AdversarySearch.search(graph, 200_000, Graphs.chance(1)).crashes(n));
+        .isLessThan(
+            AdversarySearch.search(graph.adjacency(), 200_000, Graphs.chance(1)).crashes(n));
   }
 
   @Test

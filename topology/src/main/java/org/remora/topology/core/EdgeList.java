@@ -1,0 +1,64 @@
+package org.remora.topology.core;
+
+import java.util.Arrays;
+
+/**
+ * A growing list of undirected edges. Each edge is stored with its smaller node number first. The
+ * list may contain self-loops and duplicates.
+ */
+public final class EdgeList {
+  private long[] edges;
+  private int size;
+
+  /** An empty list with room for this many edges before it must grow. */
+  public EdgeList(int capacity) {
+    edges = new long[Math.max(capacity, 8)];
+  }
+
+  /** Appends the edge {a, b}, in either order of its ends. */
+  public void add(int a, int b) {
+    if (size == edges.length) {
+      edges = Arrays.copyOf(edges, 2 * size);
+    }
+    edges[size++] = key(a, b);
+  }
+
+  /** Appends the edges of another list, in their order. */
+  public void addAll(EdgeList other) {
+    for (int i = 0; i < other.size; i++) {
+      add(other.from(i), other.to(i));
+    }
+  }
+
+  /** The number of edges, including loops and duplicates. */
+  public int size() {
+    return size;
+  }
+
+  /** The smaller end of the {@code i}-th edge. */
+  public int from(int i) {
+    return (int) (edges[i] >>> 32);
+  }
+
+  /** The larger end of the {@code i}-th edge. */
+  public int to(int i) {
+    return (int) edges[i];
+  }
+
+  /** One number for the edge {a, b}. */
+  public static long key(int a, int b) {
+    return ((long) Math.min(a, b) << 32) | Math.max(a, b);
+  }
+
+  /** Names the first edge that comes twice, nodes counted from 1; empty if none does. */
+  public String firstDuplicate() {
+    long[] sorted = Arrays.copyOf(edges, size);
+    Arrays.sort(sorted);
+    for (int i = 1; i < size; i++) {
+      if (sorted[i] == sorted[i - 1]) {
+        return ((sorted[i] >>> 32) + 1) + " - " + ((int) sorted[i] + 1);
+      }
+    }
+    return "";
+  }
+}
