@@ -61,14 +61,10 @@
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
+        <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <archive>
-            <manifestEntries>
-              <!-- memory-model exports org.remora.memory.remote to this name. -->
-              <Automatic-Module-Name>org.remora.store</Automatic-Module-Name>
-            </manifestEntries>
-          </archive>
+          <!-- The socket backend of the tests would be no module, and so not see org.remora.memory.remote. -->
+          <useModulePath>false</useModulePath>
         </configuration>
       </plugin>
       <plugin>

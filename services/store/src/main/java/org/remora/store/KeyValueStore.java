@@ -82,8 +82,7 @@ public final class KeyValueStore implements StateMachine {
     }
 
     Value encode() {
-      ValueWriter writer = new ValueWriter(2 * Long.BYTES + originBytes());
-      return encodeOrigin(writer.putLong(commands).putLong(digest)).toValue();
+      return encodeOrigin(new ValueWriter().putLong(commands).putLong(digest)).toValue();
     }
 
     /** Decodes the answer to a query without a key. */

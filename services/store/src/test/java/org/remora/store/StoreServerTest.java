@@ -84,6 +84,33 @@ class StoreServerTest {
   }
 
   @Test
+  void aClientNeedsOnlyTheToken() throws Exception {
+    StoreClient.withToken(addresses, SECURITY.token() + "\n").set("k", "v");
+
+    assertThat(client(1).get("k")).contains("v");
+    assertThatThrownBy(() -> StoreClient.withToken(addresses, "wrong").get("k"))
+        .isInstanceOf(StoreClient.NoAnswerException.class);
+  }
+
+  @Test
+  void aClientNeedsOnlyItsCertificate() throws Exception {
+    Path keys = Path.of("../../tests/src/test/resources/tls");
+    char[] password = "remora".toCharArray();
+    StoreServer server =
+        new StoreServer(
+            replicas.get(0),
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
+            StoreSecurity.ofKeyStore(keys.resolve("process-1.p12"), password),
+            new ReplicaMetrics(1, 3, 3));
+    servers.add(server);
+
+    StoreClient.withCertificate(List.of(server.address()), keys.resolve("client.p12"), password)
+        .set("k", "v");
+
+    assertThat(client(1).get("k")).contains("v");
+  }
+
+  @Test
   void goesOnWhenTheLeaderIsGone() throws Exception {
     StoreClient client = client(0);
     client.set("k", "1");

@@ -88,7 +88,7 @@ public final class StoreBackup {
 
   /** Identifies the backup. */
   Value id() {
-    return new ValueWriter(2 * Long.BYTES + Integer.BYTES)
+    return new ValueWriter()
         .putLong(file.number())
         .putLong(file.bytes())
         .putInt(file.checksum())

@@ -1,0 +1,19 @@
+/** A key-value store on the replicated logs, with its HTTP server and client. */
+// Micrometer has only automatic modules, and StoreServer takes one of its types.
+@SuppressWarnings({"requires-automatic", "requires-transitive-automatic"})
+module org.remora.store {
+  requires transitive org.remora.byzantine;
+  requires transitive org.remora.crash;
+  requires transitive org.remora.memory;
+  requires static transitive org.jspecify;
+  requires transitive com.fasterxml.jackson.core;
+  requires transitive java.net.http;
+  requires transitive jdk.httpserver;
+  requires transitive micrometer.core;
+  requires micrometer.registry.prometheus;
+  requires org.slf4j;
+
+  exports org.remora.store;
+  exports org.remora.store.backup;
+  exports org.remora.store.byzantine;
+}
