@@ -7,6 +7,7 @@ import java.io.StringWriter;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.remora.tests.support.Search;
+import org.remora.topology.bounds.SeedCertificate;
 
 /** Tests plans so large that the planner may skip the bounds on eigenvalues. */
 @Search

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.tests.support.Outside;
 import org.remora.tests.support.Seeds;
+import org.remora.topology.core.EdgeList;
 
 /**
  * Hundreds of generated files: the links that are read here are those that networkx and Graphviz
