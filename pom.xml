@@ -546,7 +546,7 @@
       </build>
     </profile>
     <profile>
-      <!-- The formatter, Checkstyle, javac's warnings, Error Prone and NullAway: ./mvnw -q -Plint verify
+      <!-- The formatter, Checkstyle, javac's warnings, Error Prone and NullAway: ./mvnw -Plint verify
            It has its own directory, because it would find the classes of the usual build up to date and check none. -->
       <id>lint</id>
       <properties>
