@@ -14,8 +14,11 @@ import org.remora.coordination.wire.Access;
 public record Change(Type type, String path, long zxid, Node node, List<Access> parentAccess) {
   /** The kind of a change. */
   public enum Type {
+    /** The node is new. */
     CREATED,
+    /** The node is gone. */
     DELETED,
+    /** The data of the node were set. */
     DATA
   }
 }

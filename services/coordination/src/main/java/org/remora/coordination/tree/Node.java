@@ -35,6 +35,7 @@ public record Node(
     NodeMap children) {
   /** How long a node lives. */
   public enum Kind {
+    /** Until a client deletes it. */
     PERSISTENT(0),
     /** Until its session ends. */
     EPHEMERAL(1),
