@@ -16,7 +16,7 @@ import org.remora.apps.Main;
  *
  * @param clientFile a copy of the group file, with the ports that the replicas got
  */
-record ByzantineStore(Jvms jvms, Path clientFile, int client) {
+record ByzantineStore(Path clientFile, int client) {
   static ByzantineStore start(Jvms jvms, Path group, int client) throws IOException {
     List<Jvms.Jvm> replicas = new ArrayList<>();
     for (int p = 1; p <= 3; p++) {
@@ -26,8 +26,7 @@ record ByzantineStore(Jvms jvms, Path clientFile, int client) {
     for (Jvms.Jvm replica : replicas) {
       yaml = yaml.replaceFirst("clients: 0", "clients: " + replica.awaitClientAddress().getPort());
     }
-    return new ByzantineStore(
-        jvms, Files.writeString(group.resolveSibling("client.yaml"), yaml), client);
+    return new ByzantineStore(Files.writeString(group.resolveSibling("client.yaml"), yaml), client);
   }
 
   /** Runs {@code remora client}, which must succeed, and returns its output. */
@@ -43,7 +42,7 @@ record ByzantineStore(Jvms jvms, Path clientFile, int client) {
     StringWriter printed = new StringWriter();
     PrintWriter out = new PrintWriter(printed);
     int code = Main.run(out, out, arguments.toArray(String[]::new));
-    assertThat(code).as(() -> printed + jvms.errors()).isEqualTo(exitCode);
+    assertThat(code).as("%s", printed).isEqualTo(exitCode);
     return printed.toString().strip();
   }
 }

@@ -13,6 +13,8 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
@@ -24,6 +26,9 @@ class EarlierGroupsTest {
 
   @TempDir private Path directory;
   private Jvms jvms;
+
+  @RegisterExtension
+  final TestExecutionExceptionHandler showErrors = (test, failure) -> jvms.fail(failure);
 
   @BeforeEach
   void begin() {
@@ -64,11 +69,7 @@ class EarlierGroupsTest {
   }
 
   private Records.Store contents(StoreClient client, String name) throws Exception {
-    try {
-      client.backup(directory.resolve(name), bytes -> {});
-    } catch (StoreClient.NoAnswerException e) {
-      throw new AssertionError(jvms.errors(), e);
-    }
+    client.backup(directory.resolve(name), bytes -> {});
     return Records.Store.ofBackup(directory.resolve(name));
   }
 

@@ -53,9 +53,11 @@ final class Jvms implements AutoCloseable {
     return jvm;
   }
 
-  /** The standard error of all JVMs so far. */
-  String errors() {
-    return started.stream().map(Jvm::errors).collect(joining());
+  /** Throws a test's failure again, with the standard error of all JVMs. */
+  void fail(Throwable failure) throws Throwable {
+    String errors = started.stream().map(Jvm::errors).collect(joining());
+    failure.addSuppressed(new AssertionError("standard error of the child JVMs:\n" + errors));
+    throw failure;
   }
 
   @Override
@@ -67,7 +69,7 @@ final class Jvms implements AutoCloseable {
   record Jvm(Process process, Path errorFile) {
     String readLine() throws IOException {
       String line = process.inputReader(UTF_8).readLine();
-      assertThat(line).as(this::errors).isNotNull();
+      assertThat(line).as("the next line of a child JVM").isNotNull();
       return line;
     }
 
@@ -92,7 +94,7 @@ final class Jvms implements AutoCloseable {
     /** Waits for the end with this exit code, and returns the remaining output. */
     String awaitExit(int code) throws InterruptedException {
       String printed = process.inputReader(UTF_8).lines().collect(joining("\n"));
-      assertThat(process.waitFor()).as(() -> printed + "\n" + errors()).isEqualTo(code);
+      assertThat(process.waitFor()).as(printed).isEqualTo(code);
       return printed;
     }
 
