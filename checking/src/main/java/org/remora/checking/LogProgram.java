@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -56,8 +57,9 @@ import org.remora.testing.Run;
  *
  * <p>{@link #safety} requires that all replicas apply prefixes of one sequence. That sequence
  * contains every acknowledged command, no command twice, and no command that was not sent. Commands
- * and reads together are linearizable. {@link #progress} requires that every request is answered in
- * the end.
+ * and reads together are linearizable. After each event, no replica {@linkplain
+ * Replica#violatedInvariant violates an invariant}. {@link #progress} requires that every request
+ * is answered in the end.
  */
 public final class LogProgram implements Program {
   /** How long replicas may take to catch up, in events; a mutant may never do. */
@@ -168,6 +170,27 @@ public final class LogProgram implements Program {
   @Override
   public void start(ProcessContext process, Value input, Consumer<Value> decide) {
     start(new Participant(process, Input.of(input), List.of(), decide, () -> {}));
+  }
+
+  /** Checks the invariants of the replicas, and ends the run once all processes are done. */
+  @Override
+  public boolean isOver(Run run) {
+    checkInvariants();
+    return run.isSettled();
+  }
+
+  /** A broken rule is exempt: it must be found by a violation that a client could see. */
+  private void checkInvariants() {
+    if (mutation != null || !violations.isEmpty()) {
+      return;
+    }
+    for (Part part : parts.values()) {
+      Optional<String> violated =
+          part.replica == null ? Optional.empty() : part.replica.violatedInvariant();
+      if (violated.isPresent()) {
+        fail("replica " + part.process.self() + " violates an invariant: " + violated.get());
+      }
+    }
   }
 
   private Plan plan() {
@@ -540,7 +563,13 @@ public final class LogProgram implements Program {
                 ? EVENTS_MAX_OF_MUTANTS
                 : mayStop() ? EVENTS_MAX_IF_STOPPED : EVENTS_MAX;
     try {
-      return run.world().run(() -> !violations.isEmpty() || haveCaughtUp(run), left);
+      return run.world()
+          .run(
+              () -> {
+                checkInvariants();
+                return !violations.isEmpty() || haveCaughtUp(run);
+              },
+              left);
     } catch (SimulationException e) {
       violations.add("a process failed: " + (e.getCause() == null ? e : e.getCause()));
       return SimWorld.End.DONE;

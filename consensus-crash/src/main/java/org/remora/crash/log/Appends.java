@@ -18,16 +18,17 @@ import org.remora.memory.Value;
  * are applied.
  */
 final class Appends {
-  /** The replica, as far as this part needs it. */
+  /** The part that owns this one. */
   interface Owner extends RequestContext {
-    /** The sessions after the entry {@link #decided}. */
+    /** The sessions after the entry {@link LogContext#decided}. */
     Sessions sessions();
 
     /** A session that this run of the replica has asked for was opened. */
     void sessionOpened();
   }
 
-  private final Owner core;
+  private final LogContext core;
+  private final Owner owner;
   private final LogSettings settings;
 
   /** Sessions that are not open yet, by {@link LocalSession#openedAs}. */
@@ -44,8 +45,9 @@ final class Appends {
 
   private boolean admitSet;
 
-  Appends(Owner core) {
+  Appends(LogContext core, Owner owner) {
     this.core = core;
+    this.owner = owner;
     settings = core.settings();
   }
 
@@ -68,7 +70,7 @@ final class Appends {
 
   /** Opens a session. */
   void open(CompletableFuture<Long> opened) {
-    if (!core.refuses(opened)) {
+    if (!owner.refuses(opened)) {
       opening.put(open(), opened);
     }
   }
@@ -79,13 +81,13 @@ final class Appends {
     LocalSession session = new LocalSession(settings, number, 0);
     byNumber.put(number, session);
     pushOpening(session);
-    core.resendLater();
+    owner.resendLater();
     return session;
   }
 
   /** Appends the next command of this replica's own session, which is opened for the first one. */
   void append(Command.Kind kind, Value payload, CompletableFuture<Value> result) {
-    if (!core.refuses(result)) {
+    if (!owner.refuses(result)) {
       append(ownSession(), kind, payload, result);
     }
   }
@@ -109,7 +111,7 @@ final class Appends {
    * it, up to a time.
    */
   void appendInTime(Value payload, long waitNanosMax, CompletableFuture<Value> result) {
-    if (core.refuses(result)) {
+    if (owner.refuses(result)) {
       return;
     }
     if (waitingForRoom.isEmpty() && ownSession().hasRoom()) {
@@ -117,7 +119,7 @@ final class Appends {
       return;
     }
     if (waitingForRoom.size() >= settings.queueCommands()) {
-      core.overloaded(
+      owner.overloaded(
           result,
           "command rejected: the session has reached its limit of unanswered commands, and the"
               + " queue for further commands is also full (capacity "
@@ -132,7 +134,7 @@ final class Appends {
             waitNanosMax,
             () -> {
               if (waitingForRoom.remove(waiting)) {
-                core.overloaded(
+                owner.overloaded(
                     result,
                     "the session still had too many unanswered commands after "
                         + waitNanosMax
@@ -175,7 +177,7 @@ final class Appends {
     LocalSession session = byId.get(id);
     if (session == null) {
       result.completeExceptionally(new SessionEndedException());
-    } else if (!core.refuses(result)) {
+    } else if (!owner.refuses(result)) {
       append(session, Command.Kind.APPLY, payload, result);
     }
   }
@@ -184,7 +186,7 @@ final class Appends {
       LocalSession session, Command.Kind kind, Value payload, CompletableFuture<Value> result) {
     LocalSession.Pending added = session.add(kind, payload, result);
     if (added == null) {
-      core.overloaded(
+      owner.overloaded(
           result,
           "command rejected: the session has reached its limit of "
               + settings.sessionCommands()
@@ -193,17 +195,17 @@ final class Appends {
       if (session.id != 0) {
         push(session, added);
       }
-      core.resendLater();
+      owner.resendLater();
     }
   }
 
   /** Appends a command of a session that may have been opened elsewhere. */
   void append(
       long id, long sequence, long answeredBelow, Value payload, CompletableFuture<Value> result) {
-    if (core.refuses(result)) {
+    if (owner.refuses(result)) {
       return;
     }
-    Sessions.Session session = core.sessions().peek(id);
+    Sessions.Session session = owner.sessions().peek(id);
     if (session != null && session.isDone(sequence)) {
       session.answer(sequence, result);
       return;
@@ -223,7 +225,7 @@ final class Appends {
       if (session == null && local.count() == 0) {
         byId.remove(id); // the session may not exist, and then nothing else would remove it
       }
-      core.overloaded(
+      owner.overloaded(
           result,
           "command rejected: its sequence number "
               + sequence
@@ -231,14 +233,14 @@ final class Appends {
               + " command");
     } else {
       push(local, added);
-      core.resendLater();
+      owner.resendLater();
     }
   }
 
   // ---- Sending.
 
   private void push(LocalSession session, LocalSession.Pending pending) {
-    LeaderTerm current = core.term();
+    LeaderTerm current = owner.term();
     if (current == null) {
       forward(List.of(session.command(pending)));
     } else if (current.isLeading() && pending.queuedIn != current.proposal) {
@@ -250,7 +252,7 @@ final class Appends {
   }
 
   private void pushOpening(LocalSession session) {
-    LeaderTerm current = core.term();
+    LeaderTerm current = owner.term();
     Command command = new Command(Command.Kind.OPEN, session.openedAs, 0, 0, Value.EMPTY);
     if (current == null) {
       forward(List.of(command));
@@ -263,7 +265,7 @@ final class Appends {
   }
 
   private void forward(List<Command> commands) {
-    int to = core.target();
+    int to = owner.target();
     if (to != 0 && !commands.isEmpty()) {
       core.send(to, new LogMessage.Forward(Command.encodeAll(commands)));
     }
@@ -278,7 +280,7 @@ final class Appends {
       }
       List<LocalSession.Pending> waiting = new ArrayList<>();
       session.collect(waiting);
-      if (core.term() != null) {
+      if (owner.term() != null) {
         waiting.forEach(each -> push(session, each));
         continue;
       }
@@ -322,7 +324,7 @@ final class Appends {
       session.local = byId.get(session.id);
     } else {
       local.id = session.id;
-      core.sessionOpened();
+      owner.sessionOpened();
       session.local = local;
       byId.put(local.id, local);
       CompletableFuture<Long> waiting = opening.remove(local);

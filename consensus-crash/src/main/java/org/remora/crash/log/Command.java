@@ -40,7 +40,7 @@ record Command(Kind kind, long session, long sequence, long answeredBelow, Value
     CONFIGURE(3),
     /**
      * Names the incarnations of the memories that the leader has found; without a session, and
-     * alone in its entry. See {@link Configuration#with}.
+     * alone in its entry. See {@link Membership#with}.
      */
     MEMORIES(4),
     /** Moves the log to another region; alone in its entry. See {@link Resizing}. */

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.remora.crash.log.LogMessage.DigestChange;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
@@ -35,18 +36,16 @@ import org.remora.memory.ValueWriter;
  * <p>A replica does not take back the answers that it gave before it learned of the difference.
  */
 final class DivergenceDetector {
-  /** The replica, as far as this part needs it. */
-  interface Owner extends LogContext {
-    /** Makes the next run begin without a state. */
-    void forgetStoredState();
-  }
 
   private static final int CHANGES_MAX = 256;
 
   /** An entry has fewer commands than 2 to the power of this. */
   private static final int PLACE_BITS = 24;
 
-  private final Owner core;
+  private final LogContext core;
+
+  /** Makes the next run begin without a state. */
+  private final Runnable forgetStoredState;
 
   /**
    * The total after each change, by the position of the command that changed it: part of the
@@ -57,25 +56,15 @@ final class DivergenceDetector {
   private long total;
 
   /** Changes that others have reported, by position, for entries not applied here yet. */
-  private final NavigableMap<Long, Map<Integer, Change>> ahead = new TreeMap<>();
+  private final NavigableMap<Long, Map<Integer, DigestChange>> ahead = new TreeMap<>();
 
   /** The last change that was reported to the others. */
   private long told;
 
   private boolean tellsLater;
 
-  /**
-   * The total of a replica before and after a command.
-   *
-   * @param position of the command: the index of its entry, and its place there
-   */
-  record Change(long position, long before, long after) {
-    long index() {
-      return position >> PLACE_BITS;
-    }
-  }
-
-  DivergenceDetector(Owner core) {
+  DivergenceDetector(LogContext core, Runnable forgetStoredState) {
+    this.forgetStoredState = forgetStoredState;
     this.core = core;
   }
 
@@ -84,6 +73,10 @@ final class DivergenceDetector {
     NavigableMap<Long, Long> changes = new TreeMap<>();
     changes.put(0L, 0L);
     return changes;
+  }
+
+  private static long index(DigestChange change) {
+    return change.position() >> PLACE_BITS;
   }
 
   private static long position(long index, int place) {
@@ -124,11 +117,11 @@ final class DivergenceDetector {
     if (tellsLater || changes.lastKey() <= told) {
       return;
     }
-    List<Change> news = new ArrayList<>();
+    List<DigestChange> news = new ArrayList<>();
     long before = changes.firstEntry().getValue();
     for (Map.Entry<Long, Long> change : changes.entrySet()) {
       if (change.getKey() > told && change.getValue() != before) {
-        news.add(new Change(change.getKey(), before, change.getValue()));
+        news.add(new DigestChange(change.getKey(), before, change.getValue()));
       }
       before = change.getValue();
     }
@@ -145,8 +138,8 @@ final class DivergenceDetector {
 
   /** Another replica reports its total. */
   void received(int from, LogMessage.Failed message) {
-    for (Change theirs : message.changes()) {
-      if (theirs.index() <= core.decided()) {
+    for (DigestChange theirs : message.changes()) {
+      if (index(theirs) <= core.decided()) {
         compare(from, theirs);
       } else if (ahead.size() < CHANGES_MAX) {
         ahead.computeIfAbsent(theirs.position(), i -> new TreeMap<>()).put(from, theirs);
@@ -154,20 +147,20 @@ final class DivergenceDetector {
     }
   }
 
-  private void compare(int from, Change theirs) {
+  private void compare(int from, DigestChange theirs) {
     Map.Entry<Long, Long> before = changes.lowerEntry(theirs.position());
     if (core.isClosed() || before == null || before.getValue() != theirs.before()) {
       return;
     }
     long after = changes.floorEntry(theirs.position()).getValue();
     if (after < theirs.after()) {
-      Change mine = new Change(theirs.position(), theirs.before(), after);
+      DigestChange mine = new DigestChange(theirs.position(), theirs.before(), after);
       core.send(from, new LogMessage.Failed(List.of(mine))); // that one stops
     } else if (after > theirs.after() && core.rules().leavesIfAlone()) {
-      core.forgetStoredState();
+      forgetStoredState.run();
       core.leave(
           "a command of entry "
-              + theirs.index()
+              + index(theirs)
               + " failed at this replica, but not at replica "
               + from
               + ": the state machine's apply method must be deterministic",
@@ -177,8 +170,8 @@ final class DivergenceDetector {
 
   // ---- Encoding in snapshots; nothing if nothing has failed.
 
-  int bytes() {
-    return total == 0 ? 0 : Integer.BYTES + 2 * Long.BYTES * changes.size();
+  boolean hasFailures() {
+    return total != 0;
   }
 
   void encodeTo(ValueWriter writer) {

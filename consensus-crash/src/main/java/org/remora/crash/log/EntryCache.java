@@ -65,6 +65,11 @@ final class EntryCache {
     next = firstIndex;
   }
 
+  /** The index of the batch that will be added next. */
+  long next() {
+    return next;
+  }
+
   /** The first index that is kept, or will be. */
   long first() {
     return first;

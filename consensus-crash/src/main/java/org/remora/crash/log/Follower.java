@@ -21,8 +21,8 @@ import org.remora.memory.Value;
  * another replica ({@link Transfer}).
  */
 final class Follower {
-  /** The replica, as far as this part needs it. */
-  interface Owner extends LogContext {
+  /** The part that owns this one. */
+  interface Owner {
     /** Whether entries may be learned from others, because there is no own term. */
     boolean follows();
 
@@ -58,7 +58,8 @@ final class Follower {
 
   private static final int READ_BYTES_MAX = 192 * 1024;
 
-  private final Owner core;
+  private final LogContext core;
+  private final Owner owner;
   private final Memories memories;
   private final CommitTracker commits;
   private final LogSettings.Timing timing;
@@ -79,8 +80,9 @@ final class Follower {
   private long stalledSince = -1;
   private Clock.@Nullable Timer timer;
 
-  Follower(Owner core, Memories memories, CommitTracker commits) {
+  Follower(LogContext core, Owner owner, Memories memories, CommitTracker commits) {
     this.core = core;
+    this.owner = owner;
     this.memories = memories;
     this.commits = commits;
     timing = core.settings().timing();
@@ -94,10 +96,14 @@ final class Follower {
 
   /** Begins to read, or goes on. */
   void start() {
-    if (timer == null && !core.holdsFollower()) {
+    if (timer == null && !owner.holdsFollower()) {
       interval = timing.pollNanos();
       tick();
     }
+  }
+
+  boolean isPolling() {
+    return timer != null;
   }
 
   void stop() {
@@ -122,8 +128,8 @@ final class Follower {
 
   private void tick() {
     memories.look();
-    core.continueChanges();
-    core.seekLeader();
+    owner.continueChanges();
+    owner.seekLeader();
     learned = 0;
     read();
     timer = core.after(interval, this::tick);
@@ -139,7 +145,7 @@ final class Follower {
     } else if (now - stalledSince >= timing.silenceNanos()) {
       stalledSince = now;
       moveOn();
-      core.behind();
+      owner.behind();
     }
     if ((isAsked(home) && now - askedAt[home] >= timing.silenceNanos())
         || !memories.members().deciding().contains(home)) {
@@ -163,7 +169,7 @@ final class Follower {
             2 * entries,
             (outcome, registers) -> {
               asked[memory] = false;
-              if (outcome == Outcome.ACK && core.follows() && core.knows(memory, registers)) {
+              if (outcome == Outcome.ACK && owner.follows() && core.knows(memory, registers)) {
                 int there = take(first, registers);
                 if (core.decided() < first && !isAsked(memory)) {
                   lookFurther(memory, first, registers.size() / 2, there);
@@ -173,12 +179,12 @@ final class Follower {
   }
 
   private boolean isAsked(int memory) {
-    return asked[memory] && askedOf[memory] == memories.members().incarnation(memory);
+    return asked[memory] && askedOf[memory] == Membership.incarnation(memories.members(), memory);
   }
 
   private void ask(int memory) {
     asked[memory] = true;
-    askedOf[memory] = memories.members().incarnation(memory);
+    askedOf[memory] = Membership.incarnation(memories.members(), memory);
   }
 
   /**
@@ -213,12 +219,12 @@ final class Follower {
             2,
             (outcome, registers) -> {
               asked[memory] = false;
-              if (outcome == Outcome.ACK && core.follows() && core.knows(memory, registers)) {
+              if (outcome == Outcome.ACK && owner.follows() && core.knows(memory, registers)) {
                 long before = commits.highest();
                 for (Value register : registers) {
                   Entry entry = Entry.decode(register);
                   if (entry != null) {
-                    core.claimed(entry.proposal(), entry.decidedUpTo());
+                    owner.claimed(entry.proposal(), entry.decidedUpTo());
                   }
                 }
                 if (commits.highest() > before) {
@@ -312,12 +318,12 @@ final class Follower {
         if (entry == null) {
           continue;
         }
-        core.claimed(entry.proposal(), entry.decidedUpTo());
+        owner.claimed(entry.proposal(), entry.decidedUpTo());
         if (entry.index() == index && (newest == null || entry.proposal() > newest.proposal())) {
           newest = entry;
         }
         if (entry.index() > index && index > core.decided()) {
-          core.behind();
+          owner.behind();
           return -1;
         }
       }
@@ -325,9 +331,9 @@ final class Follower {
       // Entries that were learned in between, from a message, are skipped.
       if (newest != null && index == core.decided() + 1) {
         if (commits.decides(index, newest.proposal())) {
-          core.decide(index, newest.batch());
+          owner.decide(index, newest.batch());
         } else {
-          core.found(newest.batch());
+          owner.found(newest.batch());
         }
       }
     }

@@ -7,8 +7,8 @@ package org.remora.crash.log;
  * because that replica can later catch up from another replica's snapshot.
  */
 final class FollowerProgress {
-  /** The replica, as far as this part needs it. */
-  interface Owner extends LogContext {
+  /** The part that owns this one. */
+  interface Owner {
     /** Whether this replica leads, or tries to. */
     boolean hasTerm();
 
@@ -16,7 +16,8 @@ final class FollowerProgress {
     long kept();
   }
 
-  private final Owner core;
+  private final LogContext core;
+  private final Owner owner;
   private final long[] reported;
 
   /** Whether the ring is no longer kept for a replica. */
@@ -26,8 +27,9 @@ final class FollowerProgress {
   private long toldLast;
   private boolean waitsForDisk;
 
-  FollowerProgress(Owner core) {
+  FollowerProgress(LogContext core, Owner owner) {
     this.core = core;
+    this.owner = owner;
     reported = new long[core.process().processes() + 1];
     dropped = new boolean[core.process().processes() + 1];
   }
@@ -90,7 +92,7 @@ final class FollowerProgress {
 
   /** Reports this replica's progress to the others from time to time. */
   void applied(long index) {
-    if (index - toldLast >= Math.max(1, core.settings().ring() / 4) && !core.hasTerm()) {
+    if (index - toldLast >= Math.max(1, core.settings().ring() / 4) && !owner.hasTerm()) {
       tell();
     }
   }
@@ -100,7 +102,7 @@ final class FollowerProgress {
    * leader may overwrite them then.
    */
   void tell() {
-    if (core.kept() == core.decided()) {
+    if (owner.kept() == core.decided()) {
       tellKept();
     } else if (!waitsForDisk) {
       waitsForDisk = true;
@@ -115,7 +117,7 @@ final class FollowerProgress {
   }
 
   private void tellKept() {
-    toldLast = core.kept();
+    toldLast = owner.kept();
     core.broadcast(new LogMessage.Report(toldLast));
   }
 }

@@ -40,7 +40,16 @@ final class Layout {
   /** How many processes have a slot. */
   final int processes;
 
+  /** S: the number of positions in the ring. */
   final int positions;
+
+  /**
+   * D, at least R: how far the newest entry at a memory can be ahead of a replica while nothing
+   * that the replica misses is overwritten there. If an entry is further ahead, missing ones may be
+   * overwritten.
+   */
+  final int reach;
+
   private final int slots;
 
   /** The layout of the log's first region. */
@@ -54,12 +63,13 @@ final class Layout {
    * @param machine how many processes the machine has; the settings may give slots to fewer
    */
   Layout(LogSettings settings, int machine, int generation) {
-    processes = settings.processesOf(machine);
-    positions = settings.positions();
+    processes = processesOf(settings, machine);
+    positions = 2 * settings.ring();
+    reach = positions - settings.window();
     slots = OwnSlot.REGISTERS * processes;
     region =
         Region.of(
-                settings.id() + generation * GENERATION_IDS,
+                id(settings) + generation * GENERATION_IDS,
                 "log",
                 slots + 2 * positions,
                 Math.max(Promise.BYTES, Entry.HEADER_BYTES + settings.entryBytes()),
@@ -71,6 +81,16 @@ final class Layout {
                   Entry entry = Entry.decode(value);
                   return String.valueOf(promise != null ? promise : entry);
                 });
+  }
+
+  /** The id of a log's first region, and of its channel. */
+  static int id(LogSettings settings) {
+    return 2 * settings.number();
+  }
+
+  /** How many processes of a machine with so many have a slot in the log. */
+  static int processesOf(LogSettings settings, int machine) {
+    return settings.processes() == 0 ? machine : settings.processes();
   }
 
   int slotRegisters() {

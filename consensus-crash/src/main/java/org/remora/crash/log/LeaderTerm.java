@@ -1,19 +1,16 @@
 package org.remora.crash.log;
 
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Set;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
 /**
  * One term of this process as the leader, under one proposal number and one configuration. The
  * leader first takes over the memories: it acquires their write permission, and reads what earlier
- * leaders have written. The class {@link MemoryReplicator} does this for one memory. Each log entry
- * holds a batch of commands.
+ * leaders have written. The class {@link Takeover} does this for one memory. Each log entry holds a
+ * batch of commands.
  *
  * <pre>
  * b = the proposal number, c = the last entry that this process knows to be decided
@@ -32,8 +29,8 @@ import org.remora.memory.Value;
  * <p>Why this is safe. Assume that a majority acknowledged batch v for index i under number b, and
  * that a leader with b' > b takes over. The two majorities share a memory. There the old leader
  * wrote before the new leader acquired the permission, or else the write would have been refused.
- * The takeover reads after it has acquired the permission. The comment of {@link MemoryReplicator}
- * shows that one of three cases then holds:
+ * The takeover reads after it has acquired the permission. The comment of {@link Takeover} shows
+ * that one of three cases then holds:
  *
  * <ul>
  *   <li>The new leader finds the old leader's write of v.
@@ -57,9 +54,9 @@ import org.remora.memory.Value;
  * or may not be decided; the next leader finds out.
  */
 final class LeaderTerm {
-  /** The replica, as far as this part needs it. */
-  interface Owner extends LogContext {
-    /** The sessions after the entry {@link #decided}. */
+  /** The part that owns this one. */
+  interface Owner {
+    /** The sessions after the entry {@link LogContext#decided}. */
     Sessions sessions();
 
     /** Records a proposal number that is in use. */
@@ -96,8 +93,10 @@ final class LeaderTerm {
   }
 
   final long proposal;
-  private final Owner core;
+  private final LogContext core;
+  private final Owner owner;
   private final Memories memories;
+  private final Replicators pool;
   private final FollowerProgress progress;
   private final Configuration configuration;
 
@@ -159,13 +158,8 @@ final class LeaderTerm {
   /** The index of the entry that ends the term; 0 for none. Nothing is proposed after it. */
   private long change;
 
-  private final ArrayDeque<Command> queue = new ArrayDeque<>();
-
-  /** The numbers of the sessions that queued or proposed commands of this term will open. */
-  private final Set<Long> openings = new TreeSet<>();
-
-  /** The encoded size of the queued commands. */
-  private long queuedBytes;
+  private final CommandQueue queue;
+  private final ReadBarrier reads;
 
   private boolean filling;
 
@@ -182,20 +176,18 @@ final class LeaderTerm {
   private boolean holdSet;
   private boolean waitsForDisk;
 
-  /** Reads that wait for the next probe, and for the one under way. */
-  private List<Runnable> readsNext = new ArrayList<>();
-
-  private List<Runnable> readsNow = new ArrayList<>();
-  private long probe;
-  private int probeAcks;
-
-  /** Reads that wait until the adopted entries are decided. */
-  private final List<Runnable> readsLater = new ArrayList<>();
-
   LeaderTerm(
-      Owner core, Memories memories, FollowerProgress progress, EntryCache cache, long proposal) {
+      LogContext core,
+      Owner owner,
+      Memories memories,
+      Replicators pool,
+      FollowerProgress progress,
+      EntryCache cache,
+      long proposal) {
     this.core = core;
+    this.owner = owner;
     this.memories = memories;
+    this.pool = pool;
     this.progress = progress;
     this.proposal = proposal;
     configuration = memories.members();
@@ -211,6 +203,8 @@ final class LeaderTerm {
     Arrays.fill(entries, Value.EMPTY);
     acks = new int[layout.positions];
     made = newLists(layout.positions);
+    queue = new CommandQueue(core, notifier);
+    reads = new ReadBarrier(core, this, replicators, quorum);
   }
 
   @SuppressWarnings({"unchecked", "rawtypes"}) // there are no arrays of generic types
@@ -219,8 +213,7 @@ final class LeaderTerm {
   }
 
   void begin() {
-    memories.reachable(configuration).stream()
-        .forEach(memory -> replicators.add(memories.replicator(memory)));
+    memories.reachable(configuration).stream().forEach(memory -> replicators.add(pool.to(memory)));
     replicators.forEach(replicator -> replicator.begin(this));
   }
 
@@ -232,16 +225,18 @@ final class LeaderTerm {
     return leading && !over;
   }
 
-  long decided() {
-    return core.decided();
-  }
-
   /** Ends the term because of a rival; a later term may follow. */
   void giveUp() {
     if (!over) {
       over = true;
-      core.termEnded(this, true);
+      owner.termEnded(this, true);
     }
+  }
+
+  /** Ends the term without a rival; a later term may follow at once. */
+  private void stepDown() {
+    over = true;
+    owner.termEnded(this, false);
   }
 
   /** Ends the term. */
@@ -251,7 +246,7 @@ final class LeaderTerm {
 
   /** Records a proposal number found at a memory; gives up if it is not lower than this term's. */
   boolean isOutrunBy(long found) {
-    core.seen(found);
+    owner.seen(found);
     if (core.rules().isOutrun(found, proposal)) {
       giveUp();
       return true;
@@ -265,8 +260,8 @@ final class LeaderTerm {
    */
   boolean isBehind(long found) {
     // A leader has adopted everything that was decided, so it misses nothing that is found later.
-    if (!leading && core.rules().isBehind(found, base, core.settings().reach())) {
-      core.behind();
+    if (!leading && core.rules().isBehind(found, base, core.layout().reach)) {
+      owner.behind();
       giveUp();
       return true;
     }
@@ -297,7 +292,7 @@ final class LeaderTerm {
   void prepared(MemoryReplicator replicator) {
     prepared++;
     if (leading) {
-      replicator.startWriting(probe);
+      replicator.startWriting(reads.lastProbe());
       return;
     }
     ready.add(replicator);
@@ -323,12 +318,12 @@ final class LeaderTerm {
       if (adopted[layout.position(i)] == null) {
         // The entry is decided, but no memory of a majority has it: it was overwritten. It must not
         // be replaced by a no-op.
-        core.behind();
+        owner.behind();
         giveUp();
         return;
       }
     }
-    if (!configuration.isNamed() && ready.get(0).incarnation() != 0 && !mayBegin()) {
+    if (!Membership.isNamed(configuration) && ready.get(0).incarnation() != 0 && !mayBegin()) {
       return;
     }
     top = Math.max(top, base);
@@ -346,8 +341,8 @@ final class LeaderTerm {
     if (over) {
       return;
     }
-    core.leads(this);
-    ready.forEach(each -> each.startWriting(probe));
+    owner.leads(this);
+    ready.forEach(each -> each.startWriting(reads.lastProbe()));
     fill();
   }
 
@@ -369,29 +364,26 @@ final class LeaderTerm {
   private boolean mayBegin() {
     Value first = adopted[layout.position(base + 1)];
     if (first != null && Command.isMemories(first) && memories.found(first)) {
-      over = true;
-      core.termEnded(this, false);
+      stepDown();
       return false;
     }
     if (memories.isMajorityLost()) {
-      if (core.mayFound(proposal)) {
+      if (owner.mayFound(proposal)) {
         // Entries after the last one that any replica knows were never applied.
         Arrays.fill(adopted, null);
         top = base;
         return true;
       }
-      over = true;
-      core.termEnded(this, false);
+      stepDown();
       return false;
     }
     if (prepared + refused < configuration.deciding().size() && core.rules().beginsWithAll()) {
       return false;
     }
-    if (first == null && !core.mayBegin()) {
-      core.rest(
+    if (first == null && !owner.mayBegin()) {
+      owner.rest(
           core.settings().timing().silenceNanos()); // another replica may report the log meanwhile
-      end();
-      core.termEnded(this, false);
+      stepDown();
       return false;
     }
     return true;
@@ -404,23 +396,22 @@ final class LeaderTerm {
   void mend() {
     if (!over && memories.isMajorityLost() && !configuration.equals(memories.members())) {
       // These members can decide nothing more.
-      over = true;
-      core.termEnded(this, false);
+      stepDown();
       return;
     }
-    if (!leading && !over && !configuration.isNamed() && hasLostMemory()) {
+    if (!leading && !over && !Membership.isNamed(configuration) && hasLostMemory()) {
       // The first entry needs all memories, so another term must take over the incarnation that
       // answers now.
-      over = true;
-      core.termEnded(this, false);
+      stepDown();
     }
     if (!isLeading() || mends || change != 0) {
       return;
     }
-    List<Long> answering = memories.answering();
-    if (!configuration.equals(configuration.with(answering, next))) {
+    List<Long> answering = pool.answering();
+    if (!configuration.equals(Membership.with(configuration, answering, next))) {
       mends = true;
-      Command named = new Command(Command.Kind.MEMORIES, 0, 0, 0, Configuration.encode(answering));
+      Command named =
+          new Command(Command.Kind.MEMORIES, 0, 0, 0, Membership.encodeIncarnations(answering));
       if (named.bytes() > core.settings().entryBytes()) {
         core.leave(
             "LogSettings.entryBytes is too small: it is "
@@ -432,8 +423,6 @@ final class LeaderTerm {
         return;
       }
       queue.addFirst(named);
-      queuedBytes += named.bytes();
-      notifier.queued(core.process().self());
       fillSoon();
     }
   }
@@ -452,20 +441,8 @@ final class LeaderTerm {
 
   /** As above, for replica {@code from}, which is notified of the decision at once. */
   boolean enqueue(Command command, int from) {
-    boolean opens = command.kind() == Command.Kind.OPEN;
-    if (opens && isOpenedAnyway(command.session())) {
-      return true;
-    }
-    if (queue.size() >= core.settings().queueCommands()) {
-      return false;
-    }
-    if (opens) {
-      openings.add(command.session());
-    }
-    queue.addLast(command);
-    queuedBytes += command.bytes();
-    notifier.queued(from);
-    return true;
+    return (command.kind() == Command.Kind.OPEN && isOpenedAnyway(command.session()))
+        || queue.add(command, from);
   }
 
   /**
@@ -475,8 +452,8 @@ final class LeaderTerm {
    * apply them, and all replicas must have the same sessions.
    */
   private boolean isOpenedAnyway(long number) {
-    return openings.contains(number)
-        || core.sessions().openedAs(number) != null
+    return queue.opens(number)
+        || owner.sessions().openedAs(number) != null
         || isOpenedByAdopted(number);
   }
 
@@ -493,7 +470,7 @@ final class LeaderTerm {
 
   /** A session was opened. */
   void opened(long number) {
-    openings.remove(number);
+    queue.opened(number);
   }
 
   int queued() {
@@ -531,14 +508,14 @@ final class LeaderTerm {
             null);
       } else if (queue.isEmpty() || change != 0 || isTooFew() || !mayReuse()) {
         break;
-      } else if (queue.getFirst().isAlone()) {
+      } else if (queue.isFirstAlone()) {
         if (core.decided() < next - 1) {
           break;
         }
         change = next;
-        propose(List.of(removeFirst()));
+        propose(List.of(queue.removeFirst()));
       } else {
-        propose(batch());
+        propose(queue.removeBatch());
       }
     }
     filling = false;
@@ -556,7 +533,7 @@ final class LeaderTerm {
    */
   private boolean isTooFew() {
     return next - 1 - core.decided() >= core.settings().partialEntries()
-        && queuedBytes < core.settings().entryBytes();
+        && queue.bytes() < core.settings().entryBytes();
   }
 
   /**
@@ -565,12 +542,12 @@ final class LeaderTerm {
    * for speed only: a replica that is left behind notices, and gets a snapshot.
    */
   private boolean mayReuse() {
-    if (!core.mayReuseRing(next)) {
+    if (!owner.mayReuseRing(next)) {
       waitForDisk();
       return false;
     }
     long behind = next - progress.lowest();
-    int reach = core.settings().reach();
+    int reach = core.layout().reach;
     if (behind > reach / 2 && !holdSet) {
       // The timer starts before the ring is full, so that a replica that is silent from now on
       // delays the leader for less time.
@@ -601,31 +578,6 @@ final class LeaderTerm {
     }
   }
 
-  private Command removeFirst() {
-    Command first = queue.removeFirst();
-    queuedBytes -= first.bytes();
-    notifier.left();
-    return first;
-  }
-
-  private List<Command> batch() {
-    Command first = removeFirst();
-    Command second = queue.peekFirst();
-    int bytes = first.bytes();
-    int most = core.settings().entryBytes();
-    if (second == null || bytes + second.bytes() > most) {
-      return List.of(first);
-    }
-    List<Command> commands = new ArrayList<>();
-    commands.add(first);
-    while (second != null && bytes + second.bytes() <= most && !second.isAlone()) {
-      commands.add(removeFirst());
-      bytes += second.bytes();
-      second = queue.peekFirst();
-    }
-    return commands;
-  }
-
   private void propose(List<Command> commands) {
     notifier.proposed(next);
     propose(Entry.encode(next, proposal, core.decided(), commands), commands);
@@ -644,6 +596,11 @@ final class LeaderTerm {
   /** The first index that has no entry yet. */
   long next() {
     return next;
+  }
+
+  /** The highest index for which the takeover found an entry. */
+  long top() {
+    return top;
   }
 
   /** The first index whose entry is kept for memories that lag. */
@@ -673,7 +630,7 @@ final class LeaderTerm {
       }
       List<Command> commands = made[position];
       made[position] = null;
-      core.decide(first, Entry.batchOf(entries[position]), commands);
+      owner.decide(first, Entry.batchOf(entries[position]), commands);
       if (first == change && !over) {
         change = 0;
         if (core.rules().endsTermWithMembership()) {
@@ -681,8 +638,7 @@ final class LeaderTerm {
           // The next entries are decided by the new configuration's memories, which a new term must
           // take over.
           notice(false);
-          over = true;
-          core.termEnded(this, false);
+          stepDown();
         }
       }
     }
@@ -691,11 +647,7 @@ final class LeaderTerm {
     }
     notifier.tell(proposal, core.decided());
     noticeLater();
-    if (!readsLater.isEmpty() && core.decided() >= top) {
-      List<Runnable> reads = new ArrayList<>(readsLater);
-      readsLater.clear();
-      reads.forEach(Runnable::run);
-    }
+    reads.decided();
     // Entries are made at the end of the turn, so that the clients just answered can append their
     // next commands first.
     if (!queue.isEmpty() || next <= top) {
@@ -731,56 +683,14 @@ final class LeaderTerm {
     core.broadcast(new LogMessage.Notice(proposal, told, wantsReport));
   }
 
-  /**
-   * Runs {@code ready} once it is certain that this process still led after this call. From then
-   * on, the state after all entries decided now may answer a read.
-   *
-   * <p>Why. Assume that a leader with a higher number had decided something before this call. It
-   * had acquired the permission of a majority, and left its promise there. One of those memories
-   * acknowledges the probe, a write that takes effect after this call. So this term acquired the
-   * permission there after the other leader. But then its takeover found the other's promise, and
-   * gave up. As for the entries: those decided in earlier terms were adopted, and this method waits
-   * for them; those decided in this term are known.
-   */
+  /** Runs {@code ready} once a linearizable read may be answered; see {@link ReadBarrier#read}. */
   void read(Runnable ready) {
-    if (core.rules().readsAwaitAdopted() && core.decided() < top) {
-      readsLater.add(() -> read(ready));
-      return;
-    }
-    if (!core.rules().probes()) {
-      ready.run();
-      return;
-    }
-    readsNext.add(ready);
-    if (readsNow.isEmpty()) {
-      beginProbe();
-    }
-  }
-
-  private void beginProbe() {
-    if (readsNext.isEmpty()) {
-      return;
-    }
-    readsNow = readsNext;
-    readsNext = new ArrayList<>();
-    probe++;
-    probeAcks = 0;
-    for (int i = 0; i < replicators.size(); i++) {
-      replicators.get(i).probe(probe);
-    }
+    reads.read(ready);
   }
 
   /** A memory has acknowledged the probe with this number. */
   void probed(long number) {
-    if (number != probe || readsNow.isEmpty() || ++probeAcks < quorum) {
-      return;
-    }
-    List<Runnable> reads = readsNow;
-    readsNow = new ArrayList<>();
-    reads.forEach(Runnable::run);
-    if (!over && readsNow.isEmpty()) {
-      beginProbe();
-    }
+    reads.probed(number);
   }
 
   /** The last entry up to which a memory has acknowledged all; −1 if it was not taken over. */
@@ -791,5 +701,27 @@ final class LeaderTerm {
       }
     }
     return -1;
+  }
+
+  // ---- For the invariants.
+
+  /** The last entry that this process had learned before the term. */
+  long base() {
+    return base;
+  }
+
+  /** The index of the entry that ends the term; 0 for none. */
+  long endsAt() {
+    return change;
+  }
+
+  /** Whether a majority has acknowledged an entry of this term that is still in the ring. */
+  boolean hasQuorum(long index) {
+    return acks[layout.position(index)] >= quorum;
+  }
+
+  /** The replicators of the memories that this term uses; not to be changed. */
+  List<MemoryReplicator> replicators() {
+    return replicators;
   }
 }

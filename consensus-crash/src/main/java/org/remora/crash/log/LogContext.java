@@ -8,9 +8,9 @@ import org.remora.memory.Value;
 
 /**
  * The interface through which the parts of a replica access its settings, its progress, timers and
- * messages. If a part needs further methods, it declares them in its own nested interface named
- * {@code Owner}. {@link LogCore} implements all these interfaces. No part depends on {@code
- * LogCore} itself, so each part can be tested without a replica. Used on the event loop.
+ * messages. If a part needs more of the parts above it, it declares that in a nested interface
+ * named {@code Owner}. No part depends on {@code LogCore}, so each can be tested without a replica.
+ * Used on the event loop.
  */
 interface LogContext {
   /** The process of the replica. */

@@ -1,5 +1,7 @@
 package org.remora.crash.log;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.util.ArrayList;
 import java.util.List;
 import org.remora.memory.MalformedValueException;
@@ -95,7 +97,14 @@ sealed interface LogMessage {
   record ReadFrom(long id, long index) implements LogMessage {}
 
   /** Which commands have failed at the sender; see {@link DivergenceDetector}. */
-  record Failed(List<DivergenceDetector.Change> changes) implements LogMessage {}
+  record Failed(List<DigestChange> changes) implements LogMessage {}
+
+  /**
+   * A replica's digest of failed commands before and after a command.
+   *
+   * @param position of the command: the index of its entry, and its place there
+   */
+  record DigestChange(long position, long before, long after) {}
 
   /** The sender has no snapshot for a replica that is behind, for this reason. */
   record Refused(String why) implements LogMessage {}
@@ -134,7 +143,7 @@ sealed interface LogMessage {
           .putValue(m.batch)
           .toValue();
     } else if (this instanceof Fetch m) {
-      return new ValueWriter(1 + 3 * Long.BYTES)
+      return new ValueWriter()
           .putByte(4)
           .putLong(m.next)
           .putLong(m.snapshot)
@@ -176,24 +185,20 @@ sealed interface LogMessage {
     } else if (this instanceof ReadAsk m) {
       return new ValueWriter(1 + Long.BYTES).putByte(7).putLong(m.id).toValue();
     } else if (this instanceof Failed m) {
-      ValueWriter writer =
-          new ValueWriter(1 + Integer.BYTES + 3 * Long.BYTES * m.changes.size())
-              .putByte(9)
-              .putInt(m.changes.size());
+      ValueWriter writer = new ValueWriter().putByte(9).putInt(m.changes.size());
       m.changes.forEach(c -> writer.putLong(c.position()).putLong(c.before()).putLong(c.after()));
       return writer.toValue();
     } else if (this instanceof Refused m) {
-      Value why = Value.of(m.why);
-      return new ValueWriter(1 + ValueWriter.sizeOf(why)).putByte(10).putValue(why).toValue();
+      return new ValueWriter().putByte(10).putValue(Value.of(m.why)).toValue();
     } else if (this instanceof Gather m) {
-      return new ValueWriter(1 + 3 * Long.BYTES)
+      return new ValueWriter()
           .putByte(11)
           .putLong(m.number)
           .putLong(m.decided)
           .putLong(m.members)
           .toValue();
     } else if (this instanceof Gathered m) {
-      return new ValueWriter(2 + 3 * Long.BYTES)
+      return new ValueWriter()
           .putByte(12)
           .putLong(m.number)
           .putLong(m.decided)
@@ -235,7 +240,7 @@ sealed interface LogMessage {
           case 7 -> new ReadAsk(reader.takeLong());
           case 8 -> new ReadFrom(reader.takeLong(), reader.takeLong());
           case 9 -> takeFailed(reader);
-          case 10 -> new Refused(UserMachine.text(takeBytes(reader)));
+          case 10 -> new Refused(new String(takeBytes(reader).toBytes(), UTF_8));
           case 11 -> new Gather(reader.takeLong(), reader.takeLong(), reader.takeLong());
           case 12 ->
               new Gathered(
@@ -266,10 +271,9 @@ sealed interface LogMessage {
   }
 
   private static Failed takeFailed(ValueReader reader) {
-    List<DivergenceDetector.Change> changes = new ArrayList<>();
+    List<DigestChange> changes = new ArrayList<>();
     for (int left = reader.takeInt(); left > 0; left--) {
-      changes.add(
-          new DivergenceDetector.Change(reader.takeLong(), reader.takeLong(), reader.takeLong()));
+      changes.add(new DigestChange(reader.takeLong(), reader.takeLong(), reader.takeLong()));
     }
     return new Failed(changes);
   }

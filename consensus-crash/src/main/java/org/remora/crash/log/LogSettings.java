@@ -1,6 +1,7 @@
 package org.remora.crash.log;
 
 import java.util.Objects;
+import java.util.function.Consumer;
 
 /**
  * The settings of a log. All its replicas must have the same settings, except for the timing.
@@ -136,20 +137,11 @@ public record LogSettings(
 
   /** These settings with another ring and window. */
   public LogSettings withRing(int newRing, int newWindow) {
-    return new LogSettings(
-        number,
-        newRing,
-        newWindow,
-        partialEntries,
-        entryBytes,
-        queueCommands,
-        sessionCommands,
-        sessions,
-        tailBytes,
-        chunkBytes,
-        snapshotBytesMax,
-        timing,
-        processes);
+    return with(
+        copy -> {
+          copy.ring = newRing;
+          copy.window = newWindow;
+        });
   }
 
   /**
@@ -157,38 +149,12 @@ public record LogSettings(
    * callers sooner, a lower one puts more into each write.
    */
   public LogSettings withPartialEntries(int newPartialEntries) {
-    return new LogSettings(
-        number,
-        ring,
-        window,
-        newPartialEntries,
-        entryBytes,
-        queueCommands,
-        sessionCommands,
-        sessions,
-        tailBytes,
-        chunkBytes,
-        snapshotBytesMax,
-        timing,
-        processes);
+    return with(copy -> copy.partialEntries = newPartialEntries);
   }
 
   /** These settings with entries of up to so many bytes. */
   public LogSettings withEntryBytes(int bytes) {
-    return new LogSettings(
-        number,
-        ring,
-        window,
-        partialEntries,
-        bytes,
-        queueCommands,
-        sessionCommands,
-        sessions,
-        tailBytes,
-        chunkBytes,
-        snapshotBytesMax,
-        timing,
-        processes);
+    return with(copy -> copy.entryBytes = bytes);
   }
 
   /**
@@ -196,38 +162,21 @@ public record LogSettings(
    * commands of a session, and the number of sessions.
    */
   public LogSettings withQueues(int atLeader, int inSession, int newSessions) {
-    return new LogSettings(
-        number,
-        ring,
-        window,
-        partialEntries,
-        entryBytes,
-        atLeader,
-        inSession,
-        newSessions,
-        tailBytes,
-        chunkBytes,
-        snapshotBytesMax,
-        timing,
-        processes);
+    return with(
+        copy -> {
+          copy.queueCommands = atLeader;
+          copy.sessionCommands = inSession;
+          copy.sessions = newSessions;
+        });
   }
 
   /** These settings with other bounds on state transfer. */
   public LogSettings withTransfer(int newTailBytes, int newChunkBytes) {
-    return new LogSettings(
-        number,
-        ring,
-        window,
-        partialEntries,
-        entryBytes,
-        queueCommands,
-        sessionCommands,
-        sessions,
-        newTailBytes,
-        newChunkBytes,
-        snapshotBytesMax,
-        timing,
-        processes);
+    return with(
+        copy -> {
+          copy.tailBytes = newTailBytes;
+          copy.chunkBytes = newChunkBytes;
+        });
   }
 
   /**
@@ -235,38 +184,12 @@ public record LogSettings(
    * replica whose state does not fit into its memory should rather stay behind.
    */
   public LogSettings withSnapshotBytesMax(long bytes) {
-    return new LogSettings(
-        number,
-        ring,
-        window,
-        partialEntries,
-        entryBytes,
-        queueCommands,
-        sessionCommands,
-        sessions,
-        tailBytes,
-        chunkBytes,
-        bytes,
-        timing,
-        processes);
+    return with(copy -> copy.snapshotBytesMax = bytes);
   }
 
   /** These settings with another timing. */
   public LogSettings withTiming(Timing newTiming) {
-    return new LogSettings(
-        number,
-        ring,
-        window,
-        partialEntries,
-        entryBytes,
-        queueCommands,
-        sessionCommands,
-        sessions,
-        tailBytes,
-        chunkBytes,
-        snapshotBytesMax,
-        newTiming,
-        processes);
+    return with(copy -> copy.timing = newTiming);
   }
 
   /**
@@ -274,49 +197,51 @@ public record LogSettings(
    * added since, and have the highest numbers.
    */
   public LogSettings withProcesses(int newProcesses) {
-    return new LogSettings(
-        number,
-        ring,
-        window,
-        partialEntries,
-        entryBytes,
-        queueCommands,
-        sessionCommands,
-        sessions,
-        tailBytes,
-        chunkBytes,
-        snapshotBytesMax,
-        timing,
-        newProcesses);
+    return with(copy -> copy.processes = newProcesses);
   }
 
-  /** How many processes of a machine with so many have a place in the log. */
-  int processesOf(int machine) {
-    return processes == 0 ? machine : processes;
+  private LogSettings with(Consumer<Copy> change) {
+    Copy copy = new Copy();
+    change.accept(copy);
+    return copy.toSettings();
+  }
+
+  /** A mutable copy of these settings. */
+  private final class Copy {
+    int ring = ring();
+    int window = window();
+    int partialEntries = partialEntries();
+    int entryBytes = entryBytes();
+    int queueCommands = queueCommands();
+    int sessionCommands = sessionCommands();
+    int sessions = sessions();
+    int tailBytes = tailBytes();
+    int chunkBytes = chunkBytes();
+    long snapshotBytesMax = snapshotBytesMax();
+    Timing timing = timing();
+    int processes = processes();
+
+    LogSettings toSettings() {
+      return new LogSettings(
+          number,
+          ring,
+          window,
+          partialEntries,
+          entryBytes,
+          queueCommands,
+          sessionCommands,
+          sessions,
+          tailBytes,
+          chunkBytes,
+          snapshotBytesMax,
+          timing,
+          processes);
+    }
   }
 
   /** The most bytes of one command. */
   public int commandBytes() {
     return entryBytes - Command.HEADER_BYTES;
-  }
-
-  /** The id of the log's region, and its channel. */
-  int id() {
-    return 2 * number;
-  }
-
-  /** S: the positions of the ring. */
-  int positions() {
-    return 2 * ring;
-  }
-
-  /**
-   * D, at least R: how far the newest entry at a memory can be ahead of a replica while nothing
-   * that the replica misses is overwritten there. If an entry is further ahead, missing ones may be
-   * overwritten.
-   */
-  int reach() {
-    return positions() - window;
   }
 
   /**

@@ -23,7 +23,8 @@ final class LossSurvey {
    */
   private static final int SILENCES = 10;
 
-  private final RequestContext core;
+  private final LogContext core;
+  private final RequestContext gate;
   private final Memories memories;
   private final QuorumLossRecovery recovery;
   private List<CompletableFuture<LossReport>> waiting = new ArrayList<>();
@@ -44,8 +45,9 @@ final class LossSurvey {
   /** Whether each memory has answered in this round. */
   private final boolean[] answers;
 
-  LossSurvey(RequestContext core, Memories memories, QuorumLossRecovery recovery) {
+  LossSurvey(LogContext core, RequestContext gate, Memories memories, QuorumLossRecovery recovery) {
     this.core = core;
+    this.gate = gate;
     this.memories = memories;
     this.recovery = recovery;
     entries = new long[core.process().processes() + 1];
@@ -55,7 +57,7 @@ final class LossSurvey {
 
   /** Completes the result once all members have answered, or after a bounded time. */
   void ask(CompletableFuture<LossReport> result) {
-    if (core.refuses(result)) {
+    if (gate.refuses(result)) {
       return;
     }
     waiting.add(result);

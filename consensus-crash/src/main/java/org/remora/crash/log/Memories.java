@@ -1,7 +1,5 @@
 package org.remora.crash.log;
 
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Forgettable;
 import org.remora.memory.Memory;
@@ -23,7 +21,7 @@ import org.remora.memory.Value;
  * LeaderTerm}).
  */
 final class Memories {
-  private final MemoryReplicator.Owner core;
+  private final LogContext core;
   private final ProcessContext process;
 
   /** The members named by an entry that was found and is not learned yet; null if there is none. */
@@ -34,15 +32,9 @@ final class Memories {
 
   private boolean majorityLost;
 
-  private final @Nullable MemoryReplicator[] replicators;
-
-  /** Replicators to incarnations that are no members now, but may be alive. */
-  private final List<MemoryReplicator> former = new ArrayList<>();
-
-  Memories(MemoryReplicator.Owner core) {
+  Memories(LogContext core) {
     this.core = core;
     process = core.process();
-    replicators = new MemoryReplicator[process.memories() + 1];
   }
 
   /**
@@ -51,7 +43,7 @@ final class Memories {
    */
   Configuration members() {
     Configuration known = core.configuration();
-    if (known.isNamed() && !majorityLost) {
+    if (Membership.isNamed(known) && !majorityLost) {
       return known;
     }
     Configuration named = found;
@@ -71,7 +63,8 @@ final class Memories {
    */
   boolean found(Value batch) {
     Value answering = Command.decodeAll(batch).get(0).payload();
-    Configuration named = core.configuration().with(Configuration.decodeIncarnations(answering), 0);
+    Configuration named =
+        Membership.with(core.configuration(), Membership.decodeIncarnations(answering), 0);
     if (majorityLost && lacksMajority(named)) {
       return false;
     }
@@ -81,11 +74,11 @@ final class Memories {
 
   /** Checks which members have restarted without their contents, and whether a majority has. */
   void look() {
-    if (core.configuration().isNamed() && !majorityLost) {
+    if (Membership.isNamed(core.configuration()) && !majorityLost) {
       found = null;
     }
     emptiedBefore = emptied();
-    majorityLost = core.configuration().isNamed() && lacksMajority(core.configuration());
+    majorityLost = Membership.isNamed(core.configuration()) && lacksMajority(core.configuration());
   }
 
   /** The members that the last {@link #look} has found emptied. Does not use the process. */
@@ -106,13 +99,13 @@ final class Memories {
   /** The members that have restarted without their contents; none if the members are unknown. */
   ProcessSet emptied() {
     Configuration known = core.configuration();
-    return known.isNamed() ? emptied(known) : ProcessSet.none();
+    return Membership.isNamed(known) ? emptied(known) : ProcessSet.none();
   }
 
   private ProcessSet emptied(Configuration named) {
     return ProcessSet.of(
         reachable(named).stream()
-            .filter(m -> process.memory(m, named.incarnation(m)).successor() != null)
+            .filter(m -> process.memory(m, Membership.incarnation(named, m)).successor() != null)
             .toArray());
   }
 
@@ -128,81 +121,18 @@ final class Memories {
 
   /** The connection to a memory. */
   Memory connection(int memory) {
-    long incarnation = members().incarnation(memory);
+    long incarnation = Membership.incarnation(members(), memory);
     return incarnation == 0 || !core.rules().tellsIncarnationsApart()
         ? newest(process.memory(memory))
         : process.memory(memory, incarnation);
   }
 
-  private static Memory newest(Memory connection) {
+  /** The incarnation that answers now in place of this one, which may be itself. */
+  static Memory newest(Memory connection) {
     Memory newest = connection;
     for (Memory next = connection.successor(); next != null; next = next.successor()) {
       newest = next;
     }
     return newest;
-  }
-
-  /**
-   * For each memory, from 1, the incarnation that answers; 0 if the memory is not in use. For the
-   * first entry, only memories that were taken over count.
-   */
-  List<Long> answering() {
-    Configuration configuration = core.configuration();
-    List<Long> answering = new ArrayList<>();
-    int known = process.memories();
-    for (int m = 1; m <= Math.max(known, configuration.incarnations().size()); m++) {
-      MemoryReplicator takenOver = m > known ? null : replicators[m];
-      if (m > known || !configuration.memories().contains(m)) {
-        answering.add(0L);
-      } else if (configuration.isNamed()) {
-        answering.add(newest(connection(m)).incarnation());
-      } else {
-        answering.add(takenOver == null ? 0 : takenOver.incarnation());
-      }
-    }
-    return answering;
-  }
-
-  /** The replicator to a memory; null if there was none yet. */
-  @Nullable MemoryReplicator replicatorOrNull(int memory) {
-    return replicators[memory];
-  }
-
-  /**
-   * The replicator to a memory: the present one, or a new one if the member or the region has
-   * changed.
-   */
-  MemoryReplicator replicator(int memory) {
-    Memory connection = connection(memory);
-    MemoryReplicator known = replicators[memory];
-    if (known == null
-        || !core.rules().awaitsStragglers()
-        || known.incarnation() != connection.incarnation()
-        || (known.isLost() && connection.successor() == null) // its contents are back
-        || !known.region().equals(core.layout().region)) {
-      known = replicatorTo(connection, known);
-      replicators[memory] = known;
-    }
-    return known;
-  }
-
-  /**
-   * A replicator to another incarnation: a new one, because nothing of this process is in flight
-   * there. An incarnation that was a member before gets its old replicator back.
-   */
-  private MemoryReplicator replicatorTo(Memory connection, @Nullable MemoryReplicator before) {
-    if (before != null && core.rules().awaitsStragglers()) {
-      former.add(before);
-    }
-    // A region that the log has left is never written again.
-    former.removeIf(s -> s.isLost() || !s.region().equals(core.layout().region));
-    for (MemoryReplicator replicator : former) {
-      if (replicator.number() == connection.number()
-          && replicator.incarnation() == connection.incarnation()) {
-        former.remove(replicator);
-        return replicator;
-      }
-    }
-    return new MemoryReplicator(core, connection);
   }
 }

@@ -13,8 +13,8 @@ import org.remora.memory.ValueWriter;
  * because a leader has up to {@link LogSettings#window} writes in flight, and they may complete in
  * any order. The promise contains a <em>start index</em>. At or after that index, every gap is
  * shorter than the window. So if the next leader finds a gap as long as the window in that range,
- * it knows that this leader wrote nothing beyond the gap. {@link MemoryReplicator} lists the steps
- * in which a new leader reads a memory.
+ * it knows that this leader wrote nothing beyond the gap. {@link Takeover} lists the steps in which
+ * a new leader reads a memory.
  *
  * @param proposal the proposal number of the leader's term
  * @param from the start index, at which the leader begins to write to this memory; all entries

@@ -53,32 +53,6 @@ import org.slf4j.LoggerFactory;
  * member memories (see {@link LeaderTerm}).
  */
 final class QuorumLossRecovery {
-  /** The replica, as far as this part needs it. */
-  interface Owner extends LogContext {
-    /** Whether this replica is a member that may lead. */
-    boolean mayLead();
-
-    /** Whether this replica leads, or tries to. */
-    boolean hasTerm();
-
-    /** Begins a term if Ω names this process, and ends it if Ω names another. */
-    void advance();
-
-    /** Ends this replica's term, if there is one, to let another replica finish something first. */
-    void abandonTerm();
-
-    /** Replica {@code other} has entries that this one misses. */
-    void behindOf(int other);
-
-    /** Whether this replica is fetching missing entries. */
-    boolean isFetching();
-
-    /** A majority of the memories has the contents back that it seemed to have lost. */
-    void contentsAreBack();
-
-    /** Whether processes were added to the group since the log began. */
-    boolean hasGrown();
-  }
 
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
@@ -97,7 +71,10 @@ final class QuorumLossRecovery {
   /** The value of {@link #acceptedEntry} while no operator has accepted a loss. */
   private static final long NONE = Long.MAX_VALUE;
 
-  private final Owner core;
+  private final LogContext core;
+  private final LogRegion region;
+  private final Leadership leadership;
+  private final CatchUp catchUp;
   private final Memories memories;
   private final Appends appends;
 
@@ -141,8 +118,17 @@ final class QuorumLossRecovery {
   private int rounds;
   private Clock.@Nullable Timer timer;
 
-  QuorumLossRecovery(Owner core, Memories memories, Appends appends) {
+  QuorumLossRecovery(
+      LogContext core,
+      LogRegion region,
+      Leadership leadership,
+      CatchUp catchUp,
+      Memories memories,
+      Appends appends) {
     this.core = core;
+    this.region = region;
+    this.leadership = leadership;
+    this.catchUp = catchUp;
     this.memories = memories;
     this.appends = appends;
     answered = new long[core.process().processes() + 1];
@@ -166,13 +152,13 @@ final class QuorumLossRecovery {
       if (joined) {
         // The memories have their contents back: their hosts had run without their journals.
         membersChanged();
-        core.process().execute(core::contentsAreBack);
+        core.process().execute(catchUp::contentsAreBack);
       }
     }
     long now = core.process().clock().now();
     if (!whole && now - since >= WHOLE_NANOS) {
       since = now;
-      if (core.mayLead() && !memories.isMajorityLost()) {
+      if (leadership.mayLead() && !memories.isMajorityLost()) {
         appends.openOwn();
       }
     }
@@ -189,7 +175,7 @@ final class QuorumLossRecovery {
    */
   void acceptLoss(long entry) {
     acceptedEntry = memories.isMajorityLost() ? entry : NONE;
-    acceptsBeginning = entry == 0 && !core.configuration().isNamed();
+    acceptsBeginning = entry == 0 && !Membership.isNamed(core.configuration());
     told = false; // if the log still has to wait, the reason may be another one now
     judge();
   }
@@ -201,7 +187,7 @@ final class QuorumLossRecovery {
 
   /** Whether {@link #mayBegin} keeps this replica from beginning the log. */
   boolean waitsToBegin() {
-    return leavesSince != 0 && !acceptsBeginning && !core.configuration().isNamed();
+    return leavesSince != 0 && !acceptsBeginning && !Membership.isNamed(core.configuration());
   }
 
   /**
@@ -210,7 +196,7 @@ final class QuorumLossRecovery {
    * record of that is lost if all memories have lost their contents since, one after the other.
    */
   boolean mayBegin() {
-    if (acceptsBeginning || !core.hasGrown() || !core.rules().growsOnce()) {
+    if (acceptsBeginning || !region.hasGrown() || !core.rules().growsOnce()) {
       return true;
     }
     long now = core.process().clock().now();
@@ -296,7 +282,7 @@ final class QuorumLossRecovery {
     }
     tellWhatIsMissing();
     attempt = 0;
-    core.advance();
+    leadership.advance();
   }
 
   private boolean told;
@@ -350,7 +336,7 @@ final class QuorumLossRecovery {
       return;
     }
     if (gather.members() > members) {
-      core.behindOf(from);
+      catchUp.behindOf(from);
       return;
     }
     if (gather.members() == members) {
@@ -362,10 +348,10 @@ final class QuorumLossRecovery {
       agreed = false;
       founder = from;
       join();
-      core.abandonTerm();
+      leadership.abandonTerm();
       lookForNews();
       if (gather.decided() > core.decided()) {
-        core.behindOf(from);
+        catchUp.behindOf(from);
         return; // the founder asks again, and gets its answer then
       }
     }
@@ -386,8 +372,8 @@ final class QuorumLossRecovery {
             memories.look(); // the follower, which does that otherwise, is stopped
             look();
             if (holdsFollower()) {
-              if (attempt == 0 && !core.hasTerm()) {
-                core.behindOf(founder);
+              if (attempt == 0 && !leadership.hasTerm()) {
+                catchUp.behindOf(founder);
               }
               lookForNews();
             }
@@ -398,7 +384,7 @@ final class QuorumLossRecovery {
   /** Another replica has joined, or knows newer members. */
   void received(int from, LogMessage.Gathered answer) {
     if (answer.members() > core.configuration().index()) {
-      core.behindOf(from);
+      catchUp.behindOf(from);
       return;
     }
     if (attempt == 0 || answer.number() != attempt) {
@@ -407,14 +393,14 @@ final class QuorumLossRecovery {
     answered[from] = answer.decided();
     answeredWhole[from] = answer.whole();
     if (answer.decided() > core.decided()) {
-      core.behindOf(from);
+      catchUp.behindOf(from);
     }
     judge();
   }
 
   /** Lets a new term begin if all replicas are at the same entry and none has lost its state. */
   private void judge() {
-    if (!isWaiting() || core.isFetching()) {
+    if (!isWaiting() || catchUp.isFetching()) {
       return;
     }
     boolean acceptsLoss = core.decided() >= acceptedEntry;
@@ -430,7 +416,7 @@ final class QuorumLossRecovery {
         timer.cancel();
         timer = null;
       }
-      core.process().execute(core::advance);
+      core.process().execute(leadership::advance);
     }
   }
 

@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * checks only speed up failover and inform operators; safety never depends on them.
  */
 final class QuorumMonitor {
-  /** The replica, as far as this part needs it. */
-  interface Owner extends LogContext {
+  /** The part that owns this one. */
+  interface Owner {
     /** This replica's term, if there is one. */
     @Nullable LeaderTerm term();
 
@@ -38,8 +38,10 @@ final class QuorumMonitor {
    */
   private static final int LOOKS = 25;
 
-  private final Owner core;
+  private final LogContext core;
+  private final Owner owner;
   private final Memories memories;
+  private final Replicators replicators;
 
   /** For how many checks in a row each memory was silent. */
   private final int[] silentLooks;
@@ -50,9 +52,11 @@ final class QuorumMonitor {
   /** Whether it was logged that the log waits for memories. */
   @Forgettable private boolean told;
 
-  QuorumMonitor(Owner core, Memories memories) {
+  QuorumMonitor(LogContext core, Owner owner, Memories memories, Replicators replicators) {
     this.core = core;
+    this.owner = owner;
     this.memories = memories;
+    this.replicators = replicators;
     silentLooks = new int[core.process().memories() + 1];
   }
 
@@ -76,7 +80,7 @@ final class QuorumMonitor {
     int answering = memories.reachable(core.configuration()).size();
     boolean waits = false;
     for (int m = 1; m < silentLooks.length; m++) {
-      MemoryReplicator replicator = memories.replicatorOrNull(m);
+      MemoryReplicator replicator = replicators.orNull(m);
       boolean member = members.contains(m);
       // An incarnation that has lost its contents owes no answers any more.
       boolean silent =
@@ -92,14 +96,14 @@ final class QuorumMonitor {
     cutOffLooks = answering >= core.rules().quorum(members.size()) ? 0 : cutOffLooks + 1;
     tellWhatIsMissing(emptied);
     if (isCutOff() != wasCutOff) {
-      core.stand();
+      owner.stand();
     }
-    core.continueChanges();
-    LeaderTerm term = core.term();
+    owner.continueChanges();
+    LeaderTerm term = owner.term();
     if (term != null) {
       term.mend();
     }
-    if (waits || core.term() != null || isCutOff()) {
+    if (waits || owner.term() != null || isCutOff()) {
       begin();
     }
   }

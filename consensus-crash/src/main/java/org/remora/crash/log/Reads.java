@@ -14,7 +14,7 @@ import org.remora.memory.Value;
  * this replica leads, this class also answers the other replicas when they ask for such an index.
  */
 final class Reads {
-  /** The replica, as far as this part needs it. */
+  /** The part that owns this one. */
   interface Owner extends RequestContext {
     /**
      * Another process has proved that it leads, and that all entries up to {@code upTo} are
@@ -23,10 +23,11 @@ final class Reads {
     void leadsElsewhere(int from, long upTo);
 
     /** The failure of requests after the replica has stopped. */
-    ClosedReplicaException closedException();
+    RuntimeException closedException();
   }
 
-  private final Owner core;
+  private final LogContext core;
+  private final Owner owner;
   private final UserMachine machine;
 
   /** The reads that are not answered yet, by their numbers. */
@@ -42,8 +43,9 @@ final class Reads {
   /** Reads of other replicas that wait for this replica's term. */
   private final Set<Asked> asks = new LinkedHashSet<>();
 
-  Reads(Owner core, UserMachine machine) {
+  Reads(LogContext core, Owner owner, UserMachine machine) {
     this.core = core;
+    this.owner = owner;
     this.machine = machine;
   }
 
@@ -97,23 +99,23 @@ final class Reads {
   }
 
   private void read(CompletableFuture<?> answer, Runnable answers) {
-    if (core.refuses(answer)) {
+    if (owner.refuses(answer)) {
       return;
     }
     if (reads.size() >= core.settings().queueCommands()) {
-      core.overloaded(answer, core.settings().queueCommands() + " reads are unanswered");
+      owner.overloaded(answer, core.settings().queueCommands() + " reads are unanswered");
       return;
     }
     long id = ++last;
     reads.put(id, new Read(answer, answers));
     push(id);
-    core.resendLater();
+    owner.resendLater();
   }
 
   /** Asks the state machine in its present state. */
   void readStale(Value question, CompletableFuture<Value> answer) {
     if (core.isClosed()) {
-      answer.completeExceptionally(core.closedException());
+      answer.completeExceptionally(owner.closedException());
     } else {
       machine.query(question, answer);
     }
@@ -129,7 +131,7 @@ final class Reads {
 
   /** Asks the process that Ω names whether it leads, with a read that no caller waits for. */
   void askWhetherLeads() {
-    int to = core.target();
+    int to = owner.target();
     if (to != 0) {
       core.send(to, new LogMessage.ReadAsk(begin()));
     }
@@ -137,12 +139,12 @@ final class Reads {
 
   private void push(long id) {
     Read read = reads.get(id);
-    LeaderTerm current = core.term();
+    LeaderTerm current = owner.term();
     if (read == null || read.from != 0) {
       return;
     }
     if (current == null) {
-      int to = core.target();
+      int to = owner.target();
       if (to != 0) {
         core.send(to, new LogMessage.ReadAsk(begin() + id));
       }
@@ -182,7 +184,7 @@ final class Reads {
 
   /** Another replica asks about a read. */
   void received(int from, LogMessage.ReadAsk ask) {
-    LeaderTerm current = core.term();
+    LeaderTerm current = owner.term();
     Asked asked = new Asked(from, ask.id());
     // A question that is repeated while it waits is answered once.
     if (current != null
@@ -200,7 +202,7 @@ final class Reads {
   /** The leader says from which index on a read may be answered. */
   void received(int from, LogMessage.ReadFrom ready) {
     if (begun && ready.id() >= begin && ready.id() <= begin + last) {
-      core.leadsElsewhere(from, ready.index());
+      owner.leadsElsewhere(from, ready.index());
     }
     Read read = begun ? reads.get(ready.id() - begin) : null;
     if (read != null && ready.index() >= 0) {

@@ -1,6 +1,7 @@
 package org.remora.crash.log;
 
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -56,7 +57,7 @@ public final class Replica {
    */
   public CompletableFuture<Value> append(Value command) {
     check(command);
-    return ask(result -> core.appends.append(Command.Kind.APPLY, command, result));
+    return ask(result -> core.requests.appends().append(Command.Kind.APPLY, command, result));
   }
 
   /** As {@link #append}, and waits for the result. Not to be called on the event loop. */
@@ -79,7 +80,7 @@ public final class Replica {
     if (waitNanosMax < 1) {
       throw new IllegalArgumentException("waitNanosMax must be positive, not " + waitNanosMax);
     }
-    return ask(result -> core.appends.appendInTime(command, waitNanosMax, result));
+    return ask(result -> core.requests.appends().appendInTime(command, waitNanosMax, result));
   }
 
   /**
@@ -98,7 +99,7 @@ public final class Replica {
    * @return whether anything changed; completes as {@link #append} does
    */
   public CompletableFuture<Boolean> change(Configuration.Change change) {
-    return change(new Configuration.Request(change, Configuration.Request.ANY));
+    return change(new Membership.Request(change, Membership.Request.ANY));
   }
 
   /**
@@ -109,12 +110,12 @@ public final class Replica {
    * @param expected a result of {@link #members}
    */
   public CompletableFuture<Boolean> change(Configuration.Change change, Configuration expected) {
-    return change(new Configuration.Request(change, expected.index()));
+    return change(new Membership.Request(change, expected.index()));
   }
 
-  private CompletableFuture<Boolean> change(Configuration.Request request) {
+  private CompletableFuture<Boolean> change(Membership.Request request) {
     Configuration.Change change = Objects.requireNonNull(request.change());
-    if (change.addsUnknown(process.processes(), process.memories())) {
+    if (Membership.addsUnknown(change, process.processes(), process.memories())) {
       return CompletableFuture.completedFuture(false);
     }
     Value command = request.encode();
@@ -125,13 +126,13 @@ public final class Replica {
                 core.resizing.makeRoomFor(
                     place,
                     result,
-                    () -> core.appends.append(Command.Kind.CONFIGURE, command, result)))
+                    () -> core.requests.appends().append(Command.Kind.CONFIGURE, command, result)))
         .thenApply(value -> value.word() == 1);
   }
 
   /** Sets the function that defines regions, where the process cannot do it. */
   void definesBy(Function<Region, CompletableFuture<Void>> definer) {
-    core.resizing.definesBy(definer);
+    core.state.region().definesBy(definer);
   }
 
   /** The most bytes that a command can have now; more after a {@link #resize} to larger entries. */
@@ -167,7 +168,7 @@ public final class Replica {
    */
   public CompletableFuture<Value> read(Value question) {
     Objects.requireNonNull(question);
-    return ask(answer -> core.reads.read(question, answer));
+    return ask(answer -> core.requests.reads().read(question, answer));
   }
 
   /** As {@link #read}, and waits for the answer. Not to be called on the event loop. */
@@ -181,7 +182,7 @@ public final class Replica {
    */
   public CompletableFuture<Value> readStale(Value question) {
     Objects.requireNonNull(question);
-    return ask(answer -> core.reads.readStale(question, answer));
+    return ask(answer -> core.requests.reads().readStale(question, answer));
   }
 
   /**
@@ -191,12 +192,12 @@ public final class Replica {
    * state beyond 2 GiB is possible if the state machine returns it in parts.
    */
   public CompletableFuture<CapturedState> capture() {
-    return ask(core.reads::capture);
+    return ask(core.requests.reads()::capture);
   }
 
   /** Opens a session for a client of this replica. */
   public CompletableFuture<Session> openSession() {
-    return this.<Long>ask(core.appends::open).thenApply(Session::new);
+    return this.<Long>ask(core.requests.appends()::open).thenApply(Session::new);
   }
 
   /**
@@ -220,7 +221,9 @@ public final class Replica {
               + " and sequence is "
               + sequence);
     }
-    return ask(result -> core.appends.append(session, sequence, answeredBelow, command, result));
+    return ask(
+        result ->
+            core.requests.appends().append(session, sequence, answeredBelow, command, result));
   }
 
   /**
@@ -272,7 +275,7 @@ public final class Replica {
             status ->
                 core.statusProbe.ask(
                     known -> {
-                      core.reads.readStale(question, answer);
+                      core.requests.reads().readStale(question, answer);
                       status.complete(known);
                     }))
         .thenCompose(status -> answer.thenApply(value -> both.apply(status, value)));
@@ -303,6 +306,17 @@ public final class Replica {
   /** As {@link #close(long)}, with a second to wait. */
   public CompletableFuture<@Nullable Void> close() {
     return close(1_000_000_000L);
+  }
+
+  /**
+   * Checks this replica's internal invariants, for tests in a simulator. Call it between two events
+   * of the replica's process, on the thread that runs them. It changes nothing, and is cheap enough
+   * to be called after every event.
+   *
+   * @return the first invariant that does not hold; empty if all hold
+   */
+  public Optional<String> violatedInvariant() {
+    return Optional.ofNullable(Invariants.violatedBy(core));
   }
 
   /**
@@ -364,7 +378,7 @@ public final class Replica {
     /** As {@link Replica#append(Value)}, in this session. */
     public CompletableFuture<Value> append(Value command) {
       check(command);
-      return ask(result -> core.appends.append(id, command, result));
+      return ask(result -> core.requests.appends().append(id, command, result));
     }
   }
 }

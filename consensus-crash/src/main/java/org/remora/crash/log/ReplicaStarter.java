@@ -111,7 +111,7 @@ public final class ReplicaStarter {
    */
   public Replica start() {
     int processes = node.processes();
-    int first = settings.processesOf(processes);
+    int first = Layout.processesOf(settings, processes);
     List<Region> regions = new ArrayList<>();
     if (omega == null) {
       regions.add(HeartbeatOmega.region(first));
@@ -175,7 +175,7 @@ public final class ReplicaStarter {
     }
     int registers =
         Integer.parseInt(shape.group(1))
-            - OwnSlot.REGISTERS * settings.processesOf(node.processes());
+            - OwnSlot.REGISTERS * Layout.processesOf(settings, node.processes());
     int entryBytes = Integer.parseInt(shape.group(2)) - Entry.HEADER_BYTES;
     return registers % 4 != 0
         ? ". The log began with a different number of replicas: in the group file, "

@@ -207,7 +207,7 @@ public final class ReplicatedLog {
             Objects.requireNonNull(archive),
             rules);
     if (process instanceof Machine node) {
-      core.resizing.definesBy(node::defineAtMajority);
+      core.state.region().definesBy(node::defineAtMajority);
     }
     if (held) {
       core.hold();

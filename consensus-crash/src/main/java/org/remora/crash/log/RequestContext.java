@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * handles read requests. Through this interface they ask whether to accept a new request, and which
  * process is the leader.
  */
-interface RequestContext extends LogContext {
+interface RequestContext {
   /** Fails a request, and returns true, if this replica is closed or closing. */
   boolean refuses(CompletableFuture<?> future);
 

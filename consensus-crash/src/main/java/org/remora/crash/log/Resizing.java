@@ -9,17 +9,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
-import org.remora.memory.MalformedValueException;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
-import org.remora.memory.ValueReader;
-import org.remora.memory.ValueWriter;
 
 /**
  * Resizes a running log: changes its ring buffer size, its entry size or its number of processes. A
@@ -37,65 +32,37 @@ import org.remora.memory.ValueWriter;
  * replica whose saved state ends before the change still finds the missing entries there.
  */
 final class Resizing {
-  /** The replica, as far as this part needs it. */
-  interface Owner extends LogContext {
-    /** The size of the largest entry that a message to another replica can carry. */
-    int entryBytesMax();
-
-    /** Fails a request, and returns true, if this replica is closed or closing. */
-    boolean refuses(CompletableFuture<?> future);
-
-    /** Moves to another region for the entries after this one. */
-    void moveTo(Layout next, LogSettings newSettings);
-  }
 
   /**
    * How many generations are tried. A change that was given up has left its region in the memories.
    */
   private static final int ATTEMPTS = 8;
 
-  private final Owner core;
+  private final LogContext core;
+  private final RequestContext gate;
+  private final LogRegion regions;
+  private final Messenger messenger;
   private final Memories memories;
   private final Appends appends;
-
-  /** The layout of the log's first region. */
-  private final Layout first;
-
-  private Shape shape;
 
   /** The requests for other settings that are not answered yet. */
   private final List<CompletableFuture<Value>> requests = new ArrayList<>();
 
   private final Set<Search> searches = new LinkedHashSet<>();
 
-  private volatile Function<Region, CompletableFuture<Void>> definer =
-      region -> CompletableFuture.completedFuture(null);
-
-  Resizing(Owner core, Memories memories, Appends appends, Layout first) {
+  Resizing(
+      LogContext core,
+      RequestContext gate,
+      LogRegion regions,
+      Messenger messenger,
+      Memories memories,
+      Appends appends) {
     this.core = core;
+    this.gate = gate;
+    this.regions = regions;
+    this.messenger = messenger;
     this.memories = memories;
     this.appends = appends;
-    this.first = first;
-    shape = Shape.first(core.settings(), first.processes);
-  }
-
-  /**
-   * The log's first region, if the log has left it and this process has a slot there; else null.
-   *
-   * <p>A process without any state looks for the log there. But all memories may have restarted
-   * without their contents, one after the other. Then it would find nothing, and begin another log.
-   * So a leader that takes over a memory in a later region first records in this one how far the
-   * log came here ({@link Shape#firstEnd}). A leader that was added later has no slot here, and
-   * cannot do that. So a process that knows of added processes never begins a log by itself ({@link
-   * QuorumLossRecovery#mayBegin}).
-   */
-  @Nullable Layout left() {
-    return shape.generation() == 0 || core.process().self() > first.processes ? null : first;
-  }
-
-  /** Whether processes were added to the group since the log began. */
-  boolean hasGrown() {
-    return core.process().processes() > first.processes;
   }
 
   /**
@@ -105,7 +72,7 @@ final class Resizing {
    * @param result completes exceptionally if that fails
    */
   void makeRoomFor(int process, CompletableFuture<Value> result, Runnable then) {
-    if (process <= shape.processes()) {
+    if (process <= regions.shape().processes()) {
       then.run();
       return;
     }
@@ -122,10 +89,6 @@ final class Resizing {
             });
   }
 
-  Shape shape() {
-    return shape;
-  }
-
   /** Asks again which memories have a region that is asked for. To be called regularly. */
   void look() {
     if (!searches.isEmpty()) {
@@ -139,32 +102,25 @@ final class Resizing {
   }
 
   /**
-   * Sets the function that defines a region at a majority of the memories. Without it the regions
-   * must exist already ({@link ReplicatedLog#regionAfter}).
-   */
-  void definesBy(Function<Region, CompletableFuture<Void>> newDefiner) {
-    definer = newDefiner;
-  }
-
-  /**
    * Asks for other settings. The change is appended only after a majority of the memories has the
    * new region: otherwise the log could not go on after it.
    *
    * @param changed completes with 1 if the log has changed, else with 0
    */
   void ask(UnaryOperator<LogSettings> change, CompletableFuture<Value> changed) {
-    if (core.refuses(changed)) {
+    if (gate.refuses(changed)) {
       return;
     }
+    Shape shape = regions.shape();
     Shape next;
     try {
       next = shape.with(change.apply(core.settings()));
-      if (next.entryBytes() > Math.max(shape.entryBytes(), core.entryBytesMax())) {
+      if (next.entryBytes() > Math.max(shape.entryBytes(), messenger.entryBytesMax())) {
         throw new IllegalArgumentException(
             "cannot resize the log: entries of "
                 + next.entryBytes()
                 + " bytes were requested, but this transport limits an entry to "
-                + core.entryBytesMax()
+                + messenger.entryBytesMax()
                 + " bytes");
       }
       if (next.processes() > core.process().processes()) {
@@ -189,9 +145,11 @@ final class Resizing {
   }
 
   private void ask(Shape wanted, int attempt, CompletableFuture<Value> changed) {
+    Shape shape = regions.shape();
     Shape next = wanted.as(shape.generation() + attempt);
     String refusal = next.refusalAfter(shape);
-    if (next.generation() > Layout.GENERATION_MAX || first.region.id() >= Layout.GENERATION_IDS) {
+    if (next.generation() > Layout.GENERATION_MAX
+        || Layout.id(core.settings()) >= Layout.GENERATION_IDS) {
       refusal =
           "the log cannot be resized again: each resize needs a new memory region,"
               + " and this log has no region id left";
@@ -200,10 +158,10 @@ final class Resizing {
       changed.completeExceptionally(new IllegalArgumentException(refusal));
       return;
     }
-    Region region = layout(next).region;
+    Region region = regions.layoutOf(next).region;
     var unused =
-        definer
-            .apply(region)
+        regions
+            .define(region)
             .whenComplete(
                 (done, refused) ->
                     core.process()
@@ -291,9 +249,7 @@ final class Resizing {
 
   private void asked(Shape next, int attempt, boolean isThere, CompletableFuture<Value> changed) {
     if (isThere) {
-      ValueWriter command = new ValueWriter(Shape.BYTES);
-      next.encodeTo(command);
-      appends.append(Command.Kind.RESIZE, command.toValue(), changed);
+      appends.append(Command.Kind.RESIZE, next.encode(), changed);
     } else if (attempt < ATTEMPTS) {
       ask(next, attempt + 1, changed);
     } else {
@@ -303,55 +259,5 @@ final class Resizing {
                   + " check that they allow a region of this size: "
                   + next));
     }
-  }
-
-  /**
-   * Decodes the payload of a command.
-   *
-   * @throws MalformedValueException if it is no valid shape
-   */
-  static Shape decode(Value command) {
-    ValueReader reader = new ValueReader(command);
-    Shape next = Shape.decodeFrom(reader);
-    reader.end();
-    return next;
-  }
-
-  /**
-   * Applies a decided change; false if it may no longer follow, because another one came first.
-   * Every replica comes to the same result.
-   */
-  boolean apply(long index, Value command) {
-    Shape next = decode(command);
-    if (!next.refusalAfter(shape).isEmpty()) {
-      return false;
-    }
-    become(next.from(index, shape));
-    return true;
-  }
-
-  /** Moves the log to another region. */
-  void become(Shape next) {
-    int known = core.process().processes();
-    if (next.processes() > known) {
-      core.leave(
-          "the log has "
-              + next.processes()
-              + " processes, and this replica is configured for "
-              + known
-              + ": give this replica the same group file as the other replicas",
-          null);
-      return;
-    }
-    shape = next;
-    Layout layout = layout(next);
-    // The process that asked for the change may have reached only a majority of the memories. The
-    // region must be there before this process sends anything to it.
-    var unused = definer.apply(layout.region);
-    core.moveTo(layout, next.in(core.settings()));
-  }
-
-  private Layout layout(Shape next) {
-    return new Layout(next.in(core.settings()), first.processes, next.generation());
   }
 }

@@ -6,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -25,6 +26,7 @@ import org.remora.memory.ValueWriter;
 final class Sessions {
   private final int sessionsMax;
   private final int commandsMax;
+  private final Function<String, RuntimeException> failure;
 
   /** In the order of their last use, the one used last at the end. */
   private final Map<Long, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
@@ -37,7 +39,9 @@ final class Sessions {
 
   private long opened;
 
-  Sessions(LogSettings settings) {
+  /** An empty table; {@code failure} makes the exception for the text of a failed command. */
+  Sessions(LogSettings settings, Function<String, RuntimeException> failure) {
+    this.failure = failure;
     sessionsMax = settings.sessions();
     commandsMax = settings.sessionCommands();
   }
@@ -46,6 +50,8 @@ final class Sessions {
   static final class Session {
     final long id;
     final long openedAs;
+
+    private final Function<String, RuntimeException> failure;
 
     /** All commands with a lower number have been answered. */
     private long answeredBelow = 1;
@@ -61,7 +67,8 @@ final class Sessions {
     /** The commands of this session that this replica has been asked for; not replicated. */
     @Nullable LocalSession local;
 
-    private Session(long id, long openedAs) {
+    private Session(long id, long openedAs, Function<String, RuntimeException> failure) {
+      this.failure = failure;
       this.id = id;
       this.openedAs = openedAs;
     }
@@ -82,7 +89,7 @@ final class Sessions {
       if (result == null) {
         future.completeExceptionally(new SessionEndedException()); // the result is no longer kept
       } else if (hasFailed(sequence)) {
-        future.completeExceptionally(new CommandFailedException(UserMachine.text(result)));
+        future.completeExceptionally(failure.apply(UserMachine.text(result)));
       } else {
         future.complete(result);
       }
@@ -138,7 +145,7 @@ final class Sessions {
 
   /** Opens a session. If another one has to end for it, that one is given to {@code ended}. */
   Session open(long openedAs, Consumer<Session> ended) {
-    Session session = new Session(++opened, openedAs);
+    Session session = new Session(++opened, openedAs, failure);
     put(session);
     if (sessions.size() > sessionsMax) {
       Iterator<Session> eldest = sessions.values().iterator();
@@ -198,18 +205,6 @@ final class Sessions {
     return sessions.size();
   }
 
-  int bytes() {
-    int bytes = Long.BYTES + Integer.BYTES;
-    for (Session session : sessions.values()) {
-      bytes += 3 * Long.BYTES + Integer.BYTES;
-      for (int i = 0; i < session.sequences.length; i++) {
-        Value result = session.results[i];
-        bytes += result == null ? 0 : Long.BYTES + ValueWriter.sizeOf(result);
-      }
-    }
-    return bytes;
-  }
-
   void encodeTo(ValueWriter writer) {
     writer.putLong(opened).putInt(sessions.size());
     for (Session session : sessions.values()) {
@@ -234,7 +229,7 @@ final class Sessions {
     last = null;
     opened = reader.takeLong();
     for (int left = reader.takeInt(); left > 0; left--) {
-      Session session = new Session(reader.takeLong(), reader.takeLong());
+      Session session = new Session(reader.takeLong(), reader.takeLong(), failure);
       session.answeredBelow = reader.takeLong();
       for (int results = reader.takeInt(); results > 0; results--) {
         long signed = reader.takeLong();

@@ -59,7 +59,7 @@ final class SettingsRegion {
     // Memories store this name and compare it, so its wording must never change.
     String ring = "log with ring " + settings.ring() + " and window " + settings.window();
     String name = defaults ? ring : ring + ", and " + limits();
-    return conflict(memory, named(settings.id() + 1, name, 1))
+    return conflict(memory, named(Layout.id(settings) + 1, name, 1))
         .thenCompose(
             conflict -> {
               if (conflict == null) {
@@ -87,11 +87,11 @@ final class SettingsRegion {
    */
   private CompletableFuture<@Nullable Throwable> conflictWithEarlierRecord(
       int memory, String ring, Throwable first) {
-    int id = settings.id() + Layout.GENERATION_IDS + 1;
+    int id = Layout.id(settings) + Layout.GENERATION_IDS + 1;
     if (id > Region.ID_MAX) {
       return CompletableFuture.completedFuture(first);
     }
-    return conflict(memory, named(settings.id() + 1, ring, 1))
+    return conflict(memory, named(Layout.id(settings) + 1, ring, 1))
         .thenCompose(
             other ->
                 other == null ? mayCompare(memory, id) : CompletableFuture.completedFuture(false))

@@ -1,6 +1,7 @@
 package org.remora.crash.log;
 
 import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
@@ -33,7 +34,6 @@ import org.remora.memory.ValueWriter;
  *     that region
  */
 record Shape(int generation, int ring, int window, int entryBytes, int processes, long firstEnd) {
-  static final int BYTES = 5 * Integer.BYTES + Long.BYTES;
 
   /** The shape that a log begins with. */
   static Shape first(LogSettings settings, int processes) {
@@ -47,7 +47,7 @@ record Shape(int generation, int ring, int window, int entryBytes, int processes
         settings.ring(),
         settings.window(),
         settings.entryBytes(),
-        settings.processesOf(processes),
+        Layout.processesOf(settings, processes),
         firstEnd);
   }
 
@@ -125,5 +125,24 @@ record Shape(int generation, int ring, int window, int entryBytes, int processes
               + shape);
     }
     return shape;
+  }
+
+  /** The payload of {@link Command.Kind#RESIZE}. */
+  Value encode() {
+    ValueWriter writer = new ValueWriter();
+    encodeTo(writer);
+    return writer.toValue();
+  }
+
+  /**
+   * Decodes the payload of a command.
+   *
+   * @throws MalformedValueException if it is no valid shape
+   */
+  static Shape decode(Value command) {
+    ValueReader reader = new ValueReader(command);
+    Shape next = Shape.decodeFrom(reader);
+    reader.end();
+    return next;
   }
 }

@@ -26,23 +26,19 @@ final class SnapshotCodec {
       LogRules rules,
       Configuration configuration,
       Sessions sessions,
-      DivergenceDetector failures,
+      DivergenceDetector divergence,
       Shape shape) {
-    boolean fails = failures.bytes() > 0;
+    boolean fails = divergence.hasFailures();
     boolean whole = rules.snapshotsSessions();
-    int bytes = configuration.bytes() + 1 + ValueWriter.sizeOf(Value.EMPTY);
-    bytes += whole ? sessions.bytes() : 0;
-    bytes += failures.bytes();
     boolean resized = shape.generation() > 0;
-    bytes += resized ? Shape.BYTES : 0;
-    ValueWriter writer = new ValueWriter(bytes);
-    configuration.encodeTo(writer);
+    ValueWriter writer = new ValueWriter();
+    Membership.encodeTo(writer, configuration);
     writer.putByte((whole ? 1 : 0) + (fails ? 2 : 0) + (resized ? 4 : 0));
     if (whole) {
       sessions.encodeTo(writer);
     }
     if (fails) {
-      failures.encodeTo(writer);
+      divergence.encodeTo(writer);
     }
     if (resized) {
       shape.encodeTo(writer);
@@ -50,11 +46,11 @@ final class SnapshotCodec {
     return writer.putValue(Value.EMPTY).toValue();
   }
 
-  /** Decodes a snapshot: fills {@code sessions}, and returns the rest. */
+  /** Decodes a snapshot: fills {@code sessions}, and returns them with the rest. */
   static Decoded decode(Value snapshot, Sessions sessions) {
     Format.checkSnapshot(snapshot);
     ValueReader reader = new ValueReader(snapshot);
-    Configuration configuration = Configuration.decodeFrom(reader);
+    Configuration configuration = Membership.decodeFrom(reader);
     int holds = reader.takeByte();
     if (holds > 7) {
       throw new MalformedValueException(
@@ -68,19 +64,21 @@ final class SnapshotCodec {
     Shape shape = (holds & 4) != 0 ? Shape.decodeFrom(reader) : null;
     Value state = reader.takeValue();
     reader.end();
-    return new Decoded(configuration, failures, shape, state);
+    return new Decoded(configuration, sessions, failures, shape, state);
   }
 
   /**
-   * The content of a snapshot without the sessions.
+   * The content of a snapshot.
    *
    * @param configuration the members
+   * @param sessions the client sessions
    * @param failures as in {@link DivergenceDetector}
    * @param shape the log's shape; null if it never changed
    * @param state the state machine's bytes
    */
   record Decoded(
       Configuration configuration,
+      Sessions sessions,
       NavigableMap<Long, Long> failures,
       @Nullable Shape shape,
       Value state) {}

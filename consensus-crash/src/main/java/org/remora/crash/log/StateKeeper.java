@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
  * memories together hold every entry.
  */
 final class StateKeeper {
-  /** The replica, as far as this part needs it. */
-  interface Owner extends LogContext {
+  /** The part that owns this one. */
+  interface Owner {
     /** A snapshot with an empty state of the state machine. */
     Value frame();
 
@@ -43,7 +43,8 @@ final class StateKeeper {
 
   private static final long RETRY_NANOS = 30 * LOOK_NANOS;
 
-  private final Owner core;
+  private final LogContext core;
+  private final Owner owner;
   private final Archive archive;
 
   /** The size of the ring for which the archive was last configured. */
@@ -59,8 +60,9 @@ final class StateKeeper {
   /** The reason why nothing can be written at present; empty if all is well. */
   private String trouble = "";
 
-  StateKeeper(Owner core, Archive archive) {
+  StateKeeper(LogContext core, Owner owner, Archive archive) {
     this.core = core;
+    this.owner = owner;
     this.archive = archive;
   }
 
@@ -72,12 +74,12 @@ final class StateKeeper {
             new Archive.Recovery() {
               @Override
               public void snapshot(long number, Iterator<Value> parts) {
-                core.recover(number, parts.next(), parts);
+                owner.recover(number, parts.next(), parts);
               }
 
               @Override
               public void record(long number, Value batch) {
-                core.decide(number, batch);
+                owner.decide(number, batch);
               }
             });
     recovers = false;
@@ -129,7 +131,7 @@ final class StateKeeper {
     }
     try {
       // The frame is encoded here, because only this thread may read the sessions.
-      archive.snapshot(index, new Parts(core.frame(), core.capture()));
+      archive.snapshot(index, new Parts(owner.frame(), owner.capture()));
       lacksSnapshot = false;
     } catch (Throwable thrown) { // the user's code; all entries are still kept one by one
       noSnapshotUntil = now + RETRY_NANOS;
@@ -195,7 +197,7 @@ final class StateKeeper {
   /** Whether the leader may overwrite an old entry. If not, it asks again soon. */
   boolean mayReuseRing(long next) {
     long kept = archive.kept();
-    int reach = core.settings().reach();
+    int reach = core.layout().reach;
     if (next - kept > reach / 2) {
       archive.hurry(); // before the leader has to wait
     }
@@ -234,7 +236,7 @@ final class StateKeeper {
     if (now.isEmpty() != trouble.isEmpty()) {
       trouble = now;
       core.listener().diskFails(now);
-      core.stand();
+      owner.stand();
     }
     if (!now.isEmpty() || lacksSnapshot) {
       lookLater();

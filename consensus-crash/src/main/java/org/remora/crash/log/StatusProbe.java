@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Outcome;
@@ -20,19 +21,13 @@ import org.remora.memory.Outcome;
  * an earlier round are recognised.
  */
 final class StatusProbe {
-  /** The replica, as far as this part needs it. */
-  interface Owner extends LogContext {
-    /** This replica's term, if there is one. */
-    @Nullable LeaderTerm term();
-
-    /** The status, with the members' answers to a survey. */
-    ReplicaStatus status(@Nullable StatusProbe asked);
-  }
 
   /** Beyond every index of the log; rounds are numbered from there. */
   static final long FAR = 1L << 62;
 
-  private final Owner core;
+  private final LogContext core;
+  private final Leadership leadership;
+  private final Function<StatusProbe, ReplicaStatus> report;
   private final Memories memories;
 
   /** The requests that wait for the next round, and for the one under way. */
@@ -54,8 +49,14 @@ final class StatusProbe {
   /** The last entry that each process has reported in this round; −1 if it has not answered. */
   private final long[] applied;
 
-  StatusProbe(Owner core, Memories memories) {
+  StatusProbe(
+      LogContext core,
+      Leadership leadership,
+      Function<StatusProbe, ReplicaStatus> report,
+      Memories memories) {
     this.core = core;
+    this.leadership = leadership;
+    this.report = report;
     this.memories = memories;
     answers = new boolean[core.process().memories() + 1];
     applied = new long[core.process().processes() + 1];
@@ -72,7 +73,7 @@ final class StatusProbe {
   private void begin() {
     now = next;
     next = new ArrayList<>();
-    term = core.term();
+    term = leadership.term();
     if (!isLeading()) {
       end();
       return;
@@ -155,7 +156,7 @@ final class StatusProbe {
   void end() {
     List<Consumer<ReplicaStatus>> waited = now;
     now = new ArrayList<>();
-    ReplicaStatus status = core.status(this);
+    ReplicaStatus status = report.apply(this);
     waited.forEach(each -> each.accept(status));
     if (!next.isEmpty() && now.isEmpty()) {
       begin();

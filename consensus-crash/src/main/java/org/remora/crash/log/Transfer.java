@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
  * asking replica can read.
  */
 final class Transfer {
-  /** The replica, as far as this part needs it. */
-  interface Owner extends LogContext {
+  /** The part that owns this one. */
+  interface Owner {
     /** Whether entries may be learned from others, because there is no own term. */
     boolean follows();
 
@@ -42,11 +42,10 @@ final class Transfer {
 
     /**
      * Replaces everything by a snapshot that holds all up to {@code index}; false if that failed.
+     *
+     * @param parts the state machine's state; null if the snapshot itself holds it
      */
-    boolean install(long index, Value snapshot);
-
-    /** As above, with the state machine's state in parts. */
-    boolean install(long index, Value frame, Iterator<Value> parts);
+    boolean install(long index, Value snapshot, @Nullable Iterator<Value> parts);
 
     /** Notifies Ω again whether this replica is fit to lead. */
     void stand();
@@ -62,7 +61,8 @@ final class Transfer {
 
   private static final long ATTEMPTS_TOLD_NANOS = 10_000_000_000L;
 
-  private final Owner core;
+  private final LogContext core;
+  private final Owner owner;
   private final CommitTracker commits;
   private boolean active;
 
@@ -99,8 +99,9 @@ final class Transfer {
   /** When the first of these transfers began. */
   @Forgettable private long attemptsSince;
 
-  Transfer(Owner core, CommitTracker commits) {
+  Transfer(LogContext core, Owner owner, CommitTracker commits) {
     this.core = core;
+    this.owner = owner;
     this.commits = commits;
     peer = core.process().self();
   }
@@ -113,7 +114,7 @@ final class Transfer {
   void begin(int preferred) {
     if (!active) {
       active = true;
-      core.stand();
+      owner.stand();
       helpless = 0;
       if (preferred != 0 && preferred != core.process().self()) {
         peer = preferred;
@@ -196,7 +197,7 @@ final class Transfer {
     // are others.
     if (++helpless > core.process().processes()) {
       stop();
-      core.transferred();
+      owner.transferred();
     } else {
       next();
       ask();
@@ -205,15 +206,15 @@ final class Transfer {
 
   /** Entries have arrived. */
   void received(int from, LogMessage.Entries message) {
-    if (!core.follows()) {
+    if (!owner.follows()) {
       return;
     }
-    core.seen(message.proposal());
+    owner.seen(message.proposal());
     long before = core.decided();
     long index = message.first();
     for (Value batch : message.batches()) {
       if (index++ == core.decided() + 1) {
-        core.decide(index - 1, batch);
+        owner.decide(index - 1, batch);
       }
     }
     if (active && from == peer) {
@@ -225,7 +226,7 @@ final class Transfer {
         if (caughtUp) {
           logged = false;
           stop();
-          core.transferred();
+          owner.transferred();
         } else {
           noHelp();
         }
@@ -238,10 +239,10 @@ final class Transfer {
 
   /** Some bytes of a snapshot have arrived. */
   void received(int from, LogMessage.SnapshotChunk chunk) {
-    if (!core.follows() || !active || from != peer || chunk.transfer() == over) {
+    if (!owner.follows() || !active || from != peer || chunk.transfer() == over) {
       return;
     }
-    core.seen(chunk.proposal());
+    owner.seen(chunk.proposal());
     SnapshotReceiver snapshot = receiver;
     boolean continues = snapshot != null && snapshot.transfer == chunk.transfer();
     if (chunk.snapshot() <= core.decided()) {
@@ -257,7 +258,7 @@ final class Transfer {
         return; // late: that transfer was given up
       }
       drop();
-      snapshot = new SnapshotReceiver(chunk, core.stage(), now);
+      snapshot = new SnapshotReceiver(chunk, owner.stage(), now);
       receiver = snapshot;
     }
     try {
@@ -281,7 +282,7 @@ final class Transfer {
     if (snapshot.isComplete()) {
       receiver = null;
       over = snapshot.transfer;
-      boolean installed = core.install(snapshot.index, snapshot.frame(), snapshot.state());
+      boolean installed = owner.install(snapshot.index, snapshot.frame(), snapshot.state());
       snapshot.close();
       if (!installed) {
         return;
@@ -294,10 +295,10 @@ final class Transfer {
 
   /** A part of a snapshot has arrived from a replica of an earlier release. */
   void received(int from, LogMessage.Chunk chunk) {
-    if (!core.follows() || !active || from != peer) {
+    if (!owner.follows() || !active || from != peer) {
       return;
     }
-    core.seen(chunk.proposal());
+    owner.seen(chunk.proposal());
     if (chunk.total() > core.settings().snapshotBytesMax()) {
       noSnapshot(
           "the snapshot of replica "
@@ -324,7 +325,7 @@ final class Transfer {
       ValueWriter whole = new ValueWriter((int) partsBytes);
       parts.forEach(whole::putBytes);
       drop();
-      if (!core.install(chunk.snapshot(), whole.toValue())) {
+      if (!owner.install(chunk.snapshot(), whole.toValue(), null)) {
         return; // the next replica is asked when the timer runs out
       }
     }

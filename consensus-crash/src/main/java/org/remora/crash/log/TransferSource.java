@@ -20,23 +20,6 @@ import org.slf4j.LoggerFactory;
  * restoring.
  */
 final class TransferSource {
-  /** The replica, as far as this part needs it. */
-  interface Owner extends LogContext {
-    /** The highest proposal number that this replica has seen or used. */
-    long highestSeen();
-
-    /** A snapshot with an empty state of the state machine. */
-    Value frame();
-
-    /** The present state, in parts that any thread may take. Throws what the user's code throws. */
-    Iterator<Value> capture();
-
-    /**
-     * The state machine's snapshot for a replica of an earlier release, in parts. Throws what the
-     * user's code throws.
-     */
-    Iterator<Value> snapshot();
-  }
 
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
@@ -50,7 +33,9 @@ final class TransferSource {
    */
   private static final int RESTORE_FACTOR = 4;
 
-  private final Owner core;
+  private final LogContext core;
+  private final ReplicatedState state;
+  private final Leadership leadership;
   private final EntryCache cache;
 
   /** The snapshots that this replica sends, by receiver. Each is of its own moment. */
@@ -95,9 +80,11 @@ final class TransferSource {
     }
   }
 
-  TransferSource(Owner core, EntryCache cache) {
+  TransferSource(LogContext core, ReplicatedState state, Leadership leadership) {
     this.core = core;
-    this.cache = cache;
+    this.state = state;
+    this.leadership = leadership;
+    cache = state.cache();
   }
 
   /** Another replica asks for entries or a snapshot. */
@@ -121,12 +108,13 @@ final class TransferSource {
     } else if (fetch.next() > core.decided()) {
       core.send(
           from,
-          new LogMessage.Entries(core.highestSeen(), core.decided(), fetch.next(), List.of()));
+          new LogMessage.Entries(
+              leadership.highestSeen(), core.decided(), fetch.next(), List.of()));
     } else if (fetch.next() >= cache.first()) {
       core.send(
           from,
           new LogMessage.Entries(
-              core.highestSeen(),
+              leadership.highestSeen(),
               core.decided(),
               fetch.next(),
               cache.from(fetch.next(), core.settings().chunkBytes())));
@@ -168,7 +156,7 @@ final class TransferSource {
     }
     lastNumber--;
     try {
-      Iterator<Value> parts = new StateKeeper.Parts(core.frame(), core.capture());
+      Iterator<Value> parts = state.parts();
       SnapshotSender begun =
           new SnapshotSender(lastNumber, core.decided(), parts, core.settings().chunkBytes(), now);
       senders.put(to, begun);
@@ -201,7 +189,7 @@ final class TransferSource {
     long now = core.process().clock().now();
     List<LogMessage.SnapshotChunk> due;
     try {
-      due = snapshot.due(core.highestSeen());
+      due = snapshot.due(leadership.highestSeen());
     } catch (Throwable thrown) { // the user's code: affects only the replica that asked
       refuse(to, "the state machine's snapshot code threw " + UserMachine.text(thrown), thrown);
       return;
@@ -247,7 +235,7 @@ final class TransferSource {
     }
     LegacySnapshot next;
     try {
-      next = new LegacySnapshot(core.decided(), core.frame(), core.snapshot(), now);
+      next = new LegacySnapshot(core.decided(), state.frame(), state.snapshot(), now);
     } catch (Throwable thrown) { // the user's code: affects only the replica that asked
       refuse("the state machine's snapshot code threw " + UserMachine.text(thrown), thrown);
       return;
@@ -304,7 +292,7 @@ final class TransferSource {
           LegacySnapshot snapshot = legacy;
           if (snapshot != null && !snapshot.isComplete()) {
             LogMessage empty =
-                new LogMessage.Chunk(core.highestSeen(), snapshot.index, 1, 0, Value.EMPTY);
+                new LogMessage.Chunk(leadership.highestSeen(), snapshot.index, 1, 0, Value.EMPTY);
             waiting.forEach(to -> core.send(to, empty));
             waiting.clear();
           }
@@ -379,7 +367,8 @@ final class TransferSource {
     Value bytes = snapshot.from(offset, core.settings().chunkBytes());
     core.send(
         to,
-        new LogMessage.Chunk(core.highestSeen(), snapshot.index, snapshot.length(), offset, bytes));
+        new LogMessage.Chunk(
+            leadership.highestSeen(), snapshot.index, snapshot.length(), offset, bytes));
     if (offset + bytes.length() == snapshot.length()) {
       // As far as is known, no replica needs it any more, and it may be large.
       legacy = null;

@@ -12,7 +12,7 @@ import org.remora.sim.SimWorld;
  * and records the messages that the part sends. A test adds the methods of the part's {@code
  * Owner}.
  */
-class FakeReplica implements MemoryReplicator.Owner {
+class FakeReplica implements LogContext {
   /** The receiver of a broadcast. */
   static final int ALL = 0;
 
@@ -94,15 +94,5 @@ class FakeReplica implements MemoryReplicator.Owner {
   @Override
   public void leave(String why, @Nullable Throwable cause) {
     throw new AssertionError(why, cause);
-  }
-
-  @Override
-  public @Nullable Layout regionLeft() {
-    return null;
-  }
-
-  @Override
-  public Shape shape() {
-    return Shape.first(settings, 3);
   }
 }

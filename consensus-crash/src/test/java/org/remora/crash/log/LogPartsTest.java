@@ -64,7 +64,7 @@ class LogPartsTest {
 
   @Nested
   class OfReports extends FakeReplica implements FollowerProgress.Owner {
-    private final FollowerProgress progress = new FollowerProgress(this);
+    private final FollowerProgress progress = new FollowerProgress(this, this);
 
     @Test
     void theRingWaitsForTheSlowestReplicaUntilItIsDropped() {
@@ -95,7 +95,7 @@ class LogPartsTest {
 
   @Nested
   class OfFollower extends Learning implements Follower.Owner {
-    private final Follower follower = new Follower(this, memories, commits);
+    private final Follower follower = new Follower(this, this, memories, commits);
 
     @Test
     void anEntryIsLearnedWhenALaterOneClaimsIt() {
@@ -136,8 +136,17 @@ class LogPartsTest {
   @Nested
   class OfTerm extends Learning
       implements LeaderTerm.Owner, FollowerProgress.Owner, QuorumMonitor.Owner {
+    private final Replicators replicators =
+        new Replicators(this, memories, new LogRegion(this, settings(), moved -> {}));
     private final LeaderTerm term =
-        new LeaderTerm(this, memories, new FollowerProgress(this), new EntryCache(settings()), 9);
+        new LeaderTerm(
+            this,
+            this,
+            memories,
+            replicators,
+            new FollowerProgress(this, this),
+            new EntryCache(settings()),
+            9);
     private boolean metRival;
 
     @Test
@@ -161,7 +170,7 @@ class LogPartsTest {
     void aSilentMajorityCutsTheReplicaOff() {
       world.crashMemory(2);
       world.crashMemory(3);
-      QuorumMonitor monitor = new QuorumMonitor(this, memories);
+      QuorumMonitor monitor = new QuorumMonitor(this, this, memories, replicators);
       run(20, term::begin);
       run(30 * settings().timing().silenceNanos() / LogWorld.DELAY, monitor::begin);
       assertThat(term.isLeading()).isFalse();
@@ -196,7 +205,7 @@ class LogPartsTest {
 
     @Override
     public Sessions sessions() {
-      return new Sessions(settings());
+      return new Sessions(settings(), IllegalStateException::new);
     }
 
     @Override
@@ -223,7 +232,7 @@ class LogPartsTest {
 
   @Nested
   class OfTransfer extends Learning implements Transfer.Owner {
-    private final Transfer transfer = new Transfer(this, commits);
+    private final Transfer transfer = new Transfer(this, this, commits);
     private int ended;
 
     @Test
@@ -246,12 +255,7 @@ class LogPartsTest {
     }
 
     @Override
-    public boolean install(long index, Value snapshot) {
-      return false;
-    }
-
-    @Override
-    public boolean install(long index, Value frame, Iterator<Value> parts) {
+    public boolean install(long index, Value snapshot, @Nullable Iterator<Value> parts) {
       return false;
     }
   }
@@ -271,7 +275,7 @@ class LogPartsTest {
     /** The leader would wait for a follower whose archive gathers as many entries as the ring. */
     @Test
     void theArchiveGathersAQuarterOfTheRingEvenAfterAResize() {
-      StateKeeper keeper = new StateKeeper(this, archive);
+      StateKeeper keeper = new StateKeeper(this, this, archive);
       run(1, () -> keeper.decided(1, batch("red")));
       run(1, () -> keeper.decided(2, batch("green")));
       sizes = LogWorld.quiet(8, 2);
@@ -301,12 +305,12 @@ class LogPartsTest {
   /** Replica 2 leads. */
   @Nested
   class OfRequests extends FakeReplica implements Appends.Owner, Reads.Owner {
-    private final Sessions sessions = new Sessions(settings());
+    private final Sessions sessions = new Sessions(settings(), IllegalStateException::new);
     private final CompletableFuture<Value> answer = new CompletableFuture<>();
 
     @Test
     void aCommandIsForwardedOnceItsSessionIsOpen() {
-      Appends appends = new Appends(this);
+      Appends appends = new Appends(this, this);
       appends.append(Command.Kind.APPLY, Value.of("red"), answer);
       Command open =
           Command.decodeAll(((LogMessage.Forward) sent.remove(0).message()).batch()).get(0);
@@ -317,7 +321,7 @@ class LogPartsTest {
 
     @Test
     void aReadWaitsForTheIndexThatTheLeaderNames() {
-      Reads reads = new Reads(this, new UserMachine(this, new Journal().new Recorder(1)));
+      Reads reads = new Reads(this, this, new UserMachine(this, new Journal().new Recorder(1)));
       reads.read(Value.EMPTY, answer);
       long id = ((LogMessage.ReadAsk) sent.get(0).message()).id();
       decided = 2;
@@ -354,8 +358,8 @@ class LogPartsTest {
     }
 
     @Override
-    public ClosedReplicaException closedException() {
-      return new ClosedReplicaException("closed");
+    public RuntimeException closedException() {
+      return new IllegalStateException("closed");
     }
 
     @Override

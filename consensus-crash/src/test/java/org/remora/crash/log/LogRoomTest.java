@@ -192,7 +192,7 @@ class LogRoomTest {
     for (long session = 1_000; session < 1_200; session++) {
       CompletableFuture<Value> late =
           log.replicas.get((int) session % 2).append(session, 1, 1, Value.ofWord(2));
-      log.world.run(late::isDone, 100_000);
+      log.run(late::isDone, 100_000);
       refused(late, SessionEndedException.class);
     }
     assertThat(localSessions()).isLessThan(before + 10);
@@ -208,7 +208,7 @@ class LogRoomTest {
     for (long session = 1_000; session < 1_200; session++) {
       CompletableFuture<Value> far =
           log.replicas.get((int) session % 2).append(session, 100, 1, Value.ofWord(2));
-      log.world.run(far::isDone, 100_000);
+      log.run(far::isDone, 100_000);
       refused(far, OverloadedException.class);
     }
     assertThat(localSessions()).isLessThan(before + 10);

@@ -333,7 +333,7 @@ class LogStandingTest {
     log.runTo(710);
     // The leader sends the last entries to a process that waits for one of them.
     CompletableFuture<Value> next = log.append(2, 4);
-    log.world.run(() -> log.machines.get(1).size() == 3, 100_000);
+    log.run(() -> log.machines.get(1).size() == 3, 100_000);
     assertThat(log.world.now()).isLessThan(1_000 * DELAY);
     log.world.crashProcess(1);
     assertThat(log.await(next).word()).isEqualTo(3);

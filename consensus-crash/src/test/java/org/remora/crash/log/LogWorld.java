@@ -2,7 +2,9 @@ package org.remora.crash.log;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
@@ -123,8 +125,31 @@ final class LogWorld {
     return await(append(process, number));
   }
 
+  /** Runs the world, and checks the invariants after each event unless a rule is broken. */
+  SimWorld.End run(BooleanSupplier done, long eventsMax) {
+    return world.run(
+        () -> {
+          if (mutation == null) {
+            checkInvariants();
+          }
+          return done.getAsBoolean();
+        },
+        eventsMax);
+  }
+
+  /** Throws an {@link AssertionError} if a replica violates an invariant. */
+  void checkInvariants() {
+    for (Replica replica : replicas) {
+      Optional<String> violated = replica.violatedInvariant();
+      if (violated.isPresent()) {
+        throw new AssertionError(
+            "replica " + replica.process() + " violates an invariant: " + violated.get());
+      }
+    }
+  }
+
   <T> T await(CompletableFuture<T> future) {
-    SimWorld.End end = world.run(future::isDone, 2_000_000);
+    SimWorld.End end = run(future::isDone, 2_000_000);
     if (end != SimWorld.End.DONE) {
       throw new AssertionError("no answer: " + end);
     }
@@ -134,12 +159,12 @@ final class LogWorld {
   void runTo(double delays) {
     long until = (long) (delays * DELAY);
     world.process(1).clock().after(until - world.now(), () -> {}); // an event at that time
-    world.run(() -> world.now() >= until, 10_000_000);
+    run(() -> world.now() >= until, 10_000_000);
   }
 
   void runUntilAllApplied(int commands) {
     SimWorld.End end =
-        world.run(
+        run(
             () ->
                 world.alive().stream().allMatch(p -> machines.get(p - 1).size() >= commands)
                     || !journal.violations().isEmpty(),

@@ -24,8 +24,7 @@ class WarmUpTest {
     List<WarmUp> warmUps = new ArrayList<>();
 
     log.world.process(1).execute(() -> warmUps.add(WarmUp.start(log.world.process(1))));
-    log.world.run(
-        () -> !warmUps.isEmpty() && warmUps.get(0).takeovers() == WarmUp.TAKEOVERS, 10_000_000);
+    log.run(() -> !warmUps.isEmpty() && warmUps.get(0).takeovers() == WarmUp.TAKEOVERS, 10_000_000);
 
     assertThat(warmUps.get(0).takeovers()).isEqualTo(WarmUp.TAKEOVERS);
     assertThat(log.world.process(1).costs()).isEqualTo(before);

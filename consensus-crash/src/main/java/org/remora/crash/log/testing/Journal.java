@@ -175,11 +175,7 @@ public final class Journal {
 
     @Override
     public Value snapshot() {
-      int bytes = Long.BYTES + Integer.BYTES;
-      for (Applied each : own) {
-        bytes += Long.BYTES + ValueWriter.sizeOf(each.command);
-      }
-      ValueWriter writer = new ValueWriter(bytes).putLong(register);
+      ValueWriter writer = new ValueWriter().putLong(register);
       writer.putInt(isSick ? ~own.size() : own.size());
       own.forEach(each -> writer.putLong(each.index).putValue(each.command));
       return writer.toValue();
