@@ -97,7 +97,6 @@ final class LeaderTerm {
   private final Owner owner;
   private final Memories memories;
   private final Replicators pool;
-  private final FollowerProgress progress;
   private final Configuration configuration;
 
   /**
@@ -160,21 +159,16 @@ final class LeaderTerm {
 
   private final CommandQueue queue;
   private final ReadBarrier reads;
+private final RingGuard ring;
+private final CommitAnnouncer announcer;
 
   private boolean filling;
 
   /** Whether {@link #fillInTurn} is scheduled. */
   private boolean turnSet;
 
-  /** The highest index that was announced to the others as decided, by an entry or a message. */
-  private long told;
 
-  /** The value of {@link #next} when the notice's timer was set. */
-  private long noticeNext;
 
-  private boolean noticeSet;
-  private boolean holdSet;
-  private boolean waitsForDisk;
 
   LeaderTerm(
       LogContext core,
@@ -188,7 +182,6 @@ final class LeaderTerm {
     this.owner = owner;
     this.memories = memories;
     this.pool = pool;
-    this.progress = progress;
     this.proposal = proposal;
     configuration = memories.members();
     layout = core.layout();
@@ -205,6 +198,8 @@ final class LeaderTerm {
     made = newLists(layout.positions);
     queue = new CommandQueue(core, notifier);
     reads = new ReadBarrier(core, this, replicators, quorum);
+ring = new RingGuard(core, owner, this, progress);
+announcer = new CommitAnnouncer(core, this);
   }
 
   @SuppressWarnings({"unchecked", "rawtypes"}) // there are no arrays of generic types
@@ -336,7 +331,7 @@ final class LeaderTerm {
       }
     }
     leading = true;
-    told = base;
+    announcer.announced(base);
     mend();
     if (over) {
       return;
@@ -506,7 +501,7 @@ final class LeaderTerm {
         propose(
             Entry.encode(next, proposal, core.decided(), batch == null ? Value.EMPTY : batch),
             null);
-      } else if (queue.isEmpty() || change != 0 || isTooFew() || !mayReuse()) {
+      } else if (queue.isEmpty() || change != 0 || isTooFew() || !ring.mayWrite(next)) {
         break;
       } else if (queue.isFirstAlone()) {
         if (core.decided() < next - 1) {
@@ -536,47 +531,7 @@ final class LeaderTerm {
         && queue.bytes() < core.settings().entryBytes();
   }
 
-  /**
-   * Whether the next entry may overwrite an old one in the ring. This replica must have kept the
-   * old entry, and no replica that the ring is kept for may fall behind. The second condition is
-   * for speed only: a replica that is left behind notices, and gets a snapshot.
-   */
-  private boolean mayReuse() {
-    if (!owner.mayReuseRing(next)) {
-      waitForDisk();
-      return false;
-    }
-    long behind = next - progress.lowest();
-    int reach = core.layout().reach;
-    if (behind > reach / 2 && !holdSet) {
-      // The timer starts before the ring is full, so that a replica that is silent from now on
-      // delays the leader for less time.
-      holdSet = true;
-      long due = next - reach / 2;
-      core.after(
-          core.settings().timing().holdBackNanos(),
-          () -> {
-            holdSet = false;
-            if (!over) {
-              progress.dropBelow(due);
-              fill();
-            }
-          });
-    }
-    return behind <= reach;
-  }
 
-  private void waitForDisk() {
-    if (!waitsForDisk) {
-      waitsForDisk = true;
-      core.after(
-          core.settings().timing().pollNanos(),
-          () -> {
-            waitsForDisk = false;
-            fill();
-          });
-    }
-  }
 
   private void propose(List<Command> commands) {
     notifier.proposed(next);
@@ -590,7 +545,7 @@ final class LeaderTerm {
     made[at] = commands;
     adopted[at] = null;
     next++;
-    told = core.decided();
+    announcer.announced(core.decided());
   }
 
   /** The first index that has no entry yet. */
@@ -646,7 +601,7 @@ final class LeaderTerm {
       return;
     }
     notifier.tell(proposal, core.decided());
-    noticeLater();
+    announcer.noticeLater();
     reads.decided();
     // Entries are made at the end of the turn, so that the clients just answered can append their
     // next commands first.
@@ -655,33 +610,9 @@ final class LeaderTerm {
     }
   }
 
-  /** Notifies the others of the last decisions unless a further entry does. */
-  private void noticeLater() {
-    if (noticeSet) {
-      return;
-    }
-    noticeSet = true;
-    noticeNext = next;
-    core.after(
-        core.settings().timing().noticeNanos(),
-        () -> {
-          noticeSet = false;
-          if (over || told >= core.decided()) {
-            return;
-          }
-          if (noticeNext == next) {
-            notice(false);
-          } else {
-            noticeLater();
-          }
-        });
-  }
 
-  /** Notifies the others now. */
-  void notice(boolean wantsReport) {
-    told = core.decided();
-    core.broadcast(new LogMessage.Notice(proposal, told, wantsReport));
-  }
+/** Notifies the others of the last decisions now. */
+void notice(boolean wantsReport) { announcer.notice(wantsReport); }
 
   /** Runs {@code ready} once a linearizable read may be answered; see {@link ReadBarrier#read}. */
   void read(Runnable ready) {
