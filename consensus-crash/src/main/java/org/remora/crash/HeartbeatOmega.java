@@ -48,8 +48,8 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>The shortest timeout, in periods, is the maximum score minus the lower threshold: by
- *       default 15 − 2 = 13 periods. The longest timeout is {@value #PATIENCE_MAX} times the
- *       shortest.
+ *       default 15 − 2 = 13 periods. The longest timeout is {@value HeartbeatTimeouts#PATIENCE_MAX}
+ *       times the shortest.
  *   <li>The timeout for a process starts as the longest one, also after a restart of that process:
  *       a JVM often pauses before its JIT compiler has warmed up.
  *   <li>When a live process has paused, its timeout grows to twice the length of the pause, but at
@@ -58,7 +58,7 @@ import org.slf4j.LoggerFactory;
  *   <li>When the timeout has stayed the same for the calm time, it halves. But it does not fall
  *       below twice the longest pause in that time.
  *   <li>Each false suspicion of a process doubles the calm time for that process only. The doubling
- *       stops after {@value #MISTAKES_MAX} false suspicions.
+ *       stops after {@value HeartbeatTimeouts#MISTAKES_MAX} false suspicions.
  * </ul>
  *
  * <p>So there are few false suspicions on a busy machine, and on an idle machine a silent process
@@ -96,9 +96,6 @@ public final class HeartbeatOmega implements Omega {
   /** Flag in the counter of a process that asks not to be the leader. */
   private static final long MARK = 1L << 62;
 
-  /** The longest timeout, as a multiple of the shortest. */
-  static final int PATIENCE_MAX = 16;
-
   /**
    * A counter that is at most this far below the newest one comes from a memory that lags. If it is
    * further below, its process has restarted.
@@ -116,9 +113,6 @@ public final class HeartbeatOmega implements Omega {
    * not enough: its last write before a crash may be read only after the break.
    */
   private static final int MOVES_AFTER_BREAK = 2;
-
-  /** The calm time doubles at most this many times. */
-  private static final int MISTAKES_MAX = 5;
 
   /** Leader changes are counted per minute. */
   private static final long MINUTE_NANOS = 60_000_000_000L;
@@ -161,18 +155,6 @@ public final class HeartbeatOmega implements Omega {
    */
   private final int[] still;
 
-  /** By process: its longest silence while alive, in periods, since {@link #given} was set. */
-  private final int[] longest;
-
-  /** By process: its timeout, in periods without a heartbeat. */
-  private final int[] given;
-
-  /** By process: the period in which its timeout halves. */
-  private final long[] easesAt;
-
-  /** By process: the number of false suspicions, up to {@link #MISTAKES_MAX}. */
-  private final int[] mistakes;
-
   /** By process: whether its counter has started anew since the last period. */
   private final boolean[] restarted;
 
@@ -182,7 +164,7 @@ public final class HeartbeatOmega implements Omega {
    */
   private final int[] broken;
 
-  private long periods;
+  private final HeartbeatTimeouts timeouts;
 
   /** The send time of the newest answered read: no counter is known to be newer. */
   private long readAt;
@@ -203,9 +185,6 @@ public final class HeartbeatOmega implements Omega {
   /** The longest heartbeat period that was recommended so far. */
   private long advisedNanos;
 
-  /** The longest silence behind a false suspicion in this minute, in periods. */
-  private int longestMistake;
-
   private HeartbeatOmega(ProcessContext process, Settings settings) {
     this.process = process;
     this.settings = settings;
@@ -224,17 +203,13 @@ public final class HeartbeatOmega implements Omega {
     alive = new boolean[processes + 1];
     still = new int[processes + 1];
     movedAt = new long[processes + 1];
-    longest = new int[processes + 1];
-    given = new int[processes + 1];
-    easesAt = new long[processes + 1];
-    mistakes = new int[processes + 1];
     restarted = new boolean[processes + 1];
     broken = new int[processes + 1];
+    timeouts = new HeartbeatTimeouts(processes, settings.fall(), isCalm(), settings.calmPeriods());
     // All processes count as alive at first, so that process 1 leads from the start.
     for (int p = 1; p <= processes; p++) {
       scores[p] = settings.scoreMax;
       alive[p] = true;
-      give(p, PATIENCE_MAX * settings.fall());
     }
     if (isCalm()) {
       // The others may have suspected this process before it started.
@@ -452,8 +427,8 @@ public final class HeartbeatOmega implements Omega {
    */
   public int patience() {
     int most = 0;
-    for (int p = 1; p < given.length; p++) {
-      most = p == process.self() ? most : Math.max(most, given[p]);
+    for (int p = 1; p <= process.processes(); p++) {
+      most = p == process.self() ? most : Math.max(most, timeouts.of(p));
     }
     return most;
   }
@@ -467,40 +442,9 @@ public final class HeartbeatOmega implements Omega {
     return settings.calmNanos > 0;
   }
 
-  /** Sets the timeout of a process, within its bounds, and starts a new calm time. */
-  private void give(int other, int periodsStill) {
-    int least = settings.fall();
-    given[other] = isCalm() ? Math.max(least, Math.min(PATIENCE_MAX * least, periodsStill)) : least;
-    longest[other] = 0;
-    easesAt[other] = periods + (settings.calmPeriods() << mistakes[other]);
-  }
-
-  /** A live process was silent for some periods: raises its timeout if that was too close. */
-  private void fit(int other, int silence) {
-    longest[other] = Math.max(longest[other], silence);
-    if (silence > given[other] / 2) {
-      give(other, 2 * Math.min(silence, given[other]));
-    }
-  }
-
-  /** The counter of a process has moved after {@code silence} still periods. */
-  private void livedThrough(int other, int silence) {
-    if (silence >= given[other]) {
-      mistakes[other] = Math.min(MISTAKES_MAX, mistakes[other] + 1);
-      // A silence beyond the longest timeout is not due to a busy machine: the process was stopped.
-      longestMistake = Math.max(longestMistake, Math.min(silence, PATIENCE_MAX * settings.fall()));
-    }
-    fit(other, silence);
-  }
-
-  /** Halves the timeout of a process, but not below twice its longest recent silence. */
-  private void ease(int other) {
-    give(other, Math.max(given[other] / 2, 2 * longest[other]));
-  }
-
   private void beat() {
     long now = process.clock().now();
-    if (periods == 0) {
+    if (counter == 0) {
       minuteFrom = now;
       readAt = now;
       Arrays.fill(movedAt, now);
@@ -532,13 +476,13 @@ public final class HeartbeatOmega implements Omega {
   private void feelLateness(int late) {
     int self = process.self();
     still[self] = late;
-    if (late >= given[self]) {
+    if (late >= timeouts.of(self)) {
       // The others may have suspected this process.
       doubtOneself();
     }
     for (int p = 1; p <= process.processes(); p++) {
       if (p != self) {
-        fit(p, late);
+        timeouts.fit(p, late);
       }
     }
   }
@@ -547,14 +491,13 @@ public final class HeartbeatOmega implements Omega {
     if (now - minuteFrom < MINUTE_NANOS) {
       return;
     }
-    long calmer = longestMistake * settings.periodNanos / settings.fall();
+    long calmer = timeouts.takeLongestMistake() * settings.periodNanos / settings.fall();
     if (changes >= MANY_CHANGES && calmer > Math.max(settings.periodNanos, advisedNanos)) {
       advisedNanos = calmer;
       unrest.restless(changes, calmer);
     }
     minuteFrom = now;
     changes = 0;
-    longestMistake = 0;
   }
 
   private long beatOf() {
@@ -658,7 +601,7 @@ public final class HeartbeatOmega implements Omega {
   }
 
   private void judge() {
-    periods++;
+    timeouts.nextPeriod();
     moved[process.self()] = !back;
     // If no memory answered in this period, do not count it as silence: our own connections may be
     // slow.
@@ -673,9 +616,7 @@ public final class HeartbeatOmega implements Omega {
       }
       moved[p] = false;
       alive[p] = alive[p] ? scores[p] > settings.downAt : scores[p] >= settings.upAt;
-      if (isCalm() && periods >= easesAt[p]) {
-        ease(p);
-      }
+      timeouts.easeIfDue(p);
     }
     lead();
   }
@@ -693,10 +634,9 @@ public final class HeartbeatOmega implements Omega {
     movedAt[other] = readAt;
     if (restarted[other]) {
       restarted[other] = false;
-      mistakes[other] = 0;
-      give(other, PATIENCE_MAX * settings.fall());
+      timeouts.restarted(other);
     } else {
-      livedThrough(other, still[other]);
+      timeouts.livedThrough(other, still[other]);
     }
     still[other] = 0;
     broken[other] = Math.max(0, broken[other] - 1);
@@ -705,7 +645,7 @@ public final class HeartbeatOmega implements Omega {
 
   /** Lowers the score of a process whose counter did not move. */
   private void lose(int other) {
-    if (hasCrashed(other) || (isCalm() && still[other] >= given[other])) {
+    if (hasCrashed(other) || (isCalm() && still[other] >= timeouts.of(other))) {
       scores[other] = 0;
     } else if (!isCalm()) {
       scores[other] = Math.max(0, scores[other] - 1);
