@@ -251,7 +251,7 @@ public sealed interface AgreeAlgorithm {
     public Consensus join(ProcessContext process, Omega omega, @Nullable String mutation) {
       return mutation == null
           ? algorithm.join(process, omega, INSTANCE)
-          : algorithm.join(process, omega, INSTANCE, Names.constant(Mutation.class, mutation));
+          : Names.constant(Mutation.class, mutation).join(algorithm, process, omega, INSTANCE);
     }
 
     @Override
@@ -366,7 +366,7 @@ public sealed interface AgreeAlgorithm {
     public Consensus join(ProcessContext process, Omega omega, @Nullable String mutation) {
       return mutation == null
           ? instance.join(process)
-          : instance.join(process, Names.constant(Mutation.class, mutation));
+          : Names.constant(Mutation.class, mutation).join(instance, process);
     }
 
     @Override

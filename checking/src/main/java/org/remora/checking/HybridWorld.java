@@ -73,7 +73,7 @@ public final class HybridWorld {
               int self = process.self();
               ProcessContext flipping = new Flipping(process, coins.charAt(self - 1));
               Consensus part =
-                  mutation == null ? instance.join(flipping) : instance.join(flipping, mutation);
+                  mutation == null ? instance.join(flipping) : mutation.join(instance, flipping);
               part.propose(input(inputs, self)).thenAccept(decide);
             })
         // All memories of an explored world have the same regions. So here every process may access

@@ -287,7 +287,7 @@ public final class LogProgram implements Program {
       Replica joined =
           mutation == null
               ? ReplicatedLog.join(seen, omega, machine, settings, begin, watch, disk)
-              : ReplicatedLog.join(seen, omega, machine, settings, begin, watch, disk, mutation);
+              : mutation.join(seen, omega, machine, settings, begin, watch, disk);
       replica = joined;
       if (log().isGrown() && participant.input().nanos() == 0) {
         joined.acceptLoss(0); // the log is yet to begin

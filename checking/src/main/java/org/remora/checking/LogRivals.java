@@ -20,6 +20,7 @@ import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaListener;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.crash.log.StateMachine;
+import org.remora.memory.Archive;
 import org.remora.memory.Coin;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.ForwardingProcess;
@@ -319,7 +320,7 @@ public record LogRivals(
     Replica replica =
         mutation == null
             ? ReplicatedLog.join(process, omega, machine, settings, begin, listener)
-            : ReplicatedLog.join(process, omega, machine, settings, begin, listener, mutation);
+            : mutation.join(process, omega, machine, settings, begin, listener, Archive.NONE);
     client.begin(process, replica, seen);
   }
 

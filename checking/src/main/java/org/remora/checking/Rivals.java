@@ -118,7 +118,7 @@ public final class Rivals {
     Omega omega = new OwnLeader(proposers.contains(process.self()) ? process.self() : 0);
     return mutation == null
         ? algorithm.join(process, omega, INSTANCE)
-        : algorithm.join(process, omega, INSTANCE, mutation);
+        : mutation.join(algorithm, process, omega, INSTANCE);
   }
 
   /** An Ω that always names the same leader. */

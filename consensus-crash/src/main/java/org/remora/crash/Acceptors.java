@@ -3,6 +3,7 @@ package org.remora.crash;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.internal.Instances;
 import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
@@ -63,7 +64,9 @@ final class Acceptors {
     this.process = process;
     right = new RightToVote(process, instance.number(), rules);
     firstRun = rules.isFirstRun(process.earlierRuns());
-    links = process.links(instance.accepting(), message -> PaxosMessage.decode(message).toString());
+    links =
+        process.links(
+            Instances.accepting(instance), message -> PaxosMessage.decode(message).toString());
     check = right.isOpen() ? new RestartCheck(process, instance, links, right, memories) : null;
   }
 

@@ -110,12 +110,19 @@ public enum CrashAlgorithm {
    * and every process must take part with an equal {@code instance}.
    */
   public Consensus join(ProcessContext process, Omega omega, Instance instance) {
-    return join(process, omega, instance, PaxosRules.KEPT);
+    return joinUnder(PaxosRules.KEPT, process, omega, instance);
   }
 
-  /** As {@link #join}, with one safety rule broken. */
+  /**
+   * As {@link #join}, with one safety rule broken.
+   *
+   * @deprecated a broken rule is for tests only; use {@link Mutation#join(CrashAlgorithm,
+   *     ProcessContext, Omega, Instance)}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // the annotation that it suggests is no dependency
   public Consensus join(ProcessContext process, Omega omega, Instance instance, Mutation mutation) {
-    return join(process, omega, instance, mutation.paxosRules());
+    return mutation.join(this, process, omega, instance);
   }
 
   /**
@@ -133,7 +140,7 @@ public enum CrashAlgorithm {
     return parts;
   }
 
-  private Consensus join(ProcessContext process, Omega omega, Instance instance, PaxosRules rules) {
+  Consensus joinUnder(PaxosRules rules, ProcessContext process, Omega omega, Instance instance) {
     SingleDecree part = type.maker().create(process, omega, instance, rules);
     part.start();
     return part;

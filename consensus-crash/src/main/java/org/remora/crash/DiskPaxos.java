@@ -3,6 +3,7 @@ package org.remora.crash;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.internal.Instances;
 import org.remora.memory.Lane;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Outcome;
@@ -79,7 +80,7 @@ final class DiskPaxos extends SingleDecree {
   /** The region that every memory holds: a slot for the block of each process, open to all. */
   static Region region(Instance instance, int processes) {
     return Region.of(
-            instance.region(),
+            Instances.region(instance),
             "blocks",
             OwnSlot.REGISTERS * processes,
             Slot.bytes(instance.valueBytes()),

@@ -8,6 +8,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.IntConsumer;
+import org.remora.crash.internal.Instances;
 import org.remora.memory.Links;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
@@ -107,7 +108,7 @@ final class HybridBenOr implements Consensus {
   private static final int NONE = 0;
 
   private final ProcessContext process;
-  private final HybridInstance instance;
+  private final HybridSetup setup;
   private final HybridRules rules;
   private final Links links;
   private final List<Place> places = new ArrayList<>();
@@ -134,13 +135,14 @@ final class HybridBenOr implements Consensus {
   /** Whether this process has sent its message of the phase. */
   private boolean waiting;
 
-  HybridBenOr(ProcessContext process, HybridInstance instance, HybridRules rules) {
+  HybridBenOr(ProcessContext process, HybridSetup setup, HybridRules rules) {
     this.process = process;
-    this.instance = instance;
+    this.setup = setup;
     this.rules = rules;
-    right = new RightToVote(process, instance.number(), rules);
-    links = process.links(instance.channel(), message -> decode(message).toString());
-    Neighbourhoods graph = instance.neighbourhoods();
+    right = new RightToVote(process, setup.instance().number(), rules);
+    links =
+        process.links(Instances.learning(setup.instance()), message -> decode(message).toString());
+    Neighbourhoods graph = setup.neighbourhoods();
     for (int i = 0; i < graph.size(process.self()); i++) {
       places.add(new Place(graph.member(process.self(), i)));
     }
@@ -181,7 +183,7 @@ final class HybridBenOr implements Consensus {
 
   @Override
   public CompletableFuture<Value> propose(Value value) {
-    instance.check(value);
+    Instances.check(setup.instance(), value);
     Runnable begin =
         () -> {
           if (phase < 0 && !decision.isDone()) {
@@ -200,8 +202,8 @@ final class HybridBenOr implements Consensus {
   // The round.
 
   private void round(int r, int estimate) {
-    if (r >= 2 * instance.rounds()) {
-      fail("no decision in " + instance.rounds() + " rounds");
+    if (r >= 2 * setup.rounds()) {
+      fail("no decision in " + setup.rounds() + " rounds");
     } else {
       propose(r, estimate);
     }
@@ -255,7 +257,7 @@ final class HybridBenOr implements Consensus {
 
   /** The id of one of the known values. */
   private int coin() {
-    Value picked = known.value(instance.coin().pick(known, phase / 2 + 1, process.coin()));
+    Value picked = known.value(setup.pick(known, phase / 2 + 1, process.coin()));
     return known.name(rules.flipped(picked), process.self());
   }
 
@@ -281,7 +283,7 @@ final class HybridBenOr implements Consensus {
   }
 
   private HybridMessage.Spoken spoken(int[] agreed) {
-    Neighbourhoods graph = instance.neighbourhoods();
+    Neighbourhoods graph = setup.neighbourhoods();
     int[] processes = new int[agreed.length];
     List<Integer> named = new ArrayList<>();
     for (int i = 0; i < agreed.length; i++) {
@@ -408,8 +410,8 @@ final class HybridBenOr implements Consensus {
 
     Place(int neighbour) {
       memory = process.memory(neighbour);
-      values = instance.values(neighbour);
-      objects = instance.objects(process, neighbour, rules, HybridBenOr.this::fail);
+      values = setup.values(neighbour);
+      objects = setup.objects(process, neighbour, rules, HybridBenOr.this::fail);
     }
 
     /** Proposes an id to this phase's object. The bytes of the decided id are then known. */

@@ -4,13 +4,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.remora.crash.internal.Instances;
+import org.remora.memory.Coin;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Machine;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
-import org.remora.memory.Value;
 
 /**
  * Holds the parameters that all processes of one Hybrid Ben-Or instance share. This class is
@@ -60,7 +61,7 @@ public final class HybridInstance {
           new Permission(ProcessSet.none(), ProcessSet.none(), neighbourhoods.set(q));
       values.add(
           Region.of(
-              instance.region(),
+              Instances.region(instance),
               "values",
               neighbourhoods.processes(),
               instance.valueBytes(),
@@ -68,7 +69,11 @@ public final class HybridInstance {
               LegalChange.NEVER));
       words.add(
           Region.ofWords(
-              instance.secondRegion(), "objects", (int) registers, permission, LegalChange.NEVER));
+              Instances.secondRegion(instance),
+              "objects",
+              (int) registers,
+              permission,
+              LegalChange.NEVER));
     }
   }
 
@@ -133,7 +138,7 @@ public final class HybridInstance {
 
   /** The regions at one memory: the values, and the words of the consensus objects. */
   public List<Region> regions(int memory) {
-    return List.of(values(memory), words.get(memory - 1));
+    return List.of(values.get(memory - 1), words.get(memory - 1));
   }
 
   /**
@@ -145,12 +150,19 @@ public final class HybridInstance {
    *     graph
    */
   public Consensus join(ProcessContext process) {
-    return join(process, HybridRules.KEPT);
+    return joinUnder(HybridRules.KEPT, process);
   }
 
-  /** As {@link #join}, with one safety rule broken. */
+  /**
+   * As {@link #join}, with one safety rule broken.
+   *
+   * @deprecated a broken rule is for tests only; use {@link Mutation#join(HybridInstance,
+   *     ProcessContext)}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // the annotation that it suggests is no dependency
   public Consensus join(ProcessContext process, Mutation mutation) {
-    return join(process, mutation.hybridRules());
+    return mutation.join(this, process);
   }
 
   /**
@@ -167,9 +179,9 @@ public final class HybridInstance {
     return parts;
   }
 
-  private Consensus join(ProcessContext process, HybridRules rules) {
+  Consensus joinUnder(HybridRules rules, ProcessContext process) {
     fits(process.processes(), process.memories());
-    HybridBenOr part = new HybridBenOr(process, this, rules);
+    HybridBenOr part = new HybridBenOr(process, new Setup(), rules);
     part.start();
     return part;
   }
@@ -185,76 +197,73 @@ public final class HybridInstance {
     }
   }
 
-  Neighbourhoods neighbourhoods() {
-    return neighbourhoods;
-  }
-
-  HybridCoin coin() {
-    return coin;
-  }
-
-  int rounds() {
-    return rounds;
-  }
-
-  int channel() {
-    return instance.learning();
-  }
-
-  int number() {
-    return instance.number();
-  }
-
-  void check(Value value) {
-    instance.check(value);
-  }
-
-  /** VALUES of memory {@code neighbour}: register c − 1 holds the bytes of id c. */
-  Region values(int neighbour) {
-    return values.get(neighbour - 1);
-  }
-
-  /**
-   * The consensus objects in memory {@code neighbour} as a process of its neighbourhood sees them.
-   */
-  AgreedWords objects(
-      ProcessContext process, int neighbour, HybridRules rules, Consumer<String> failed) {
-    Region region = words.get(neighbour - 1);
-    Runnable refused =
-        () ->
-            failed.accept(
-                "memory "
-                    + neighbour
-                    + " refused an operation of process "
-                    + process.self()
-                    + ", although the graph gives that process access to it");
-    if (!rules.usesConsensusObjects()) {
-      return new PlainWords(process.memory(neighbour), region);
+  /** This instance, as the algorithm sees it. */
+  private final class Setup implements HybridSetup {
+    @Override
+    public Instance instance() {
+      return instance;
     }
-    return switch (objects) {
-      case COMPARE_AND_SWAP ->
-          new SwappedWords(
-              process.memory(neighbour),
-              region,
-              refused,
-              () ->
-                  failed.accept(
-                      "memory "
-                          + neighbour
-                          + " has no compare-and-swap; use ConsensusObjects.REGISTERS"));
-      case REGISTERS ->
-          new RegisterWords(
-              process.memory(neighbour),
-              region,
-              neighbourhoods.size(neighbour),
-              neighbourhoods.memberOf(neighbour, process.self()),
-              process.coin(),
-              refused,
-              () ->
-                  failed.accept(
-                      "the processes that share a memory did not agree within the attempt limit of"
-                          + " randomised consensus; use ConsensusObjects.COMPARE_AND_SWAP, which"
-                          + " has no such limit"));
-    };
+
+    @Override
+    public Neighbourhoods neighbourhoods() {
+      return neighbourhoods;
+    }
+
+    @Override
+    public int rounds() {
+      return rounds;
+    }
+
+    @Override
+    public int pick(KnownValues known, int round, Coin random) {
+      return coin.pick(known, round, random);
+    }
+
+    @Override
+    public Region values(int neighbour) {
+      return values.get(neighbour - 1);
+    }
+
+    @Override
+    public AgreedWords objects(
+        ProcessContext process, int neighbour, HybridRules rules, Consumer<String> failed) {
+      Region region = words.get(neighbour - 1);
+      Runnable refused =
+          () ->
+              failed.accept(
+                  "memory "
+                      + neighbour
+                      + " refused an operation of process "
+                      + process.self()
+                      + ", although the graph gives that process access to it");
+      if (!rules.usesConsensusObjects()) {
+        return new PlainWords(process.memory(neighbour), region);
+      }
+      return switch (objects) {
+        case COMPARE_AND_SWAP ->
+            new SwappedWords(
+                process.memory(neighbour),
+                region,
+                refused,
+                () ->
+                    failed.accept(
+                        "memory "
+                            + neighbour
+                            + " has no compare-and-swap; use ConsensusObjects.REGISTERS"));
+        case REGISTERS ->
+            new RegisterWords(
+                process.memory(neighbour),
+                region,
+                neighbourhoods.size(neighbour),
+                neighbourhoods.memberOf(neighbour, process.self()),
+                process.coin(),
+                refused,
+                () ->
+                    failed.accept(
+                        "the processes that share a memory did not agree within the attempt limit of"
+                            + " randomised consensus; use ConsensusObjects.COMPARE_AND_SWAP, which"
+                            + " has no such limit"));
+      };
+    }
   }
 }

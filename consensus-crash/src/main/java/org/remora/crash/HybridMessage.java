@@ -36,11 +36,7 @@ sealed interface HybridMessage {
 
     @Override
     public Value encode() {
-      int bytes = 1 + 3 * Integer.BYTES + 2 * Integer.BYTES * processes.length;
-      for (Value value : values) {
-        bytes += Integer.BYTES + ValueWriter.sizeOf(value);
-      }
-      ValueWriter writer = new ValueWriter(bytes).putByte(1).putInt(phase).putInt(named.length);
+      ValueWriter writer = new ValueWriter().putByte(1).putInt(phase).putInt(named.length);
       for (int i = 0; i < named.length; i++) {
         writer.putInt(named[i]).putValue(values[i]);
       }
@@ -92,7 +88,7 @@ sealed interface HybridMessage {
   record Decided(Value value) implements HybridMessage {
     @Override
     public Value encode() {
-      return new ValueWriter(1 + ValueWriter.sizeOf(value)).putByte(2).putValue(value).toValue();
+      return new ValueWriter().putByte(2).putValue(value).toValue();
     }
   }
 

@@ -6,9 +6,7 @@ import org.remora.memory.Value;
 /**
  * The safety rules of {@link HybridBenOr}, each with its reason. Each rule is a method.
  *
- * <p>To test the checkers, the class also has deliberately broken versions of the rules. Each is an
- * anonymous subclass that overrides a rule, and is held in a static field after that rule's method.
- * The {@link Mutation} named like the field selects that version.
+ * <p>Each {@link Mutation} overrides a rule, to test the checkers.
  */
 class HybridRules implements RightToVote.Rule {
   /** All rules kept. */
@@ -23,14 +21,6 @@ class HybridRules implements RightToVote.Rule {
     return earlier == EarlierRuns.NONE;
   }
 
-  static final HybridRules VOTE_AGAIN =
-      new HybridRules() {
-        @Override
-        public boolean mayVote(EarlierRuns earlier) {
-          return true;
-        }
-      };
-
   /**
    * Whether a process counts one vote per process, however many neighbours vote on its behalf.
    * Otherwise a few neighbours that vote on behalf of each other could count as a majority.
@@ -38,14 +28,6 @@ class HybridRules implements RightToVote.Rule {
   boolean countsProcesses() {
     return true;
   }
-
-  static final HybridRules COUNT_MESSAGES =
-      new HybridRules() {
-        @Override
-        boolean countsProcesses() {
-          return false;
-        }
-      };
 
   /**
    * Whether {@code processes} of {@code all} are a majority: more than half, so that any two
@@ -55,14 +37,6 @@ class HybridRules implements RightToVote.Rule {
     return 2L * processes > all;
   }
 
-  static final HybridRules DECIDE_ON_HALF =
-      new HybridRules() {
-        @Override
-        boolean isMajority(int processes, int all) {
-          return 2L * processes >= all;
-        }
-      };
-
   /**
    * Whether each vote on behalf of a process is the decision of a consensus object. Otherwise two
    * neighbours could vote differently on its behalf, and one phase could have two majorities.
@@ -70,14 +44,6 @@ class HybridRules implements RightToVote.Rule {
   boolean usesConsensusObjects() {
     return true;
   }
-
-  static final HybridRules OVERWRITE_OBJECTS =
-      new HybridRules() {
-        @Override
-        boolean usesConsensusObjects() {
-          return false;
-        }
-      };
 
   /**
    * Whether a process confirms a majority of phase R in phase P before it decides. Another process
@@ -87,14 +53,6 @@ class HybridRules implements RightToVote.Rule {
     return true;
   }
 
-  static final HybridRules SKIP_PHASE_P =
-      new HybridRules() {
-        @Override
-        boolean confirmsMajorities() {
-          return false;
-        }
-      };
-
   /**
    * Whether a process adopts a value that got a vote in phase P, rather than flip the coin. Another
    * process may have seen a majority for that value, and decided.
@@ -103,24 +61,8 @@ class HybridRules implements RightToVote.Rule {
     return true;
   }
 
-  static final HybridRules FLIP_ANYWAY =
-      new HybridRules() {
-        @Override
-        boolean adoptsConfirmed() {
-          return false;
-        }
-      };
-
   /** The result of the coin: one of the proposed values. */
   Value flipped(Value proposed) {
     return proposed;
   }
-
-  static final HybridRules INVENT_VALUES =
-      new HybridRules() {
-        @Override
-        Value flipped(Value proposed) {
-          return Value.of("invented");
-        }
-      };
 }

@@ -1,7 +1,6 @@
 package org.remora.crash;
 
 import java.util.Objects;
-import org.remora.memory.Value;
 
 /**
  * The parameters of one consensus instance. All its processes must use the same parameters.
@@ -35,44 +34,6 @@ public record Instance(int number, int valueBytes, Timing timing) {
   /** Instance {@code number} with values of up to 64 KiB and the default timing. */
   public static Instance of(int number) {
     return new Instance(number, VALUE_BYTES_DEFAULT, Timing.DEFAULT);
-  }
-
-  /**
-   * Checks a proposal.
-   *
-   * @throws IllegalArgumentException if it is ⊥ or too large
-   */
-  void check(Value proposed) {
-    if (proposed.isBottom()) {
-      throw new IllegalArgumentException("⊥ cannot be proposed");
-    }
-    if (proposed.length() > valueBytes) {
-      throw new IllegalArgumentException(
-          "a value of "
-              + proposed.length()
-              + " bytes is proposed; the instance allows at most "
-              + valueBytes);
-    }
-  }
-
-  /** The id of the instance's region. */
-  int region() {
-    return 2 * number;
-  }
-
-  /** The id of its second region, if it has one. */
-  int secondRegion() {
-    return 2 * number + 1;
-  }
-
-  /** The channel for decisions and for questions about them. */
-  int learning() {
-    return 2 * number;
-  }
-
-  /** The channel between proposers and acceptors. */
-  int accepting() {
-    return 2 * number + 1;
   }
 
   /**

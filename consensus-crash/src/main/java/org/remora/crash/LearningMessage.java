@@ -26,10 +26,7 @@ sealed interface LearningMessage {
 
   /** The message as bytes. */
   default Value encode() {
-    return new ValueWriter(1 + ValueWriter.sizeOf(value()))
-        .putByte(this instanceof Decided ? 1 : 2)
-        .putValue(value())
-        .toValue();
+    return new ValueWriter().putByte(this instanceof Decided ? 1 : 2).putValue(value()).toValue();
   }
 
   /** The message of these bytes. */

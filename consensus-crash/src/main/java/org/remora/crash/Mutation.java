@@ -1,5 +1,9 @@
 package org.remora.crash;
 
+import org.remora.memory.EarlierRuns;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Value;
+
 /**
  * A deliberately wrong variant of the algorithms, with one safety rule broken. It serves only to
  * test checkers: a checker that finds no disagreement under a mutation is itself broken.
@@ -9,43 +13,168 @@ package org.remora.crash;
  */
 public enum Mutation {
   /** A leader skips phase 1 in later attempts too. */
-  SKIP_PHASE_1(PaxosRules.SKIP_PHASE_1),
+  SKIP_PHASE_1(
+      new PaxosRules() {
+        @Override
+        boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
+          return attempt > 1 || super.mayOmitPhase1(self, attempt, firstRun);
+        }
+      }),
   /** A phase ends with one agent less than a majority. */
-  DECIDE_ON_MINORITY(PaxosRules.DECIDE_ON_MINORITY),
+  DECIDE_ON_MINORITY(
+      new PaxosRules() {
+        @Override
+        int quorum(int agents) {
+          return Math.max(1, super.quorum(agents) - 1);
+        }
+      }),
   /** A rival's higher number does not end an attempt. */
-  IGNORE_HIGHER_PROPOSAL(PaxosRules.IGNORE_HIGHER_PROPOSAL),
+  IGNORE_HIGHER_PROPOSAL(
+      new PaxosRules() {
+        @Override
+        boolean isOutrun(long minProposal, long proposal) {
+          return false;
+        }
+      }),
   /** A leader keeps its own value even if phase 1 found an accepted one. */
-  KEEP_OWN_VALUE(PaxosRules.KEEP_OWN_VALUE),
+  KEEP_OWN_VALUE(
+      new PaxosRules() {
+        @Override
+        Value choose(Slot highest, Value own) {
+          return own.isBottom() ? super.choose(highest, own) : own;
+        }
+      }),
   /** Phase 1 reads the slots before it takes the permission. */
-  READ_BEFORE_PERMISSION(PaxosRules.READ_BEFORE_PERMISSION),
+  READ_BEFORE_PERMISSION(
+      new PaxosRules() {
+        @Override
+        boolean takesPermissionBeforeReading() {
+          return false;
+        }
+      }),
   /** Phase 2 writes to memories whose slots were not read. */
-  ACCEPT_UNPREPARED(PaxosRules.ACCEPT_UNPREPARED),
+  ACCEPT_UNPREPARED(
+      new PaxosRules() {
+        @Override
+        boolean acceptsOnlyWherePrepared() {
+          return false;
+        }
+      }),
   /** Phase 2 of Disk Paxos does not read. */
-  SKIP_FINAL_READ(PaxosRules.SKIP_FINAL_READ),
+  SKIP_FINAL_READ(
+      new PaxosRules() {
+        @Override
+        boolean readsInPhase2() {
+          return false;
+        }
+      }),
   /** An attempt writes while a write of an earlier one is in flight to the same register. */
-  FORGET_STRAGGLERS(PaxosRules.FORGET_STRAGGLERS),
+  FORGET_STRAGGLERS(
+      new PaxosRules() {
+        @Override
+        boolean awaitsStragglers() {
+          return false;
+        }
+      }),
   /** Process 1 skips phase 1 in the first attempt of every run. */
-  SKIP_PHASE_1_AGAIN(PaxosRules.SKIP_PHASE_1_AGAIN),
+  SKIP_PHASE_1_AGAIN(
+      new PaxosRules() {
+        @Override
+        boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
+          return super.mayOmitPhase1(self, attempt, true);
+        }
+      }),
   /** A restarted process overwrites its registers without having read them. */
-  FORGET_EARLIER_RUNS(PaxosRules.FORGET_EARLIER_RUNS),
+  FORGET_EARLIER_RUNS(
+      new PaxosRules() {
+        @Override
+        boolean recallsEarlierRuns() {
+          return false;
+        }
+      }),
   /** The promises of a restarted process do not repeat the values that it accepted before. */
-  PROMISE_ALONE(PaxosRules.PROMISE_ALONE),
+  PROMISE_ALONE(
+      new PaxosRules() {
+        @Override
+        boolean repeatsAccepted() {
+          return false;
+        }
+      }),
   /** A restarted process reuses the proposal numbers of its previous run. */
-  REUSE_PROPOSALS(PaxosRules.REUSE_PROPOSALS),
+  REUSE_PROPOSALS(
+      new PaxosRules() {
+        @Override
+        boolean isUsed(long used, long proposal) {
+          return false;
+        }
+
+        @Override
+        boolean skipsFirstRound() {
+          return false;
+        }
+      }),
   /** A restarted process votes as if it had never promised anything. */
-  VOTE_AGAIN(PaxosRules.VOTE_AGAIN, HybridRules.VOTE_AGAIN),
+  VOTE_AGAIN(
+      new PaxosRules() {
+        @Override
+        public boolean mayVote(EarlierRuns earlier) {
+          return true;
+        }
+      },
+      new HybridRules() {
+        @Override
+        public boolean mayVote(EarlierRuns earlier) {
+          return true;
+        }
+      }),
   /** Hybrid Ben-Or counts every vote on behalf of a process, not one per process. */
-  COUNT_MESSAGES(HybridRules.COUNT_MESSAGES),
+  COUNT_MESSAGES(
+      new HybridRules() {
+        @Override
+        boolean countsProcesses() {
+          return false;
+        }
+      }),
   /** Half of all processes count as a majority. */
-  DECIDE_ON_HALF(HybridRules.DECIDE_ON_HALF),
+  DECIDE_ON_HALF(
+      new HybridRules() {
+        @Override
+        boolean isMajority(int processes, int all) {
+          return 2L * processes >= all;
+        }
+      }),
   /** The consensus objects are plain words that any process can overwrite. */
-  OVERWRITE_OBJECTS(HybridRules.OVERWRITE_OBJECTS),
+  OVERWRITE_OBJECTS(
+      new HybridRules() {
+        @Override
+        boolean usesConsensusObjects() {
+          return false;
+        }
+      }),
   /** Hybrid Ben-Or decides on a majority of phase R. */
-  SKIP_PHASE_P(HybridRules.SKIP_PHASE_P),
+  SKIP_PHASE_P(
+      new HybridRules() {
+        @Override
+        boolean confirmsMajorities() {
+          return false;
+        }
+      }),
   /** Hybrid Ben-Or flips the coin even after a vote for a value in phase P. */
-  FLIP_ANYWAY(HybridRules.FLIP_ANYWAY),
+  FLIP_ANYWAY(
+      new HybridRules() {
+        @Override
+        boolean adoptsConfirmed() {
+          return false;
+        }
+      }),
   /** The coin comes up with a value that nobody proposed. */
-  INVENT_VALUES(HybridRules.INVENT_VALUES);
+  INVENT_VALUES(
+      new HybridRules() {
+        @Override
+        Value flipped(Value proposed) {
+          return Value.of("invented");
+        }
+      });
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state
   private final PaxosRules paxosRules;
@@ -66,13 +195,14 @@ public enum Mutation {
     this.hybridRules = hybridRules;
   }
 
-  /** The rules of the Paxos algorithms under this mutation; all kept if it breaks none of them. */
-  PaxosRules paxosRules() {
-    return paxosRules;
+  /** As {@link CrashAlgorithm#join(ProcessContext, Omega, Instance)}, with this rule broken. */
+  public Consensus join(
+      CrashAlgorithm algorithm, ProcessContext process, Omega omega, Instance instance) {
+    return algorithm.joinUnder(paxosRules, process, omega, instance);
   }
 
-  /** The rules of Hybrid Ben-Or under this mutation; all kept if it breaks none of them. */
-  HybridRules hybridRules() {
-    return hybridRules;
+  /** As {@link HybridInstance#join(ProcessContext)}, with this rule broken. */
+  public Consensus join(HybridInstance instance, ProcessContext process) {
+    return instance.joinUnder(hybridRules, process);
   }
 }

@@ -51,11 +51,7 @@ sealed interface PaxosMessage {
   /** The message as bytes. */
   default Value encode() {
     Slot slot = slot();
-    return slot.encodeTo(
-            new ValueWriter(1 + Long.BYTES + slot.encodedBytes())
-                .putByte(kind())
-                .putLong(proposal()))
-        .toValue();
+    return slot.encodeTo(new ValueWriter().putByte(kind()).putLong(proposal())).toValue();
   }
 
   private int kind() {

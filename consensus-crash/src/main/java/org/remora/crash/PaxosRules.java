@@ -8,9 +8,7 @@ import org.remora.memory.Value;
  * The safety rules of the Paxos algorithms in {@link CrashAlgorithm}, each with its reason. Each
  * rule is a method.
  *
- * <p>To test the checkers, the class also has deliberately broken versions of the rules. Each is an
- * anonymous subclass that overrides a rule, and is held in a static field after that rule's method.
- * The {@link Mutation} named like the field selects that version.
+ * <p>Each {@link Mutation} overrides a rule, to test the checkers.
  */
 class PaxosRules implements RightToVote.Rule {
   /** All rules kept. */
@@ -25,22 +23,6 @@ class PaxosRules implements RightToVote.Rule {
   boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
     return self == 1 && attempt == 1 && firstRun;
   }
-
-  static final PaxosRules SKIP_PHASE_1 =
-      new PaxosRules() {
-        @Override
-        boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
-          return attempt > 1 || super.mayOmitPhase1(self, attempt, firstRun);
-        }
-      };
-
-  static final PaxosRules SKIP_PHASE_1_AGAIN =
-      new PaxosRules() {
-        @Override
-        boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
-          return super.mayOmitPhase1(self, attempt, true);
-        }
-      };
 
   /**
    * Whether this is certainly the first run of the process. The backend must know that: a process
@@ -58,14 +40,6 @@ class PaxosRules implements RightToVote.Rule {
     return true;
   }
 
-  static final PaxosRules FORGET_EARLIER_RUNS =
-      new PaxosRules() {
-        @Override
-        boolean recallsEarlierRuns() {
-          return false;
-        }
-      };
-
   /**
    * Whether a promise repeats the value that earlier runs of its process accepted at that memory.
    * The promise may overwrite the register with that value, and a rival that reads later would not
@@ -74,14 +48,6 @@ class PaxosRules implements RightToVote.Rule {
   boolean repeatsAccepted() {
     return true;
   }
-
-  static final PaxosRules PROMISE_ALONE =
-      new PaxosRules() {
-        @Override
-        boolean repeatsAccepted() {
-          return false;
-        }
-      };
 
   /**
    * Whether an earlier run of this process may have used a proposal number, if {@code used} is the
@@ -106,19 +72,6 @@ class PaxosRules implements RightToVote.Rule {
     return true;
   }
 
-  static final PaxosRules REUSE_PROPOSALS =
-      new PaxosRules() {
-        @Override
-        boolean isUsed(long used, long proposal) {
-          return false;
-        }
-
-        @Override
-        boolean skipsFirstRound() {
-          return false;
-        }
-      };
-
   /**
    * Whether a process may vote as an acceptor. A restarted process has forgotten what it promised
    * and accepted. If it voted again, it could complete a majority for another value.
@@ -128,14 +81,6 @@ class PaxosRules implements RightToVote.Rule {
     return earlier == EarlierRuns.NONE;
   }
 
-  static final PaxosRules VOTE_AGAIN =
-      new PaxosRules() {
-        @Override
-        public boolean mayVote(EarlierRuns earlier) {
-          return true;
-        }
-      };
-
   /**
    * How many agents a phase waits for: a majority, so that phase 1 shares an agent with every
    * earlier phase 2 that may have decided.
@@ -143,14 +88,6 @@ class PaxosRules implements RightToVote.Rule {
   int quorum(int agents) {
     return Quorum.majority(agents);
   }
-
-  static final PaxosRules DECIDE_ON_MINORITY =
-      new PaxosRules() {
-        @Override
-        int quorum(int agents) {
-          return Math.max(1, super.quorum(agents) - 1);
-        }
-      };
 
   /**
    * Whether a number found in a slot or promise ends the attempt. A higher number belongs to a
@@ -160,14 +97,6 @@ class PaxosRules implements RightToVote.Rule {
     return minProposal > proposal;
   }
 
-  static final PaxosRules IGNORE_HIGHER_PROPOSAL =
-      new PaxosRules() {
-        @Override
-        boolean isOutrun(long minProposal, long proposal) {
-          return false;
-        }
-      };
-
   /**
    * The value for phase 2: that of the highest accepted proposal found in phase 1, which may have
    * been decided. Only if nothing was accepted, it is the process's own.
@@ -176,14 +105,6 @@ class PaxosRules implements RightToVote.Rule {
     return highest.acceptedProposal() == 0 ? own : highest.value();
   }
 
-  static final PaxosRules KEEP_OWN_VALUE =
-      new PaxosRules() {
-        @Override
-        Value choose(Slot highest, Value own) {
-          return own.isBottom() ? super.choose(highest, own) : own;
-        }
-      };
-
   /**
    * Whether phase 1 acquires the permission of a memory before it reads the slots there. Otherwise
    * a rival that still holds the permission could write its value after the read and decide.
@@ -191,14 +112,6 @@ class PaxosRules implements RightToVote.Rule {
   boolean takesPermissionBeforeReading() {
     return true;
   }
-
-  static final PaxosRules READ_BEFORE_PERMISSION =
-      new PaxosRules() {
-        @Override
-        boolean takesPermissionBeforeReading() {
-          return false;
-        }
-      };
 
   /**
    * Whether phase 2 writes only to memories where phase 1 has ended. A memory whose slots were not
@@ -209,14 +122,6 @@ class PaxosRules implements RightToVote.Rule {
     return true;
   }
 
-  static final PaxosRules ACCEPT_UNPREPARED =
-      new PaxosRules() {
-        @Override
-        boolean acceptsOnlyWherePrepared() {
-          return false;
-        }
-      };
-
   /**
    * Whether phase 2 of Disk Paxos reads the other blocks after it wrote its own. Nothing else
    * reveals a rival that began in between, because permissions are static.
@@ -224,14 +129,6 @@ class PaxosRules implements RightToVote.Rule {
   boolean readsInPhase2() {
     return true;
   }
-
-  static final PaxosRules SKIP_FINAL_READ =
-      new PaxosRules() {
-        @Override
-        boolean readsInPhase2() {
-          return false;
-        }
-      };
 
   /**
    * Whether an attempt uses a memory only after the pending operation of an earlier attempt there
@@ -241,12 +138,4 @@ class PaxosRules implements RightToVote.Rule {
   boolean awaitsStragglers() {
     return true;
   }
-
-  static final PaxosRules FORGET_STRAGGLERS =
-      new PaxosRules() {
-        @Override
-        boolean awaitsStragglers() {
-          return false;
-        }
-      };
 }

@@ -3,6 +3,7 @@ package org.remora.crash;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.remora.crash.internal.Instances;
 import org.remora.memory.Lane;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
@@ -46,7 +47,7 @@ final class ProtectedSlots {
   /** The region that every memory holds; process 1 is its first writer. */
   static Region region(Instance instance, int processes) {
     return Region.of(
-            instance.region(),
+            Instances.region(instance),
             "slots",
             OwnSlot.REGISTERS * processes,
             Slot.bytes(instance.valueBytes()),

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.internal.Instances;
 import org.remora.crash.internal.Proposals;
 import org.remora.memory.Clock;
 import org.remora.memory.Lane;
@@ -83,7 +84,9 @@ abstract class SingleDecree implements Consensus {
       // decided.
       Memory unused = process.memory(memory);
     }
-    links = process.links(instance.learning(), message -> LearningMessage.decode(message) + "");
+    links =
+        process.links(
+            Instances.learning(instance), message -> LearningMessage.decode(message) + "");
   }
 
   /** Starts this process's part in the instance. */
@@ -105,7 +108,7 @@ abstract class SingleDecree implements Consensus {
 
   @Override
   public final CompletableFuture<Value> propose(Value value) {
-    instance.check(value);
+    Instances.check(instance, value);
     process.execute(() -> want(value));
     return decision.copy();
   }

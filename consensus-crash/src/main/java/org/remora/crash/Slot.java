@@ -59,12 +59,7 @@ record Slot(long minProposal, long acceptedProposal, Value value) {
   }
 
   Value encode() {
-    ValueWriter writer = new ValueWriter(HEADER_BYTES + value.length());
-    return encodeTo(writer).toValue();
-  }
-
-  int encodedBytes() {
-    return HEADER_BYTES + value.length();
+    return encodeTo(new ValueWriter(HEADER_BYTES + value.length())).toValue();
   }
 
   ValueWriter encodeTo(ValueWriter writer) {

@@ -49,7 +49,7 @@ class HybridBenOrTest {
 
     @Override
     public void start(ProcessContext process, Value input, Consumer<Value> decide) {
-      Consensus part = mutation == null ? instance.join(process) : instance.join(process, mutation);
+      Consensus part = mutation == null ? instance.join(process) : mutation.join(instance, process);
       (input.isBottom() ? part.decision() : part.propose(input)).thenAccept(decide);
     }
   }

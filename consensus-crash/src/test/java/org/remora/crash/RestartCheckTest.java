@@ -194,6 +194,6 @@ class RestartCheckTest {
     Omega omega = ScriptedOmega.start(process, leader, List.of());
     return mutation == null
         ? algorithm.join(process, omega, INSTANCE)
-        : algorithm.join(process, omega, INSTANCE, mutation);
+        : mutation.join(algorithm, process, omega, INSTANCE);
   }
 }

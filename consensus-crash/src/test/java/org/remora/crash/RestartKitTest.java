@@ -79,7 +79,7 @@ class RestartKitTest {
       Consensus part =
           mutation == null
               ? ALGORITHM.join(process, omega, INSTANCE)
-              : ALGORITHM.join(process, omega, INSTANCE, mutation);
+              : mutation.join(ALGORITHM, process, omega, INSTANCE);
       var unused = part.propose(input).thenAccept(decide);
     }
   }

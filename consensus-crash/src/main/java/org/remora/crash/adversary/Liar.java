@@ -31,8 +31,7 @@ public enum Liar {
     for (int to = 1; to <= process.processes(); to++) {
       if (to != process.self()) {
         Value lie = Value.of("lie" + to);
-        Value message =
-            new ValueWriter(1 + ValueWriter.sizeOf(lie)).putByte(decided).putValue(lie).toValue();
+        Value message = new ValueWriter().putByte(decided).putValue(lie).toValue();
         process.links(2 * instance.number(), Value::toString).send(to, message);
       }
     }

@@ -17,11 +17,15 @@ final class CommitAnnouncer {
 
   private boolean noticeSet;
 
-
-  CommitAnnouncer(LogContext core, LeaderTerm term) { this.core = core; this.term = term; }
+  CommitAnnouncer(LogContext core, LeaderTerm term) {
+    this.core = core;
+    this.term = term;
+  }
 
   /** Records that the decisions up to this index need no message. */
-  void announced(long index) { told = index; }
+  void announced(long index) {
+    told = index;
+  }
 
   /** Notifies the others of the last decisions unless a further entry does. */
   void noticeLater() {
@@ -50,5 +54,4 @@ final class CommitAnnouncer {
     told = core.decided();
     core.broadcast(new LogMessage.Notice(term.proposal, told, wantsReport));
   }
-
 }

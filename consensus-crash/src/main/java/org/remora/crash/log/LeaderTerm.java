@@ -159,16 +159,13 @@ final class LeaderTerm {
 
   private final CommandQueue queue;
   private final ReadBarrier reads;
-private final RingGuard ring;
-private final CommitAnnouncer announcer;
+  private final RingGuard ring;
+  private final CommitAnnouncer announcer;
 
   private boolean filling;
 
   /** Whether {@link #fillInTurn} is scheduled. */
   private boolean turnSet;
-
-
-
 
   LeaderTerm(
       LogContext core,
@@ -198,8 +195,8 @@ private final CommitAnnouncer announcer;
     made = newLists(layout.positions);
     queue = new CommandQueue(core, notifier);
     reads = new ReadBarrier(core, this, replicators, quorum);
-ring = new RingGuard(core, owner, this, progress);
-announcer = new CommitAnnouncer(core, this);
+    ring = new RingGuard(core, owner, this, progress);
+    announcer = new CommitAnnouncer(core, this);
   }
 
   @SuppressWarnings({"unchecked", "rawtypes"}) // there are no arrays of generic types
@@ -531,8 +528,6 @@ announcer = new CommitAnnouncer(core, this);
         && queue.bytes() < core.settings().entryBytes();
   }
 
-
-
   private void propose(List<Command> commands) {
     notifier.proposed(next);
     propose(Entry.encode(next, proposal, core.decided(), commands), commands);
@@ -610,9 +605,10 @@ announcer = new CommitAnnouncer(core, this);
     }
   }
 
-
-/** Notifies the others of the last decisions now. */
-void notice(boolean wantsReport) { announcer.notice(wantsReport); }
+  /** Notifies the others of the last decisions now. */
+  void notice(boolean wantsReport) {
+    announcer.notice(wantsReport);
+  }
 
   /** Runs {@code ready} once a linearizable read may be answered; see {@link ReadBarrier#read}. */
   void read(Runnable ready) {

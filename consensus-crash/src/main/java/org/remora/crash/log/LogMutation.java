@@ -1,5 +1,7 @@
 package org.remora.crash.log;
 
+import org.remora.crash.Omega;
+import org.remora.memory.Archive;
 import org.remora.memory.ProcessContext;
 
 /**
@@ -308,7 +310,20 @@ public enum LogMutation {
     this.rules = rules;
   }
 
-  LogRules rules() {
-    return rules;
+  /**
+   * Starts a replica with this rule broken. The parameters are those of {@link
+   * ReplicatedLog#join(ProcessContext, Omega, StateMachine, LogSettings, Configuration,
+   * ReplicaListener, Archive)}.
+   */
+  public Replica join(
+      ProcessContext process,
+      Omega omega,
+      StateMachine machine,
+      LogSettings settings,
+      Configuration begin,
+      ReplicaListener listener,
+      Archive archive) {
+    return ReplicatedLog.joinUnder(
+        process, omega, machine, settings, begin, listener, archive, rules, false);
   }
 }

@@ -97,7 +97,11 @@ public final class ReplicaStarter {
    * ring and window. Such a record normally means the default limits. Use this only for a log with
    * other limits that was begun by a build that did not record them. The limits of log n then take
    * a region id of log n + 2,048.
+   *
+   * @deprecated {@link #start} records the limits of every new log by itself, so call it without
+   *     this option. Only the logs described above still need it
    */
+  @Deprecated
   public ReplicaStarter addSessionLimits() {
     addsSessionLimits = true;
     return this;

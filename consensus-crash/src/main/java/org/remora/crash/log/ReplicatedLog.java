@@ -16,6 +16,16 @@ import org.remora.memory.Region;
  * Starts the replicas of a log that tolerates crashes [Mu20]. To survive f_P crashes of processes
  * and f_M crashes of memories, a log needs n ≥ f_P + 1 processes and m ≥ 2·f_M + 1 memories.
  *
+ * <p>Which method to call:
+ *
+ * <ul>
+ *   <li>{@link #start} in an application, once per process; {@link #starter} for an archive, a
+ *       listener or other options. Only these two check that all replicas have the same settings.
+ *   <li>{@link #install} for all replicas of a machine in one JVM, for example in a test.
+ *   <li>{@code join} if the caller defines the regions and runs Ω itself, for example in a
+ *       simulator.
+ * </ul>
+ *
  * <p>Safety depends neither on the leader detector nor on timing. The log makes progress while a
  * majority of the memories is alive and at least one live replica has not fallen too far behind to
  * catch up from the memories, which keep only recent entries. A process may restart after a crash
@@ -97,7 +107,8 @@ public final class ReplicatedLog {
       Configuration begin,
       ReplicaListener listener,
       Archive archive) {
-    return join(process, omega, machine, settings, begin, listener, archive, LogRules.KEPT);
+    return joinUnder(
+        process, omega, machine, settings, begin, listener, archive, LogRules.KEPT, false);
   }
 
   /** As above, with all processes and memories as the members. */
@@ -112,7 +123,13 @@ public final class ReplicatedLog {
         new ReplicaListener() {});
   }
 
-  /** As above, with a rule of safety broken. */
+  /**
+   * As above, with a rule of safety broken.
+   *
+   * @deprecated a broken rule is for tests only; use {@link LogMutation#join}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // the annotation that it suggests is no dependency
   public static Replica join(
       ProcessContext process,
       Omega omega,
@@ -121,10 +138,16 @@ public final class ReplicatedLog {
       Configuration begin,
       ReplicaListener listener,
       LogMutation mutation) {
-    return join(process, omega, machine, settings, begin, listener, Archive.NONE, mutation);
+    return mutation.join(process, omega, machine, settings, begin, listener, Archive.NONE);
   }
 
-  /** As above, with an archive and a rule of safety broken. */
+  /**
+   * As above, with an archive and a rule of safety broken.
+   *
+   * @deprecated a broken rule is for tests only; use {@link LogMutation#join}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // the annotation that it suggests is no dependency
   public static Replica join(
       ProcessContext process,
       Omega omega,
@@ -134,7 +157,7 @@ public final class ReplicatedLog {
       ReplicaListener listener,
       Archive archive,
       LogMutation mutation) {
-    return join(process, omega, machine, settings, begin, listener, archive, mutation.rules());
+    return mutation.join(process, omega, machine, settings, begin, listener, archive);
   }
 
   /**
@@ -168,22 +191,11 @@ public final class ReplicatedLog {
       Configuration begin,
       ReplicaListener listener,
       Archive archive) {
-    return join(process, omega, machine, settings, begin, listener, archive, LogRules.KEPT, true);
+    return joinUnder(
+        process, omega, machine, settings, begin, listener, archive, LogRules.KEPT, true);
   }
 
-  private static Replica join(
-      ProcessContext process,
-      Omega omega,
-      StateMachine machine,
-      LogSettings settings,
-      Configuration begin,
-      ReplicaListener listener,
-      Archive archive,
-      LogRules rules) {
-    return join(process, omega, machine, settings, begin, listener, archive, rules, false);
-  }
-
-  private static Replica join(
+  static Replica joinUnder(
       ProcessContext process,
       Omega omega,
       StateMachine machine,

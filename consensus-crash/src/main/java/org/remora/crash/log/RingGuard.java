@@ -10,7 +10,10 @@ final class RingGuard {
   private boolean waitsForDisk;
 
   RingGuard(LogContext core, LeaderTerm.Owner owner, LeaderTerm term, FollowerProgress progress) {
-    this.core = core; this.owner = owner; this.term = term; this.progress = progress;
+    this.core = core;
+    this.owner = owner;
+    this.term = term;
+    this.progress = progress;
   }
 
   /**
@@ -54,5 +57,4 @@ final class RingGuard {
           });
     }
   }
-
 }

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
 import org.remora.crash.log.testing.Journal;
+import org.remora.memory.Archive;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
@@ -93,8 +94,8 @@ final class LogWorld {
         members == null ? ReplicatedLog.everybody(world.processes(), world.memories()) : members;
     return mutation == null
         ? ReplicatedLog.join(world.process(process), omega, machine, settings, begin, listener)
-        : ReplicatedLog.join(
-            world.process(process), omega, machine, settings, begin, listener, mutation);
+        : mutation.join(
+            world.process(process), omega, machine, settings, begin, listener, Archive.NONE);
   }
 
   /** Settings whose waits are long, so that nothing happens but what the test does. */

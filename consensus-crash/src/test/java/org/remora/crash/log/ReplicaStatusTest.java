@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
 import org.remora.crash.log.testing.Journal;
+import org.remora.memory.Archive;
 import org.remora.memory.Clock;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Machine;
@@ -177,7 +178,7 @@ class ReplicaStatusTest {
       Replica replica =
           mutation == null
               ? ReplicatedLog.join(process, omega, machine, SETTINGS, all, listener)
-              : ReplicatedLog.join(process, omega, machine, SETTINGS, all, listener, mutation);
+              : mutation.join(process, omega, machine, SETTINGS, all, listener, Archive.NONE);
       if (process.earlierRuns() != EarlierRuns.NONE) {
         askLater(process, replica);
       } else if (process.self() == LEADER) {

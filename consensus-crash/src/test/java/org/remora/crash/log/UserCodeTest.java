@@ -14,6 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
+import org.remora.memory.Archive;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -115,7 +116,7 @@ class UserCodeTest {
     replicas[process] =
         mutation == null
             ? ReplicatedLog.join(context, omega, machine, settings(), all, listener)
-            : ReplicatedLog.join(context, omega, machine, settings(), all, listener, mutation);
+            : mutation.join(context, omega, machine, settings(), all, listener, Archive.NONE);
   }
 
   private void join(int... processes) {

@@ -181,6 +181,7 @@ class ReplicaStarterTest {
     assertRefused(start(process(2), SETTINGS.withQueues(1024, 1024, 3)), "log with 2 sessions");
   }
 
+  @SuppressWarnings("deprecation") // it must keep working
   @Test
   void limitsThatAnEarlierBuildDidNotRecordAreAddedOnRequest() throws Exception {
     SocketProcess process = process(1);

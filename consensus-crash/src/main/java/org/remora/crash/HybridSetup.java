@@ -1,0 +1,30 @@
+package org.remora.crash;
+
+import java.util.function.Consumer;
+import org.remora.memory.Coin;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Region;
+
+/** The parameters and regions of a {@link HybridInstance}, as {@link HybridBenOr} needs them. */
+interface HybridSetup {
+  /** The number of the instance, and its limit on proposals. */
+  Instance instance();
+
+  /** Which processes share which memory. */
+  Neighbourhoods neighbourhoods();
+
+  /** For how many rounds the memories hold consensus objects. */
+  int rounds();
+
+  /** Flips the instance's coin: the class of the next estimate after a round. */
+  int pick(KnownValues known, int round, Coin random);
+
+  /** VALUES of memory {@code neighbour}: register c − 1 holds the bytes of id c. */
+  Region values(int neighbour);
+
+  /**
+   * The consensus objects in memory {@code neighbour} as a process of its neighbourhood sees them.
+   */
+  AgreedWords objects(
+      ProcessContext process, int neighbour, HybridRules rules, Consumer<String> failed);
+}

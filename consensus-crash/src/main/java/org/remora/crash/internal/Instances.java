@@ -1,0 +1,47 @@
+package org.remora.crash.internal;
+
+import org.remora.crash.Instance;
+import org.remora.memory.Value;
+
+/** The ids that belong to an {@link Instance}, and its limit on proposals. */
+public final class Instances {
+  private Instances() {}
+
+  /**
+   * Checks a proposal.
+   *
+   * @throws IllegalArgumentException if it is ⊥ or too large
+   */
+  public static void check(Instance instance, Value proposed) {
+    if (proposed.isBottom()) {
+      throw new IllegalArgumentException("⊥ cannot be proposed");
+    }
+    if (proposed.length() > instance.valueBytes()) {
+      throw new IllegalArgumentException(
+          "a value of "
+              + proposed.length()
+              + " bytes is proposed; the instance allows at most "
+              + instance.valueBytes());
+    }
+  }
+
+  /** The id of the instance's region. */
+  public static int region(Instance instance) {
+    return 2 * instance.number();
+  }
+
+  /** The id of its second region, if it has one. */
+  public static int secondRegion(Instance instance) {
+    return 2 * instance.number() + 1;
+  }
+
+  /** The channel for decisions and for questions about them. */
+  public static int learning(Instance instance) {
+    return 2 * instance.number();
+  }
+
+  /** The channel between proposers and acceptors. */
+  public static int accepting(Instance instance) {
+    return 2 * instance.number() + 1;
+  }
+}
