@@ -5,6 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 
 /**
@@ -26,6 +27,11 @@ class FakeReplica implements LogContext {
 
   FakeReplica() {
     world.defineEverywhere(layout.region);
+  }
+
+  /** The batch of one command, the first of session 1. */
+  static Value batch(String command) {
+    return Command.encodeAll(List.of(new Command(Command.Kind.APPLY, 1, 1, 1, Value.of(command))));
   }
 
   /** Runs a step on the event loop, and then the world for this many delays. */

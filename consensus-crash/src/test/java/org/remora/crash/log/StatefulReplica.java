@@ -1,0 +1,59 @@
+package org.remora.crash.log;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.remora.crash.log.testing.Journal;
+import org.remora.memory.Archive;
+
+/** A {@link FakeReplica} with a real replicated state. It records the changes of that state. */
+class StatefulReplica extends FakeReplica implements ReplicatedState.Owner {
+  final List<String> changes = new ArrayList<>();
+  final Journal journal = new Journal();
+  final Journal.Recorder machine = journal.new Recorder(1);
+  final ReplicatedState state =
+      new ReplicatedState(
+          this,
+          this,
+          machine,
+          settings(),
+          configuration(),
+          Archive.NONE,
+          IllegalStateException::new);
+
+  @Override
+  public void learned(long index) {
+    decided = index;
+  }
+
+  @Override
+  public void applied(long index) {
+    changes.add("applied " + index);
+  }
+
+  @Override
+  public void sessionOpened(Sessions.Session session) {
+    changes.add("opened " + session.id);
+  }
+
+  @Override
+  public void sessionEnded(Sessions.Session session) {}
+
+  @Override
+  public void commandRefused(Command command, boolean hasEnded) {
+    changes.add("refused");
+  }
+
+  @Override
+  public void reconfigured(Configuration next) {}
+
+  @Override
+  public void moved(LogSettings settings) {}
+
+  @Override
+  public void replaced() {
+    changes.add("replaced");
+  }
+
+  @Override
+  public void diskChanged() {}
+}
