@@ -1,7 +1,9 @@
 package org.remora.crash;
 
+import org.remora.crash.hybrid.RegisterWords;
+
 /**
- * The implementations of the consensus objects that {@link HybridBenOr} uses. A consensus object
+ * The implementations of the consensus objects that {@code HybridBenOr} uses. A consensus object
  * lets the processes that share a memory agree on one number. Every memory holds two such objects
  * per round.
  */

@@ -1,5 +1,6 @@
 package org.remora.crash;
 
+import org.remora.crash.hybrid.KnownValues;
 import org.remora.memory.Coin;
 import org.remora.memory.Value;
 

@@ -1,5 +1,8 @@
 package org.remora.crash;
 
+import org.remora.crash.hybrid.HybridRules;
+import org.remora.crash.paxos.PaxosRules;
+import org.remora.crash.paxos.Slot;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
@@ -16,7 +19,7 @@ public enum Mutation {
   SKIP_PHASE_1(
       new PaxosRules() {
         @Override
-        boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
+        public boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
           return attempt > 1 || super.mayOmitPhase1(self, attempt, firstRun);
         }
       }),
@@ -24,7 +27,7 @@ public enum Mutation {
   DECIDE_ON_MINORITY(
       new PaxosRules() {
         @Override
-        int quorum(int agents) {
+        public int quorum(int agents) {
           return Math.max(1, super.quorum(agents) - 1);
         }
       }),
@@ -32,7 +35,7 @@ public enum Mutation {
   IGNORE_HIGHER_PROPOSAL(
       new PaxosRules() {
         @Override
-        boolean isOutrun(long minProposal, long proposal) {
+        public boolean isOutrun(long minProposal, long proposal) {
           return false;
         }
       }),
@@ -40,7 +43,7 @@ public enum Mutation {
   KEEP_OWN_VALUE(
       new PaxosRules() {
         @Override
-        Value choose(Slot highest, Value own) {
+        public Value choose(Slot highest, Value own) {
           return own.isBottom() ? super.choose(highest, own) : own;
         }
       }),
@@ -48,7 +51,7 @@ public enum Mutation {
   READ_BEFORE_PERMISSION(
       new PaxosRules() {
         @Override
-        boolean takesPermissionBeforeReading() {
+        public boolean takesPermissionBeforeReading() {
           return false;
         }
       }),
@@ -56,7 +59,7 @@ public enum Mutation {
   ACCEPT_UNPREPARED(
       new PaxosRules() {
         @Override
-        boolean acceptsOnlyWherePrepared() {
+        public boolean acceptsOnlyWherePrepared() {
           return false;
         }
       }),
@@ -64,7 +67,7 @@ public enum Mutation {
   SKIP_FINAL_READ(
       new PaxosRules() {
         @Override
-        boolean readsInPhase2() {
+        public boolean readsInPhase2() {
           return false;
         }
       }),
@@ -72,7 +75,7 @@ public enum Mutation {
   FORGET_STRAGGLERS(
       new PaxosRules() {
         @Override
-        boolean awaitsStragglers() {
+        public boolean awaitsStragglers() {
           return false;
         }
       }),
@@ -80,7 +83,7 @@ public enum Mutation {
   SKIP_PHASE_1_AGAIN(
       new PaxosRules() {
         @Override
-        boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
+        public boolean mayOmitPhase1(int self, long attempt, boolean firstRun) {
           return super.mayOmitPhase1(self, attempt, true);
         }
       }),
@@ -88,7 +91,7 @@ public enum Mutation {
   FORGET_EARLIER_RUNS(
       new PaxosRules() {
         @Override
-        boolean recallsEarlierRuns() {
+        public boolean recallsEarlierRuns() {
           return false;
         }
       }),
@@ -96,7 +99,7 @@ public enum Mutation {
   PROMISE_ALONE(
       new PaxosRules() {
         @Override
-        boolean repeatsAccepted() {
+        public boolean repeatsAccepted() {
           return false;
         }
       }),
@@ -104,12 +107,12 @@ public enum Mutation {
   REUSE_PROPOSALS(
       new PaxosRules() {
         @Override
-        boolean isUsed(long used, long proposal) {
+        public boolean isUsed(long used, long proposal) {
           return false;
         }
 
         @Override
-        boolean skipsFirstRound() {
+        public boolean skipsFirstRound() {
           return false;
         }
       }),
@@ -131,7 +134,7 @@ public enum Mutation {
   COUNT_MESSAGES(
       new HybridRules() {
         @Override
-        boolean countsProcesses() {
+        public boolean countsProcesses() {
           return false;
         }
       }),
@@ -139,7 +142,7 @@ public enum Mutation {
   DECIDE_ON_HALF(
       new HybridRules() {
         @Override
-        boolean isMajority(int processes, int all) {
+        public boolean isMajority(int processes, int all) {
           return 2L * processes >= all;
         }
       }),
@@ -147,7 +150,7 @@ public enum Mutation {
   OVERWRITE_OBJECTS(
       new HybridRules() {
         @Override
-        boolean usesConsensusObjects() {
+        public boolean usesConsensusObjects() {
           return false;
         }
       }),
@@ -155,7 +158,7 @@ public enum Mutation {
   SKIP_PHASE_P(
       new HybridRules() {
         @Override
-        boolean confirmsMajorities() {
+        public boolean confirmsMajorities() {
           return false;
         }
       }),
@@ -163,7 +166,7 @@ public enum Mutation {
   FLIP_ANYWAY(
       new HybridRules() {
         @Override
-        boolean adoptsConfirmed() {
+        public boolean adoptsConfirmed() {
           return false;
         }
       }),
@@ -171,7 +174,7 @@ public enum Mutation {
   INVENT_VALUES(
       new HybridRules() {
         @Override
-        Value flipped(Value proposed) {
+        public Value flipped(Value proposed) {
           return Value.of("invented");
         }
       });

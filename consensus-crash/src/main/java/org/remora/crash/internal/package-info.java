@@ -1,4 +1,7 @@
-/** Code that the single decisions and the log share. The module does not export it. */
+/**
+ * Code that several algorithms of this module share: proposal numbers, the ids of an instance, and
+ * the right to vote after a restart. The module does not export it.
+ */
 @NullMarked
 package org.remora.crash.internal;
 

@@ -1,6 +1,7 @@
 package org.remora.crash.log;
 
 import java.util.function.Consumer;
+import org.remora.crash.log.context.LogRules;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -2,6 +2,7 @@ package org.remora.crash.log;
 
 import java.util.List;
 import java.util.Objects;
+import org.remora.crash.log.format.Membership;
 import org.remora.memory.Memory;
 import org.remora.memory.ProcessSet;
 

@@ -3,6 +3,10 @@ package org.remora.crash.log;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.internal.Proposals;
+import org.remora.crash.log.context.LogRules;
+import org.remora.crash.log.leader.LeaderTerm;
+import org.remora.crash.log.leader.MemoryReplicator;
+import org.remora.crash.log.state.EntryCache;
 
 /**
  * The invariants of one replica. They hold between any two steps of its event loop, and the

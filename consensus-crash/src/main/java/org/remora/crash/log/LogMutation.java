@@ -1,6 +1,7 @@
 package org.remora.crash.log;
 
 import org.remora.crash.Omega;
+import org.remora.crash.log.context.LogRules;
 import org.remora.memory.Archive;
 import org.remora.memory.ProcessContext;
 
@@ -13,7 +14,7 @@ public enum LogMutation {
   DECIDE_ON_MINORITY(
       new LogRules() {
         @Override
-        int quorum(int memories) {
+        public int quorum(int memories) {
           return Math.max(1, super.quorum(memories) - 1);
         }
       }),
@@ -21,7 +22,7 @@ public enum LogMutation {
   READ_BEFORE_PERMISSION(
       new LogRules() {
         @Override
-        boolean takesPermissionBeforeReading() {
+        public boolean takesPermissionBeforeReading() {
           return false;
         }
       }),
@@ -29,7 +30,7 @@ public enum LogMutation {
   IGNORE_HIGHER_PROPOSAL(
       new LogRules() {
         @Override
-        boolean isOutrun(long found, long proposal) {
+        public boolean isOutrun(long found, long proposal) {
           return false;
         }
       }),
@@ -37,7 +38,7 @@ public enum LogMutation {
   ADOPT_LOWEST(
       new LogRules() {
         @Override
-        boolean isPreferred(long proposal, long toProposal) {
+        public boolean isPreferred(long proposal, long toProposal) {
           return proposal < toProposal;
         }
       }),
@@ -45,7 +46,7 @@ public enum LogMutation {
   ADOPT_FIRST(
       new LogRules() {
         @Override
-        boolean isPreferred(long proposal, long toProposal) {
+        public boolean isPreferred(long proposal, long toProposal) {
           return false;
         }
       }),
@@ -53,7 +54,7 @@ public enum LogMutation {
   STOP_AT_FIRST_HOLE(
       new LogRules() {
         @Override
-        int holes(int window) {
+        public int holes(int window) {
           return 1;
         }
       }),
@@ -61,7 +62,7 @@ public enum LogMutation {
   STOP_IN_GAPS(
       new LogRules() {
         @Override
-        long countHolesFrom(long first, long highestFrom) {
+        public long countHolesFrom(long first, long highestFrom) {
           return first;
         }
       }),
@@ -69,7 +70,7 @@ public enum LogMutation {
   HIDE_GAPS(
       new LogRules() {
         @Override
-        boolean announcesGaps() {
+        public boolean announcesGaps() {
           return false;
         }
       }),
@@ -77,7 +78,7 @@ public enum LogMutation {
   OVERLOOK_BEING_BEHIND(
       new LogRules() {
         @Override
-        boolean isBehind(long found, long decided, int reach) {
+        public boolean isBehind(long found, long decided, int reach) {
           return false;
         }
       }),
@@ -85,7 +86,7 @@ public enum LogMutation {
   TRUST_ANY_CLAIM(
       new LogRules() {
         @Override
-        boolean mayTrustClaim(long claimed, long proposal) {
+        public boolean mayTrustClaim(long claimed, long proposal) {
           return true;
         }
       }),
@@ -93,7 +94,7 @@ public enum LogMutation {
   OVERWRITE_IN_PLACE(
       new LogRules() {
         @Override
-        int registerBeside(int newest) {
+        public int registerBeside(int newest) {
           return newest;
         }
       }),
@@ -101,7 +102,7 @@ public enum LogMutation {
   FORGET_STRAGGLERS(
       new LogRules() {
         @Override
-        boolean awaitsStragglers() {
+        public boolean awaitsStragglers() {
           return false;
         }
       }),
@@ -111,12 +112,12 @@ public enum LogMutation {
   WIDE_WINDOW(
       new LogRules() {
         @Override
-        int windowAt(int window) {
+        public int windowAt(int window) {
           return 2 * window;
         }
 
         @Override
-        long limit(long decided, int window) {
+        public long limit(long decided, int window) {
           return decided + 2L * window;
         }
       }),
@@ -124,7 +125,7 @@ public enum LogMutation {
   REUSE_UNDECIDED(
       new LogRules() {
         @Override
-        long limit(long decided, int window) {
+        public long limit(long decided, int window) {
           return Long.MAX_VALUE;
         }
       }),
@@ -132,7 +133,7 @@ public enum LogMutation {
   READ_WITHOUT_PROBE(
       new LogRules() {
         @Override
-        boolean probes() {
+        public boolean probes() {
           return false;
         }
       }),
@@ -140,7 +141,7 @@ public enum LogMutation {
   READ_BEFORE_ADOPTED(
       new LogRules() {
         @Override
-        boolean readsAwaitAdopted() {
+        public boolean readsAwaitAdopted() {
           return false;
         }
       }),
@@ -148,7 +149,7 @@ public enum LogMutation {
   APPLY_AGAIN(
       new LogRules() {
         @Override
-        boolean deduplicates() {
+        public boolean deduplicates() {
           return false;
         }
       }),
@@ -156,7 +157,7 @@ public enum LogMutation {
   RETRY_FAILED(
       new LogRules() {
         @Override
-        boolean keepsFailures() {
+        public boolean keepsFailures() {
           return false;
         }
       }),
@@ -164,7 +165,7 @@ public enum LogMutation {
   STAY_IF_ALONE(
       new LogRules() {
         @Override
-        boolean leavesIfAlone() {
+        public boolean leavesIfAlone() {
           return false;
         }
       }),
@@ -172,7 +173,7 @@ public enum LogMutation {
   END_WITHOUT_SNAPSHOT(
       new LogRules() {
         @Override
-        boolean containsSnapshotFailures() {
+        public boolean containsSnapshotFailures() {
           return false;
         }
       }),
@@ -180,7 +181,7 @@ public enum LogMutation {
   END_WITH_APPLY(
       new LogRules() {
         @Override
-        boolean containsApplyFailures() {
+        public boolean containsApplyFailures() {
           return false;
         }
       }),
@@ -188,7 +189,7 @@ public enum LogMutation {
   END_WITH_QUERY(
       new LogRules() {
         @Override
-        boolean containsQueryFailures() {
+        public boolean containsQueryFailures() {
           return false;
         }
       }),
@@ -196,7 +197,7 @@ public enum LogMutation {
   END_WITH_LISTENER(
       new LogRules() {
         @Override
-        boolean containsListenerFailures() {
+        public boolean containsListenerFailures() {
           return false;
         }
       }),
@@ -204,7 +205,7 @@ public enum LogMutation {
   FORGET_SESSIONS(
       new LogRules() {
         @Override
-        boolean snapshotsSessions() {
+        public boolean snapshotsSessions() {
           return false;
         }
       }),
@@ -212,7 +213,7 @@ public enum LogMutation {
   NUMBER_READS_AGAIN(
       new LogRules() {
         @Override
-        long readsBegin(ProcessContext process) {
+        public long readsBegin(ProcessContext process) {
           return 0;
         }
       }),
@@ -220,7 +221,7 @@ public enum LogMutation {
   CONFUSE_INCARNATIONS(
       new LogRules() {
         @Override
-        boolean tellsIncarnationsApart() {
+        public boolean tellsIncarnationsApart() {
           return false;
         }
       }),
@@ -228,7 +229,7 @@ public enum LogMutation {
   BEGIN_WITHOUT_ALL(
       new LogRules() {
         @Override
-        boolean beginsWithAll() {
+        public boolean beginsWithAll() {
           return false;
         }
       }),
@@ -239,7 +240,7 @@ public enum LogMutation {
   BEGIN_AFTER_GROWTH(
       new LogRules() {
         @Override
-        boolean growsOnce() {
+        public boolean growsOnce() {
           return false;
         }
       }),
@@ -247,7 +248,7 @@ public enum LogMutation {
   KEEP_OLD_MEMBERS(
       new LogRules() {
         @Override
-        boolean endsTermWithMembership() {
+        public boolean endsTermWithMembership() {
           return false;
         }
       }),
@@ -255,7 +256,7 @@ public enum LogMutation {
   TRUST_OWN_SETTINGS(
       new LogRules() {
         @Override
-        int memoriesMax(int listed) {
+        public int memoriesMax(int listed) {
           return listed;
         }
       }),
@@ -263,7 +264,7 @@ public enum LogMutation {
   HIDE_NEW_REGION(
       new LogRules() {
         @Override
-        boolean tellsOfNewRegion() {
+        public boolean tellsOfNewRegion() {
           return false;
         }
       }),
@@ -274,7 +275,7 @@ public enum LogMutation {
   FOUND_ALONE(
       new LogRules() {
         @Override
-        boolean foundsWithAll() {
+        public boolean foundsWithAll() {
           return false;
         }
       }),
@@ -282,7 +283,7 @@ public enum LogMutation {
   AWAIT_NOTICE(
       new LogRules() {
         @Override
-        boolean seeksLeader() {
+        public boolean seeksLeader() {
           return false;
         }
       }),
@@ -290,7 +291,7 @@ public enum LogMutation {
   BELIEVE_OLD_ANSWERS(
       new LogRules() {
         @Override
-        boolean asksMemories() {
+        public boolean asksMemories() {
           return false;
         }
       }),
@@ -298,7 +299,7 @@ public enum LogMutation {
   REUSE_UNKEPT(
       new LogRules() {
         @Override
-        boolean mayReuseRing(long next, long kept, int reach) {
+        public boolean mayReuseRing(long next, long kept, int reach) {
           return true;
         }
       });

@@ -2,6 +2,7 @@ package org.remora.crash.log;
 
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.remora.crash.log.format.Command;
 
 /**
  * The settings of a log. All its replicas must have the same settings, except for the timing.

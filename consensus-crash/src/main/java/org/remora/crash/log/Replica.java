@@ -8,6 +8,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.format.Command;
+import org.remora.crash.log.format.Membership;
 import org.remora.memory.Calls;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;

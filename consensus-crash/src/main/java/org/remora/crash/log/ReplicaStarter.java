@@ -9,6 +9,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.Omega;
+import org.remora.crash.log.format.Entry;
+import org.remora.crash.log.format.Layout;
 import org.remora.memory.Archive;
 import org.remora.memory.Node;
 import org.remora.memory.OwnSlot;

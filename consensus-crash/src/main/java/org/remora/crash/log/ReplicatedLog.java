@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.IntFunction;
 import org.remora.crash.Omega;
+import org.remora.crash.log.context.LogRules;
+import org.remora.crash.log.format.Layout;
 import org.remora.memory.Archive;
 import org.remora.memory.Machine;
 import org.remora.memory.Node;

@@ -3,6 +3,7 @@ package org.remora.crash.log;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.format.Layout;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Machine;
 import org.remora.memory.Permission;

@@ -3,6 +3,7 @@ package org.remora.crash.log;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import org.remora.crash.log.catchup.SnapshotSender;
 import org.remora.memory.Value;
 
 /**

@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.Omega;
+import org.remora.crash.log.context.LogRules;
 import org.remora.memory.Archive;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.ForwardingProcess;

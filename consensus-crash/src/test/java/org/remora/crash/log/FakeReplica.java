@@ -3,6 +3,11 @@ package org.remora.crash.log;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.context.LogRules;
+import org.remora.crash.log.format.Command;
+import org.remora.crash.log.format.Layout;
+import org.remora.crash.log.format.LogMessage;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
@@ -13,29 +18,29 @@ import org.remora.sim.SimWorld;
  * and records the messages that the part sends. A test adds the methods of the part's {@code
  * Owner}.
  */
-class FakeReplica implements LogContext {
+public class FakeReplica implements LogContext {
   /** The receiver of a broadcast. */
-  static final int ALL = 0;
+  public static final int ALL = 0;
 
-  record Sent(int to, LogMessage message) {}
+  public record Sent(int to, LogMessage message) {}
 
-  final SimWorld world = SimWorld.of(3, 3).build();
-  final List<Sent> sent = new ArrayList<>();
-  long decided;
+  public final SimWorld world = SimWorld.of(3, 3).build();
+  public final List<Sent> sent = new ArrayList<>();
+  public long decided;
   private final LogSettings settings = LogWorld.quiet(8, 2);
   private final Layout layout = new Layout(settings, 3);
 
-  FakeReplica() {
+  public FakeReplica() {
     world.defineEverywhere(layout.region);
   }
 
   /** The batch of one command, the first of session 1. */
-  static Value batch(String command) {
+  public static Value batch(String command) {
     return Command.encodeAll(List.of(new Command(Command.Kind.APPLY, 1, 1, 1, Value.of(command))));
   }
 
   /** Runs a step on the event loop, and then the world for this many delays. */
-  final void run(long delays, Runnable step) {
+  public final void run(long delays, Runnable step) {
     boolean[] over = {false};
     process().execute(step);
     after(delays * Clock.DELAY_NANOS, () -> over[0] = true);

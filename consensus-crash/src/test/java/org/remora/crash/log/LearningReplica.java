@@ -4,16 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.remora.crash.log.context.Memories;
+import org.remora.crash.log.format.Entry;
 import org.remora.memory.Value;
 
 /** Records the entries that a part decides. */
-class LearningReplica extends FakeReplica {
-  final List<Value> learned = new ArrayList<>();
-  final Memories memories = new Memories(this);
-  boolean isBehind;
+public class LearningReplica extends FakeReplica {
+  public final List<Value> learned = new ArrayList<>();
+  public final Memories memories = new Memories(this);
+  public boolean isBehind;
 
   /** Puts an entry of an earlier leader into a memory. */
-  void store(int memory, long index, long proposal, long decidedUpTo, String command) {
+  public void store(int memory, long index, long proposal, long decidedUpTo, String command) {
     Value entry = Entry.encode(index, proposal, decidedUpTo, batch(command));
     run(
         3,

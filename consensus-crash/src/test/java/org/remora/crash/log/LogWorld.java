@@ -15,26 +15,26 @@ import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 
 /** A replicated log in a simulated world, for executions that a test controls step by step. */
-final class LogWorld {
-  static final long DELAY = Clock.DELAY_NANOS;
+public final class LogWorld {
+  public static final long DELAY = Clock.DELAY_NANOS;
 
-  final SimWorld world;
-  final Journal journal = new Journal();
-  final List<Journal.Recorder> machines = new ArrayList<>();
-  final List<Replica> replicas = new ArrayList<>();
-  int restored;
+  public final SimWorld world;
+  public final Journal journal = new Journal();
+  public final List<Journal.Recorder> machines = new ArrayList<>();
+  public final List<Replica> replicas = new ArrayList<>();
+  public int restored;
   private final LogSettings settings;
   private final Omegas omegas;
   private final @Nullable Configuration members;
   private final @Nullable LogMutation mutation;
 
   /** Creates the Ω of a process. */
-  interface Omegas {
+  public interface Omegas {
     Omega at(SimWorld world, int process);
   }
 
   /** Ω names process 1 until, at process p, it names p from {@code takesOver[p - 1]} on. */
-  static Omegas scripted(double... takesOver) {
+  public static Omegas scripted(double... takesOver) {
     return (world, process) -> {
       double delays = takesOver[process - 1];
       return ScriptedOmega.start(
@@ -46,7 +46,7 @@ final class LogWorld {
     };
   }
 
-  LogWorld(
+  public LogWorld(
       SimWorld.Settings world,
       LogSettings settings,
       Omegas omegas,
@@ -99,7 +99,7 @@ final class LogWorld {
   }
 
   /** Settings whose waits are long, so that nothing happens but what the test does. */
-  static LogSettings quiet(int ring, int window) {
+  public static LogSettings quiet(int ring, int window) {
     return LogSettings.of(1)
         .withRing(ring, window)
         .withEntryBytes(64)
@@ -115,14 +115,14 @@ final class LogWorld {
                 5 * DELAY));
   }
 
-  CompletableFuture<Value> append(int process, long number) {
+  public CompletableFuture<Value> append(int process, long number) {
     Value command = Value.ofWord(number);
     journal.append(command);
     return replicas.get(process - 1).append(command);
   }
 
   /** Appends, and runs until that is answered. */
-  Value appendNow(int process, long number) {
+  public Value appendNow(int process, long number) {
     return await(append(process, number));
   }
 
@@ -149,7 +149,7 @@ final class LogWorld {
     }
   }
 
-  <T> T await(CompletableFuture<T> future) {
+  public <T> T await(CompletableFuture<T> future) {
     SimWorld.End end = run(future::isDone, 2_000_000);
     if (end != SimWorld.End.DONE) {
       throw new AssertionError("no answer: " + end);
@@ -157,13 +157,13 @@ final class LogWorld {
     return future.join();
   }
 
-  void runTo(double delays) {
+  public void runTo(double delays) {
     long until = (long) (delays * DELAY);
     world.process(1).clock().after(until - world.now(), () -> {}); // an event at that time
     run(() -> world.now() >= until, 10_000_000);
   }
 
-  void runUntilAllApplied(int commands) {
+  public void runUntilAllApplied(int commands) {
     SimWorld.End end =
         run(
             () ->

@@ -2,15 +2,18 @@ package org.remora.crash.log;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.remora.crash.log.format.Command;
+import org.remora.crash.log.state.ReplicatedState;
+import org.remora.crash.log.state.Sessions;
 import org.remora.crash.log.testing.Journal;
 import org.remora.memory.Archive;
 
 /** A {@link FakeReplica} with a real replicated state. It records the changes of that state. */
-class StatefulReplica extends FakeReplica implements ReplicatedState.Owner {
-  final List<String> changes = new ArrayList<>();
-  final Journal journal = new Journal();
-  final Journal.Recorder machine = journal.new Recorder(1);
-  final ReplicatedState state =
+public class StatefulReplica extends FakeReplica implements ReplicatedState.Owner {
+  public final List<String> changes = new ArrayList<>();
+  public final Journal journal = new Journal();
+  public final Journal.Recorder machine = journal.new Recorder(1);
+  public final ReplicatedState state =
       new ReplicatedState(
           this,
           this,

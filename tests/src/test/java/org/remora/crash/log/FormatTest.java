@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.crash.log.format.LogMessage;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 

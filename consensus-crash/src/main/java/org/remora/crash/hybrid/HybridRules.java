@@ -1,0 +1,70 @@
+package org.remora.crash.hybrid;
+
+import org.remora.crash.Mutation;
+import org.remora.crash.internal.RightToVote;
+import org.remora.memory.EarlierRuns;
+import org.remora.memory.Value;
+
+/**
+ * The safety rules of {@link HybridBenOr}, each with its reason. Each rule is a method.
+ *
+ * <p>Each {@link Mutation} overrides a rule, to test the checkers.
+ */
+public class HybridRules implements RightToVote.Rule {
+  /** All rules kept. */
+  public static final HybridRules KEPT = new HybridRules();
+
+  /**
+   * Whether a process may vote on behalf of its neighbours. A restarted process has forgotten its
+   * earlier votes. If it voted again, it could complete a majority for another value.
+   */
+  @Override
+  public boolean mayVote(EarlierRuns earlier) {
+    return earlier == EarlierRuns.NONE;
+  }
+
+  /**
+   * Whether a process counts one vote per process, however many neighbours vote on its behalf.
+   * Otherwise a few neighbours that vote on behalf of each other could count as a majority.
+   */
+  public boolean countsProcesses() {
+    return true;
+  }
+
+  /**
+   * Whether {@code processes} of {@code all} are a majority: more than half, so that any two
+   * majorities share a process. Two halves may share none.
+   */
+  public boolean isMajority(int processes, int all) {
+    return 2L * processes > all;
+  }
+
+  /**
+   * Whether each vote on behalf of a process is the decision of a consensus object. Otherwise two
+   * neighbours could vote differently on its behalf, and one phase could have two majorities.
+   */
+  public boolean usesConsensusObjects() {
+    return true;
+  }
+
+  /**
+   * Whether a process confirms a majority of phase R in phase P before it decides. Another process
+   * may have seen no majority in phase R, and go on with any value.
+   */
+  public boolean confirmsMajorities() {
+    return true;
+  }
+
+  /**
+   * Whether a process adopts a value that got a vote in phase P, rather than flip the coin. Another
+   * process may have seen a majority for that value, and decided.
+   */
+  public boolean adoptsConfirmed() {
+    return true;
+  }
+
+  /** The result of the coin: one of the proposed values. */
+  public Value flipped(Value proposed) {
+    return proposed;
+  }
+}

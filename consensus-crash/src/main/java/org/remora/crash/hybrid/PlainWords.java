@@ -1,0 +1,37 @@
+package org.remora.crash.hybrid;
+
+import java.util.function.LongConsumer;
+import org.remora.memory.Memory;
+import org.remora.memory.Outcome;
+import org.remora.memory.Region;
+import org.remora.memory.Value;
+
+/**
+ * A deliberately broken way to agree on a 64-bit value through shared memory ({@link AgreedWords}),
+ * used only to test checkers. A process writes its proposal to an ordinary register, reads the
+ * register back, and treats the value read as agreed. A later proposal overwrites the register, so
+ * two processes can get different values.
+ */
+public final class PlainWords implements AgreedWords {
+  private final Memory memory;
+  private final Region region;
+
+  /** Uses one word of the region for each object. */
+  public PlainWords(Memory memory, Region region) {
+    this.memory = memory;
+    this.region = region;
+  }
+
+  @Override
+  public void propose(int object, long word, LongConsumer agreed) {
+    memory.write(region, object, Value.ofWord(word), outcome -> read(object, word, agreed));
+  }
+
+  private void read(int object, long word, LongConsumer agreed) {
+    memory.read(
+        region,
+        object,
+        (outcome, value) ->
+            agreed.accept(outcome == Outcome.ACK && value.word() != 0 ? value.word() : word));
+  }
+}

@@ -1,0 +1,255 @@
+package org.remora.crash.log.catchup;
+
+import java.util.Iterator;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.internal.Proposals;
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.context.Memories;
+import org.remora.crash.log.format.LogMessage;
+import org.remora.crash.log.leader.Leadership;
+import org.remora.crash.log.state.ReplicatedState;
+import org.remora.crash.log.state.SnapshotCodec;
+import org.remora.memory.Archive;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+
+/**
+ * Learns the decided entries while this replica has no term, and serves other replicas that are
+ * behind. The {@link Follower} reads entries from a memory. If they are not there, a {@link
+ * Transfer} fetches them, or a snapshot, from another replica.
+ */
+public final class CatchUp implements Follower.Owner, Transfer.Owner {
+  /** The replica, as far as this part needs it. */
+  public interface Owner {
+    /** As {@link Follower.Owner#holdsFollower}. */
+    boolean holdsFollower();
+
+    /** Continues a resize, or the recovery after a loss. To be called regularly. */
+    void continueChanges();
+
+    /** Looks for the leader if none is known. To be called regularly. */
+    void seekLeader();
+
+    /** Another replica's snapshot of all entries up to this index was installed. */
+    void installed(long index);
+  }
+
+  private final LogContext core;
+  private final Owner owner;
+  private final ReplicatedState state;
+  private final Leadership leadership;
+  private final CommitTracker commits;
+  private final Follower follower;
+  private final Transfer transfer;
+  private final TransferSource source;
+
+  /** Reads nothing before {@link #follow}. */
+  public CatchUp(
+      LogContext core,
+      Owner owner,
+      ReplicatedState state,
+      Leadership leadership,
+      Memories memories) {
+    this.core = core;
+    this.owner = owner;
+    this.state = state;
+    this.leadership = leadership;
+    commits = new CommitTracker(core.rules());
+    follower = new Follower(core, this, memories, commits);
+    transfer = new Transfer(core, this, commits);
+    source = new TransferSource(core, state, leadership);
+  }
+
+  // ---- Reading from the memories.
+
+  /** Begins to read entries from a memory, or goes on. */
+  public void follow() {
+    follower.start();
+  }
+
+  /** Stops reading from the memories; a transfer goes on. */
+  public void stopFollowing() {
+    follower.stop();
+  }
+
+  /** Whether a memory is being polled for entries. */
+  public boolean isPolling() {
+    return follower.isPolling();
+  }
+
+  /** All entries up to this index are known now. */
+  public void learned(long index) {
+    follower.progressed();
+    commits.learned(index);
+  }
+
+  /** The highest index that a leader has reported as decided; 0 if all of those are learned. */
+  public long highestClaimed() {
+    return commits.highest();
+  }
+
+  @Override
+  public void claimed(long proposal, long upTo) {
+    leadership.progress().claimed(Proposals.owner(proposal, core.layout().processes), upTo);
+    if (upTo > core.decided()) {
+      // A term's number must be higher than that of every decision that its leader knows of.
+      seen(proposal);
+      commits.add(proposal, upTo);
+    }
+  }
+
+  /** A majority of the memories has the contents back that it seemed to have lost. */
+  public void contentsAreBack() {
+    if (follows()) {
+      follower.start();
+      leadership.advance();
+    }
+  }
+
+  // ---- Fetching from other replicas.
+
+  /** Whether a transfer is under way. */
+  public boolean isFetching() {
+    return transfer.isActive();
+  }
+
+  @Override
+  public void behind() {
+    if (!core.isClosed() && !transfer.isActive()) {
+      core.listener().behind(core.decided());
+      transfer.begin(leadership.leader());
+      transfer.countAttempt();
+    }
+  }
+
+  /** Replica {@code other} has entries that this one misses. */
+  public void behindOf(int other) {
+    if (!core.isClosed()) {
+      transfer.begin(other);
+    }
+  }
+
+  /**
+   * Another process has proved that it leads, and that all entries up to {@code upTo} are decided.
+   */
+  public void leadsElsewhere(int from, long upTo) {
+    if (leadership.leader() == 0 && follows()) {
+      // The number of its term comes with the next decision.
+      leadership.heard(from, leadership.leaderProposal());
+      if (upTo > core.decided()) {
+        transfer.begin(from);
+      }
+    }
+  }
+
+  @Override
+  public void transferred() {
+    // If no replica had the missing entries, leading may help: a takeover may find them.
+    stand();
+    leadership.advance();
+    follower.hurry();
+  }
+
+  @Override
+  public boolean install(long index, Value snapshot, @Nullable Iterator<Value> parts) {
+    SnapshotCodec.Decoded decoded;
+    try {
+      decoded = state.decode(snapshot);
+    } catch (MalformedValueException notOurs) {
+      transfer.noSnapshot(
+          "the snapshot of entry " + index + " is not readable: " + notOurs.getMessage());
+      return false;
+    }
+    boolean installed = state.install(index, decoded, parts);
+    if (installed) {
+      owner.installed(index);
+    }
+    return installed;
+  }
+
+  /** Stops reading and fetching, because the replica stops. */
+  public void close() {
+    follower.stop();
+    transfer.stop();
+  }
+
+  // ---- Messages.
+
+  /** Processes a leader's notice, or a message of a state transfer. */
+  public void received(int from, LogMessage message) {
+    if (message instanceof LogMessage.Notice notice) {
+      noticed(from, notice);
+    } else if (message instanceof LogMessage.Entries entries) {
+      transfer.received(from, entries);
+    } else if (message instanceof LogMessage.Fetch fetch) {
+      source.received(from, fetch);
+    } else if (message instanceof LogMessage.Chunk chunk) {
+      transfer.received(from, chunk);
+    } else if (message instanceof LogMessage.SnapshotChunk chunk) {
+      transfer.received(from, chunk);
+    } else if (message instanceof LogMessage.Refused refused) {
+      transfer.received(from, refused);
+    }
+  }
+
+  private void noticed(int from, LogMessage.Notice notice) {
+    if (from == core.process().self()) {
+      return;
+    }
+    claimed(notice.proposal(), notice.decided());
+    leadership.received(from, notice);
+    if (follows() && notice.wantsReport() && notice.decided() > core.decided()) {
+      // These entries were decided before that leader's term, so its claims do not cover them.
+      transfer.begin(from);
+    } else if (!leadership.hasTerm() && commits.highest() > core.decided()) {
+      follower.hurry();
+    }
+  }
+
+  // ---- The rest of the replica, for the follower and the transfer.
+
+  @Override
+  public void decide(long index, Value batch) {
+    state.decide(index, batch);
+  }
+
+  @Override
+  public Archive.Staging stage() {
+    return state.keeper().stage();
+  }
+
+  @Override
+  public boolean follows() {
+    return leadership.follows();
+  }
+
+  @Override
+  public void seen(long proposal) {
+    leadership.seen(proposal);
+  }
+
+  @Override
+  public void found(Value batch) {
+    leadership.found(batch);
+  }
+
+  @Override
+  public void stand() {
+    leadership.stand();
+  }
+
+  @Override
+  public boolean holdsFollower() {
+    return owner.holdsFollower();
+  }
+
+  @Override
+  public void continueChanges() {
+    owner.continueChanges();
+  }
+
+  @Override
+  public void seekLeader() {
+    owner.seekLeader();
+  }
+}

@@ -1,0 +1,143 @@
+package org.remora.crash.log.catchup;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import org.remora.crash.log.format.LogMessage;
+import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
+
+/**
+ * A snapshot on its way to one replica. It is encoded while it is sent: this class holds only a
+ * bounded window of unacknowledged chunks, whatever the size of the state.
+ *
+ * <p>The receiver says how many bytes it has, and gets the next chunks. If the receiver reports the
+ * same number twice, a chunk or one of its reports was lost. All bytes after the reported position
+ * are then sent again.
+ */
+public final class SnapshotSender {
+  /** The most chunks in flight. Several hide the round trips. */
+  static final int CHUNKS = 4;
+
+  /** The number of this transfer, as in {@link LogMessage.SnapshotChunk}. */
+  final long number;
+
+  /** The snapshot includes all entries up to this one. */
+  final long index;
+
+  /** The time at which this transfer began. */
+  final long begunAt;
+
+  /** When the last request of the receiver was handled. */
+  long askedAt;
+
+  private final Iterator<Value> parts;
+  private final int chunkBytes;
+
+  /** The chunks that are not known to have arrived. */
+  private final List<Value> chunks = new ArrayList<>(CHUNKS);
+
+  /** How many of these were sent. */
+  private int sent;
+
+  /** The position of the first of these. All bytes before it have arrived. */
+  private long arrived;
+
+  private long bytes;
+
+  /** The rest of the part that is being encoded. */
+  private Value rest = Value.EMPTY;
+
+  private boolean ended;
+
+  /**
+   * Begins a transfer.
+   *
+   * @param parts the log's own state, and then the parts of the state machine's
+   * @param begunAt the present time
+   */
+  SnapshotSender(long number, long index, Iterator<Value> parts, int chunkBytes, long begunAt) {
+    this.number = number;
+    this.index = index;
+    this.parts = parts;
+    this.chunkBytes = chunkBytes;
+    this.begunAt = begunAt;
+    askedAt = begunAt;
+  }
+
+  /** Whether the receiver may not have a single chunk yet. */
+  boolean isAtBeginning() {
+    return arrived == 0;
+  }
+
+  /** Whether the chunk at this position was sent, and is the first that may not have arrived. */
+  boolean hasSent(long offset) {
+    return offset == arrived && sent > 0;
+  }
+
+  /** The receiver has asked for what comes after so many bytes. */
+  void askedFrom(long offset) {
+    if (offset == arrived) {
+      sent = 0;
+    }
+    while (arrived < offset && !chunks.isEmpty()) {
+      arrived += chunks.remove(0).length();
+      sent = Math.max(0, sent - 1);
+    }
+  }
+
+  /** The chunks that are to be sent now. Throws what the user's code throws. */
+  List<LogMessage.SnapshotChunk> due(long proposal) {
+    List<LogMessage.SnapshotChunk> due = new ArrayList<>();
+    long offset = arrived;
+    for (int i = 0; i < CHUNKS && (i < chunks.size() || !ended); i++) {
+      if (i == chunks.size()) {
+        chunks.add(encode());
+      }
+      Value chunk = chunks.get(i);
+      if (i >= sent) {
+        boolean last = ended && i == chunks.size() - 1;
+        due.add(new LogMessage.SnapshotChunk(proposal, index, number, offset, last, chunk));
+      }
+      offset += chunk.length();
+    }
+    sent = chunks.size();
+    return due;
+  }
+
+  /** The size of the snapshot as far as it is encoded. */
+  long bytes() {
+    return bytes;
+  }
+
+  /** Encodes the next chunk. The length of a part is never split. */
+  private Value encode() {
+    List<Value> pieces = new ArrayList<>();
+    int length = 0;
+    while (!ended && (length == 0 || length + Integer.BYTES < chunkBytes)) {
+      if (rest.length() == 0) {
+        rest = parts.next();
+        int partBytes = rest.isBottom() ? -1 : rest.length();
+        pieces.add(new ValueWriter(Integer.BYTES).putInt(partBytes).toValue());
+        length += Integer.BYTES;
+      }
+      int taken = Math.min(rest.length(), Math.max(0, chunkBytes - length));
+      pieces.add(rest.slice(0, taken));
+      rest = rest.slice(taken, rest.length() - taken);
+      length += taken;
+      ended = rest.length() == 0 && !parts.hasNext();
+    }
+    bytes += length;
+    return join(pieces, length);
+  }
+
+  /** The given values as one, which has so many bytes. */
+  public static Value join(List<Value> pieces, int length) {
+    if (pieces.size() == 1) {
+      return pieces.get(0);
+    }
+    ValueWriter writer = new ValueWriter(length);
+    pieces.forEach(writer::putBytes);
+    return writer.toValue();
+  }
+}

@@ -1,0 +1,389 @@
+package org.remora.crash.log.catchup;
+
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.Replica;
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.format.LogMessage;
+import org.remora.crash.log.leader.Leadership;
+import org.remora.crash.log.state.EntryCache;
+import org.remora.crash.log.state.ReplicatedState;
+import org.remora.crash.log.state.SnapshotCodec;
+import org.remora.crash.log.state.UserMachine;
+import org.remora.memory.Clock;
+import org.remora.memory.Value;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The sending end of a state {@link Transfer}. It sends a lagging replica the entries which that
+ * replica lacks, or a snapshot if those entries are no longer kept. After it has restored a
+ * snapshot, the receiver needs the entries that follow the snapshot. So the sender retains extra
+ * entries during the transfer, and for the time that the receiver is expected to need for
+ * restoring.
+ */
+final class TransferSource {
+
+  private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+
+  /**
+   * After a failed snapshot, the state machine is not asked again for this many hold-back times.
+   */
+  private static final int REFUSED_HOLD_BACKS = 10;
+
+  /**
+   * To restore a large state takes at most about this many times as long as to encode and send it.
+   */
+  private static final int RESTORE_FACTOR = 4;
+
+  private final LogContext core;
+  private final ReplicatedState state;
+  private final Leadership leadership;
+  private final EntryCache cache;
+
+  /** The snapshots that this replica sends, by receiver. Each is of its own moment. */
+  private final Map<Integer, SnapshotSender> senders = new TreeMap<>();
+
+  /** The number of the last of them; 0 if there was none. */
+  private long lastNumber;
+
+  /** How many bytes of entries are kept beyond the usual bound for their receivers. */
+  private long kept;
+
+  /** The snapshot for replicas of earlier releases, or as much of it as is encoded. */
+  private @Nullable LegacySnapshot legacy;
+
+  /** The replicas that wait for that snapshot to be complete. */
+  private final Set<Integer> waiting = new TreeSet<>();
+
+  /** Whether the waiting replicas will be told soon that the snapshot takes a while. */
+  private boolean delaySet;
+
+  /** Why this replica has no snapshot for others, and none for those of earlier releases. */
+  private final Refusal refusal = new Refusal();
+
+  private final Refusal refusalOfWhole = new Refusal();
+
+  /** When the replica that got the last snapshot will have restored it, by a cautious estimate. */
+  private long restoredAt = Long.MIN_VALUE / 2;
+
+  /** Drops the snapshots when no replica has asked for a while. */
+  private Clock.@Nullable Timer asked;
+
+  /** A failure to make a snapshot. */
+  private static final class Refusal {
+    /** The reason; empty if there is none. */
+    private String why = "";
+
+    /** When the state machine may be asked again: a snapshot may take long. */
+    private long until;
+
+    boolean holds(long now) {
+      return !why.isEmpty() && now < until;
+    }
+  }
+
+  TransferSource(LogContext core, ReplicatedState state, Leadership leadership) {
+    this.core = core;
+    this.state = state;
+    this.leadership = leadership;
+    cache = state.cache();
+  }
+
+  /** Another replica asks for entries or a snapshot. */
+  void received(int from, LogMessage.Fetch fetch) {
+    LegacySnapshot snapshot = legacy;
+    SnapshotSender sent = senders.get(from);
+    if (fetch.next() < 1) {
+      return;
+    }
+    if (asked != null && fetch.next() <= core.decided()) {
+      awaitNext();
+    }
+    if (sent != null && fetch.snapshot() == sent.number) {
+      answer(from, sent, fetch.offset());
+    } else if (snapshot != null
+        && snapshot.isComplete()
+        && fetch.snapshot() == snapshot.index
+        && fetch.offset() > 0
+        && fetch.offset() <= snapshot.length()) {
+      part(from, snapshot, (int) fetch.offset());
+    } else if (fetch.next() > core.decided()) {
+      core.send(
+          from,
+          new LogMessage.Entries(
+              leadership.highestSeen(), core.decided(), fetch.next(), List.of()));
+    } else if (fetch.next() >= cache.first()) {
+      core.send(
+          from,
+          new LogMessage.Entries(
+              leadership.highestSeen(),
+              core.decided(),
+              fetch.next(),
+              cache.from(fetch.next(), core.settings().chunkBytes())));
+    } else if (fetch.snapshot() < 0) {
+      // If nothing of the last snapshot has arrived, it was perhaps lost, and is sent again.
+      boolean usable = sent != null && sent.isAtBeginning() && sent.index + 1 >= cache.first();
+      if (sent == null || !usable) {
+        sent = beginTransfer(from);
+      }
+      if (sent != null) {
+        answer(from, sent, 0);
+      }
+    } else {
+      waiting.add(from);
+      if (snapshot == null || snapshot.index + 1 < cache.first()) {
+        beginSnapshot();
+      } else if (snapshot.isComplete()) {
+        answerWaiting(snapshot);
+      } else {
+        delayLater();
+      }
+    }
+  }
+
+  /**
+   * Begins to send the present state to a replica; returns null, and refuses, if that fails, or has
+   * failed a short time ago.
+   */
+  private @Nullable SnapshotSender beginTransfer(int to) {
+    long now = core.process().clock().now();
+    senders.remove(to);
+    if (refusal.holds(now)) {
+      core.send(to, new LogMessage.Refused(refusal.why));
+      return null;
+    }
+    if (lastNumber == 0) {
+      // Chunks of the previous run of this process may still arrive.
+      lastNumber = LogMessage.Fetch.ANY_SNAPSHOT - core.process().nonceBelow(Long.MAX_VALUE / 2);
+    }
+    lastNumber--;
+    try {
+      Iterator<Value> parts = state.parts();
+      SnapshotSender begun =
+          new SnapshotSender(lastNumber, core.decided(), parts, core.settings().chunkBytes(), now);
+      senders.put(to, begun);
+      return begun;
+    } catch (Throwable thrown) { // the user's code: affects only the replica that asked
+      refuse(to, "the state machine's snapshot code threw " + UserMachine.text(thrown), thrown);
+      return null;
+    }
+  }
+
+  /**
+   * A replica asks for its snapshot from {@code offset} on.
+   *
+   * <p>It repeats a request only after a silence. Repetitions that arrive together have waited here
+   * while the event loop was busy, for example with the copy of a large state. They are answered
+   * once. Otherwise the same chunks would fill the link, and the replica would give up before the
+   * next ones arrive.
+   */
+  private void answer(int to, SnapshotSender snapshot, long offset) {
+    long since = core.process().clock().now() - snapshot.askedAt;
+    if (!snapshot.hasSent(offset) || since >= core.settings().timing().silenceNanos() / 2) {
+      snapshot.askedFrom(offset);
+      send(to, snapshot);
+    }
+    snapshot.askedAt = core.process().clock().now();
+  }
+
+  /** Sends a replica the next chunks of its snapshot. */
+  private void send(int to, SnapshotSender snapshot) {
+    long now = core.process().clock().now();
+    List<LogMessage.SnapshotChunk> due;
+    try {
+      due = snapshot.due(leadership.highestSeen());
+    } catch (Throwable thrown) { // the user's code: affects only the replica that asked
+      refuse(to, "the state machine's snapshot code threw " + UserMachine.text(thrown), thrown);
+      return;
+    }
+    if (snapshot.bytes() > core.settings().snapshotBytesMax()) {
+      refuse(to, "the state" + SnapshotCodec.tooLarge(core.settings(), snapshot.bytes()), null);
+      return;
+    }
+    due.forEach(chunk -> core.send(to, chunk));
+    // Entries that are decided during the transfer must still be here after it. Otherwise the
+    // receiver of a busy log would be behind again and again. A transfer must be faster than the
+    // log grows, or nothing helps: so room for as many bytes as were sent is enough. While the
+    // receiver restores the state, as many may be decided again.
+    boolean ends = !due.isEmpty() && due.get(due.size() - 1).last();
+    keepAtLeast(ends ? 2 * snapshot.bytes() : snapshot.bytes());
+    if (ends) {
+      refusal.why = "";
+      restoredAt = Math.max(restoredAt, now + RESTORE_FACTOR * (now - snapshot.begunAt));
+    }
+    awaitNext();
+  }
+
+  private void keepAtLeast(long bytes) {
+    if (bytes > kept) {
+      keep(bytes);
+    }
+  }
+
+  private void keep(long bytes) {
+    kept = bytes;
+    cache.keepMore(bytes);
+  }
+
+  /**
+   * Begins a snapshot for replicas of earlier releases, unless that has failed a short time ago.
+   */
+  private void beginSnapshot() {
+    long now = core.process().clock().now();
+    legacy = null;
+    if (refusalOfWhole.holds(now)) {
+      refuseWaiting();
+      return;
+    }
+    LegacySnapshot next;
+    try {
+      next = new LegacySnapshot(core.decided(), state.frame(), state.snapshot(), now);
+    } catch (Throwable thrown) { // the user's code: affects only the replica that asked
+      refuse("the state machine's snapshot code threw " + UserMachine.text(thrown), thrown);
+      return;
+    }
+    legacy = next;
+    // The entries after the snapshot must still be here when the receiver has it.
+    keepAtLeast(SnapshotCodec.wholeBytesMax(core.settings()));
+    encode(next);
+  }
+
+  /** Encodes the next part of a snapshot, and the others after a pause for other work. */
+  private void encode(LegacySnapshot snapshot) {
+    if (snapshot != legacy) {
+      return; // it was too old, and another one was begun
+    }
+    try {
+      snapshot.encodeNext();
+    } catch (Throwable thrown) { // the user's code: affects only the replica that asked
+      refuse("the state machine's snapshot code threw " + UserMachine.text(thrown), thrown);
+      return;
+    }
+    if (snapshot.bytes() > SnapshotCodec.wholeBytesMax(core.settings())) {
+      refuse("the state" + SnapshotCodec.tooLarge(core.settings(), snapshot.bytes()), null);
+    } else if (snapshot.isComplete()) {
+      refusalOfWhole.why = "";
+      // As in send. The entries that were decided during the encoding are kept in addition.
+      keep(cache.bytes() + snapshot.length());
+      awaitNext();
+      answerWaiting(snapshot);
+    } else {
+      delayLater();
+      core.after(core.settings().timing().noticeNanos(), () -> encode(snapshot));
+    }
+  }
+
+  private void answerWaiting(LegacySnapshot snapshot) {
+    waiting.forEach(to -> part(to, snapshot, 0));
+    waiting.clear();
+  }
+
+  /**
+   * Notifies the waiting replicas, before they time out, that the snapshot is being encoded. They
+   * get an empty part of it, and ask again.
+   */
+  private void delayLater() {
+    if (delaySet) {
+      return;
+    }
+    delaySet = true;
+    core.after(
+        core.settings().timing().silenceNanos() / 3,
+        () -> {
+          delaySet = false;
+          LegacySnapshot snapshot = legacy;
+          if (snapshot != null && !snapshot.isComplete()) {
+            LogMessage empty =
+                new LogMessage.Chunk(leadership.highestSeen(), snapshot.index, 1, 0, Value.EMPTY);
+            waiting.forEach(to -> core.send(to, empty));
+            waiting.clear();
+          }
+        });
+  }
+
+  /** Ends a transfer, or does not begin it. */
+  private void refuse(int to, String why, @Nullable Throwable cause) {
+    senders.remove(to);
+    refuse(refusal, why, cause);
+    core.send(to, new LogMessage.Refused(why));
+  }
+
+  /** Ends the snapshot for replicas of earlier releases. */
+  private void refuse(String why, @Nullable Throwable cause) {
+    legacy = null;
+    refuse(refusalOfWhole, why, cause);
+    refuseWaiting();
+  }
+
+  private void refuse(Refusal refused, String why, @Nullable Throwable cause) {
+    if (cause != null && !core.rules().containsSnapshotFailures()) {
+      throw new IllegalStateException(why, cause);
+    }
+    if (refused.why.isEmpty()) {
+      LOG.warn(
+          "replica {} cannot provide a snapshot to replicas that lag behind: {}",
+          core.process().self(),
+          why,
+          cause);
+    }
+    refused.why = why;
+    refused.until =
+        core.process().clock().now()
+            + REFUSED_HOLD_BACKS * core.settings().timing().holdBackNanos();
+    if (legacy == null && senders.isEmpty()) {
+      keep(0);
+    }
+  }
+
+  private void refuseWaiting() {
+    waiting.forEach(to -> core.send(to, new LogMessage.Refused(refusalOfWhole.why)));
+    waiting.clear();
+  }
+
+  /** Keeps the snapshots and the entries after them until no replica has asked for a while. */
+  private void awaitNext() {
+    if (asked != null) {
+      asked.cancel();
+    }
+    long now = core.process().clock().now();
+    // A receiver whose messages are lost asks again for this long; see Transfer.silent.
+    long patience = (SnapshotReceiver.SILENCES + 2) * core.settings().timing().silenceNanos();
+    senders.values().removeIf(snapshot -> now - snapshot.askedAt > patience);
+    long usual = core.settings().timing().holdBackNanos();
+    asked =
+        core.after(
+            Math.max(senders.isEmpty() ? usual : Math.max(usual, patience), restoredAt - now),
+            () -> {
+              asked = null;
+              if (legacy != null && !legacy.isComplete()) {
+                awaitNext(); // its receivers were told to wait
+                return;
+              }
+              legacy = null;
+              senders.clear();
+              keep(0);
+            });
+  }
+
+  private void part(int to, LegacySnapshot snapshot, int offset) {
+    Value bytes = snapshot.from(offset, core.settings().chunkBytes());
+    core.send(
+        to,
+        new LogMessage.Chunk(
+            leadership.highestSeen(), snapshot.index, snapshot.length(), offset, bytes));
+    if (offset + bytes.length() == snapshot.length()) {
+      // As far as is known, no replica needs it any more, and it may be large.
+      legacy = null;
+      // The receiver restores the state now, and asks for the entries after it only then.
+      long now = core.process().clock().now();
+      restoredAt = now + RESTORE_FACTOR * (now - snapshot.begunAt);
+      awaitNext();
+    }
+  }
+}

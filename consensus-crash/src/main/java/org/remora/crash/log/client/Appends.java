@@ -1,0 +1,415 @@
+package org.remora.crash.log.client;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.SessionEndedException;
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.format.Command;
+import org.remora.crash.log.format.LogMessage;
+import org.remora.crash.log.leader.LeaderTerm;
+import org.remora.crash.log.state.LocalSession;
+import org.remora.crash.log.state.Sessions;
+import org.remora.memory.Clock;
+import org.remora.memory.Value;
+
+/**
+ * Holds the pending commands of this replica, grouped by client session. A command is pending from
+ * the request to append it until this replica sees it applied. If this replica leads, it puts
+ * pending commands into its own queue; otherwise it sends them to the leader. It retries until they
+ * are applied.
+ */
+public final class Appends {
+  /** The part that owns this one. */
+  interface Owner extends RequestContext {
+    /** The sessions after the entry {@link LogContext#decided}. */
+    Sessions sessions();
+
+    /** A session that this run of the replica has asked for was opened. */
+    void sessionOpened();
+  }
+
+  private final LogContext core;
+  private final Owner owner;
+  private final LogSettings settings;
+
+  /** Sessions that are not open yet, by {@link LocalSession#openedAs}. */
+  private final Map<Long, LocalSession> byNumber = new LinkedHashMap<>();
+
+  private final Map<Long, LocalSession> byId = new LinkedHashMap<>();
+  private final Map<LocalSession, CompletableFuture<Long>> opening = new LinkedHashMap<>();
+
+  /** The session for commands that are appended without one. */
+  private @Nullable LocalSession own;
+
+  /** Commands that wait for room in this replica's session, in their order. */
+  private final Set<Waiting> waitingForRoom = new LinkedHashSet<>();
+
+  private boolean admitSet;
+
+  Appends(LogContext core, Owner owner) {
+    this.core = core;
+    this.owner = owner;
+    settings = core.settings();
+  }
+
+  /**
+   * A command that waits for room. A class and not a record, so that equal commands stay apart in
+   * the set.
+   */
+  private static final class Waiting {
+    final Value payload;
+    final CompletableFuture<Value> result;
+    Clock.@Nullable Timer timer;
+
+    Waiting(Value payload, CompletableFuture<Value> result) {
+      this.payload = payload;
+      this.result = result;
+    }
+  }
+
+  // ---- Requests.
+
+  /** Opens a session. */
+  public void open(CompletableFuture<Long> opened) {
+    if (!owner.refuses(opened)) {
+      opening.put(open(), opened);
+    }
+  }
+
+  private LocalSession open() {
+    // Positive, and unlikely to be generated twice in the life of a log.
+    long number = 1 + core.process().nonceBelow(Long.MAX_VALUE - 1);
+    LocalSession session = new LocalSession(settings, number, 0);
+    byNumber.put(number, session);
+    pushOpening(session);
+    owner.resendLater();
+    return session;
+  }
+
+  /** Appends the next command of this replica's own session, which is opened for the first one. */
+  public void append(Command.Kind kind, Value payload, CompletableFuture<Value> result) {
+    if (!owner.refuses(result)) {
+      append(ownSession(), kind, payload, result);
+    }
+  }
+
+  /** Opens this replica's own session, if it has none yet. */
+  public void openOwn() {
+    ownSession();
+  }
+
+  private LocalSession ownSession() {
+    LocalSession session = own;
+    if (session == null) {
+      session = open();
+      own = session;
+    }
+    return session;
+  }
+
+  /**
+   * Appends a command of this replica's session. If the session has no room, the command waits for
+   * it, up to a time.
+   */
+  public void appendInTime(Value payload, long waitNanosMax, CompletableFuture<Value> result) {
+    if (owner.refuses(result)) {
+      return;
+    }
+    if (waitingForRoom.isEmpty() && ownSession().hasRoom()) {
+      append(ownSession(), Command.Kind.APPLY, payload, result);
+      return;
+    }
+    if (waitingForRoom.size() >= settings.queueCommands()) {
+      owner.overloaded(
+          result,
+          "command rejected: the session has reached its limit of unanswered commands, and the"
+              + " queue for further commands is also full (capacity "
+              + settings.queueCommands()
+              + ")");
+      return;
+    }
+    Waiting waiting = new Waiting(payload, result);
+    waitingForRoom.add(waiting);
+    waiting.timer =
+        core.after(
+            waitNanosMax,
+            () -> {
+              if (waitingForRoom.remove(waiting)) {
+                owner.overloaded(
+                    result,
+                    "the session still had too many unanswered commands after "
+                        + waitNanosMax
+                        + " ns");
+              }
+            });
+    admitLater();
+  }
+
+  /**
+   * Admits waiting commands soon, because there may be room. Not at once, because this may be
+   * called while an entry is applied.
+   */
+  void admitLater() {
+    if (!admitSet && !waitingForRoom.isEmpty()) {
+      admitSet = true;
+      core.process()
+          .execute(
+              () -> {
+                admitSet = false;
+                admit();
+              });
+    }
+  }
+
+  private void admit() {
+    while (!core.isClosed() && !waitingForRoom.isEmpty() && ownSession().hasRoom()) {
+      Waiting first = waitingForRoom.iterator().next();
+      waitingForRoom.remove(first);
+      Clock.Timer timer = first.timer;
+      if (timer != null) {
+        timer.cancel();
+      }
+      append(ownSession(), Command.Kind.APPLY, first.payload, first.result);
+    }
+  }
+
+  /** Appends the next command of a session that was opened here. */
+  public void append(long id, Value payload, CompletableFuture<Value> result) {
+    LocalSession session = byId.get(id);
+    if (session == null) {
+      result.completeExceptionally(new SessionEndedException());
+    } else if (!owner.refuses(result)) {
+      append(session, Command.Kind.APPLY, payload, result);
+    }
+  }
+
+  private void append(
+      LocalSession session, Command.Kind kind, Value payload, CompletableFuture<Value> result) {
+    LocalSession.Pending added = session.add(kind, payload, result);
+    if (added == null) {
+      owner.overloaded(
+          result,
+          "command rejected: the session has reached its limit of "
+              + settings.sessionCommands()
+              + " unanswered commands");
+    } else {
+      if (session.id != 0) {
+        push(session, added);
+      }
+      owner.resendLater();
+    }
+  }
+
+  /** Appends a command of a session that may have been opened elsewhere. */
+  public void append(
+      long id, long sequence, long answeredBelow, Value payload, CompletableFuture<Value> result) {
+    if (owner.refuses(result)) {
+      return;
+    }
+    Sessions.Session session = owner.sessions().peek(id);
+    if (session != null && session.isDone(sequence)) {
+      session.answer(sequence, result);
+      return;
+    }
+    LocalSession local = byId.computeIfAbsent(id, i -> new LocalSession(settings, 0, i));
+    if (session != null) {
+      session.local = local;
+    }
+    LocalSession.Pending underWay = local.underWay(sequence);
+    if (underWay != null) {
+      underWay.addAgain(result);
+      return;
+    }
+    LocalSession.Pending added =
+        local.add(sequence, answeredBelow, Command.Kind.APPLY, payload, result);
+    if (added == null) {
+      if (session == null && local.count() == 0) {
+        byId.remove(id); // the session may not exist, and then nothing else would remove it
+      }
+      owner.overloaded(
+          result,
+          "command rejected: its sequence number "
+              + sequence
+              + " was already answered, or is too far ahead of the session's oldest unanswered"
+              + " command");
+    } else {
+      push(local, added);
+      owner.resendLater();
+    }
+  }
+
+  // ---- Sending.
+
+  private void push(LocalSession session, LocalSession.Pending pending) {
+    LeaderTerm current = owner.term();
+    if (current == null) {
+      forward(List.of(session.command(pending)));
+    } else if (current.isLeading() && pending.queuedIn != current.proposal) {
+      if (current.enqueue(session.command(pending))) {
+        pending.queuedIn = current.proposal;
+        current.fillSoon();
+      }
+    }
+  }
+
+  private void pushOpening(LocalSession session) {
+    LeaderTerm current = owner.term();
+    Command command = new Command(Command.Kind.OPEN, session.openedAs, 0, 0, Value.EMPTY);
+    if (current == null) {
+      forward(List.of(command));
+    } else if (current.isLeading() && session.queuedIn != current.proposal) {
+      if (current.enqueue(command)) {
+        session.queuedIn = current.proposal;
+        current.fillSoon();
+      }
+    }
+  }
+
+  private void forward(List<Command> commands) {
+    int to = owner.target();
+    if (to != 0 && !commands.isEmpty()) {
+      core.send(to, new LogMessage.Forward(Command.encodeAll(commands)));
+    }
+  }
+
+  /** Sends all pending commands to the present leader. */
+  void pushAll() {
+    byNumber.values().forEach(this::pushOpening);
+    for (LocalSession session : byId.values()) {
+      if (session.count() == 0) {
+        continue;
+      }
+      List<LocalSession.Pending> waiting = new ArrayList<>();
+      session.collect(waiting);
+      if (owner.term() != null) {
+        waiting.forEach(each -> push(session, each));
+        continue;
+      }
+      List<Command> commands = new ArrayList<>();
+      int bytes = 0;
+      for (LocalSession.Pending each : waiting) {
+        Command command = session.command(each);
+        if (bytes + command.bytes() > core.settings().entryBytes()) {
+          forward(commands);
+          commands.clear();
+          bytes = 0;
+        }
+        commands.add(command);
+        bytes += command.bytes();
+      }
+      forward(commands);
+    }
+  }
+
+  /** Whether any command, or the opening of a session, is not answered yet. */
+  boolean isWaiting() {
+    boolean waits = !byNumber.isEmpty();
+    for (LocalSession session : byId.values()) {
+      waits |= session.count() > 0;
+    }
+    return waits;
+  }
+
+  boolean isWaitingForRoom() {
+    return !waitingForRoom.isEmpty();
+  }
+
+  // ---- Results.
+
+  /** A session was opened. */
+  public void opened(Sessions.Session session) {
+    LocalSession local = byNumber.remove(session.openedAs);
+    if (local == null) {
+      // Opened elsewhere. But its client may have sent a command here before this entry was
+      // applied.
+      session.local = byId.get(session.id);
+    } else {
+      local.id = session.id;
+      owner.sessionOpened();
+      session.local = local;
+      byId.put(local.id, local);
+      CompletableFuture<Long> waiting = opening.remove(local);
+      if (waiting != null) {
+        waiting.complete(local.id);
+      }
+      if (local.count() > 0) {
+        List<LocalSession.Pending> early = new ArrayList<>();
+        local.collect(early);
+        early.forEach(each -> push(local, each));
+      }
+    }
+  }
+
+  /** A decided command was not applied: its session has ended, or its number is out of bounds. */
+  public void refused(Command command, boolean hasEnded) {
+    LocalSession local = byId.get(command.session());
+    if (local != null && hasEnded) {
+      ended(local); // the session may have ended long ago, and nothing else reports that
+    } else if (local != null) {
+      local.answered(command.sequence(), null);
+    }
+  }
+
+  /** A session has ended, to make room for another. */
+  public void ended(Sessions.Session session) {
+    LocalSession local = byId.get(session.id);
+    if (local != null) {
+      ended(local);
+    }
+  }
+
+  /**
+   * Fails the pending commands of a session that has ended. They may or may not have taken effect.
+   */
+  private void ended(LocalSession local) {
+    byId.remove(local.id);
+    if (own == local) {
+      own = null;
+    }
+    local.fail(new SessionEndedException());
+    admitLater();
+  }
+
+  /** The sessions were replaced by those of a snapshot. */
+  public void restored(Sessions sessions) {
+    for (LocalSession local : new ArrayList<>(byNumber.values())) {
+      Sessions.Session session = sessions.openedAs(local.openedAs);
+      if (session != null) {
+        opened(session);
+      }
+    }
+    for (LocalSession local : new ArrayList<>(byId.values())) {
+      Sessions.Session session = sessions.peek(local.id);
+      if (session == null) {
+        if (!sessions.mayOpen(local.id)) {
+          ended(local);
+        }
+        continue;
+      }
+      session.local = local;
+      List<LocalSession.Pending> waiting = new ArrayList<>();
+      local.collect(waiting);
+      for (LocalSession.Pending each : waiting) {
+        if (session.isDone(each.sequence)) {
+          local.answered(each.sequence, session);
+        }
+      }
+    }
+  }
+
+  /** Fails all pending commands. */
+  void fail(RuntimeException why) {
+    opening.values().forEach(each -> each.completeExceptionally(why));
+    byNumber.values().forEach(each -> each.fail(why));
+    byId.values().forEach(each -> each.fail(why));
+    new ArrayList<>(waitingForRoom).forEach(each -> each.result.completeExceptionally(why));
+    waitingForRoom.clear();
+  }
+}

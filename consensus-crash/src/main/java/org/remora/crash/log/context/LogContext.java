@@ -1,0 +1,72 @@
+package org.remora.crash.log.context;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.Configuration;
+import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.ReplicaListener;
+import org.remora.crash.log.format.Format;
+import org.remora.crash.log.format.Layout;
+import org.remora.crash.log.format.LogMessage;
+import org.remora.memory.Clock;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Value;
+
+/**
+ * The interface through which the parts of a replica access its settings, its progress, timers and
+ * messages. If a part needs more of the parts above it, it declares that in a nested interface
+ * named {@code Owner}. No part depends on {@code LogCore}, so each can be tested without a replica.
+ * Used on the event loop.
+ */
+public interface LogContext {
+  /** The process of the replica. */
+  ProcessContext process();
+
+  /** The safety rules, of which a test may break one. */
+  LogRules rules();
+
+  /** The present settings; a resize changes them. */
+  LogSettings settings();
+
+  /** The region of the entries after {@link #decided}. */
+  Layout layout();
+
+  /** All entries up to this index are decided, and applied. */
+  long decided();
+
+  /** The members after the entry {@link #decided}. */
+  Configuration configuration();
+
+  /** The listener of the application. */
+  ReplicaListener listener();
+
+  /** Runs a task after a delay, unless the replica has stopped by then. */
+  Clock.Timer after(long nanos, Runnable task);
+
+  /** Sends to one process. */
+  void send(int to, LogMessage message);
+
+  /** Sends to all other replicas. */
+  void broadcast(LogMessage message);
+
+  /** Whether the replica has stopped. */
+  boolean isClosed();
+
+  /**
+   * Stops this replica because its state is unknown or differs from the others', so it must not
+   * answer anybody. The others go on. A replica that is started in its place gets its state from
+   * them.
+   */
+  void leave(String why, @Nullable Throwable cause);
+
+  /**
+   * Whether this release knows everything that was read at a memory; if not, stops this replica.
+   */
+  default boolean knows(int memory, List<Value> registers) {
+    String unknown = Format.unknownIn(registers);
+    if (unknown != null) {
+      leave("memory " + memory + " holds " + unknown, null);
+    }
+    return unknown == null;
+  }
+}

@@ -1,0 +1,162 @@
+package org.remora.crash.log.format;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * A command as it is stored in an entry. Several commands, one after the other, are a batch. The
+ * diagram shows byte offsets.
+ *
+ * <pre>
+ *   0      1         9          17              25       29
+ *   +------+---------+----------+---------------+--------+---------+
+ *   | kind | session | sequence | answeredBelow | length | payload |
+ *   +------+---------+----------+---------------+--------+---------+
+ * </pre>
+ *
+ * @param kind what the command does
+ * @param session the id of its session; for {@link Kind#OPEN} a random number by which the sender
+ *     recognizes its new session
+ * @param sequence the number of the command in its session, from 1
+ * @param answeredBelow all commands of the session with a sequence number below this value have
+ *     been answered, and none of them will be sent again
+ * @param payload the input of the state machine, or the argument of one of the log's own commands
+ */
+public record Command(Kind kind, long session, long sequence, long answeredBelow, Value payload) {
+  /** The size of a command without its payload. */
+  public static final int HEADER_BYTES = 1 + 3 * Long.BYTES + Integer.BYTES;
+
+  /** The kinds of commands. */
+  public enum Kind {
+    /** Applies the payload to the state machine. */
+    APPLY(1),
+    /** Opens a session. */
+    OPEN(2),
+    /** Changes the membership; alone in its entry. */
+    CONFIGURE(3),
+    /**
+     * Names the incarnations of the memories that the leader has found; without a session, and
+     * alone in its entry. See {@link Membership#with}.
+     */
+    MEMORIES(4),
+    /** Moves the log to another region; alone in its entry. See {@code Resizing}. */
+    RESIZE(5);
+
+    private static final int NEWEST = values()[values().length - 1].code;
+
+    final int code;
+
+    Kind(int code) {
+      this.code = code;
+    }
+
+    static Kind of(int code) {
+      return switch (code) {
+        case 1 -> APPLY;
+        case 2 -> OPEN;
+        case 3 -> CONFIGURE;
+        case 4 -> MEMORIES;
+        case 5 -> RESIZE;
+        default -> throw Format.unknownKind("a command", code);
+      };
+    }
+
+    static boolean isKnown(int code) {
+      return code >= 1 && code <= NEWEST;
+    }
+  }
+
+  /** The encoded size, with the header. */
+  public int bytes() {
+    return HEADER_BYTES + payload.length();
+  }
+
+  void encodeTo(ValueWriter writer) {
+    writer
+        .putByte(kind.code)
+        .putLong(session)
+        .putLong(sequence)
+        .putLong(answeredBelow)
+        .putValue(payload);
+  }
+
+  private static Command decodeFrom(ValueReader reader) {
+    Kind kind = Kind.of(reader.takeByte());
+    Command command =
+        new Command(
+            kind, reader.takeLong(), reader.takeLong(), reader.takeLong(), reader.takeValue());
+    if (command.payload.isBottom()) {
+      throw new MalformedValueException("a command lacks its payload");
+    }
+    return command;
+  }
+
+  /** Encodes commands as a batch. */
+  public static Value encodeAll(List<Command> commands) {
+    int bytes = 0;
+    for (Command command : commands) {
+      bytes += command.bytes();
+    }
+    ValueWriter writer = new ValueWriter(bytes);
+    for (Command command : commands) {
+      command.encodeTo(writer);
+    }
+    return writer.toValue();
+  }
+
+  /**
+   * The commands of a batch.
+   *
+   * @throws MalformedValueException if the value is not a batch
+   */
+  public static List<Command> decodeAll(Value batch) {
+    List<Command> commands = new ArrayList<>();
+    ValueReader reader = new ValueReader(batch);
+    for (int left = batch.length(); left > 0; ) {
+      Command command = decodeFrom(reader);
+      commands.add(command);
+      left -= command.bytes();
+    }
+    return commands;
+  }
+
+  /**
+   * Whether the command must be alone in its entry, because it changes where later entries are
+   * decided.
+   */
+  public boolean isAlone() {
+    return kind == Kind.CONFIGURE || kind == Kind.MEMORIES || kind == Kind.RESIZE;
+  }
+
+  /**
+   * Whether a batch ends the term, because later entries are decided by other memories or in
+   * another region.
+   */
+  public static boolean endsTerm(Value batch) {
+    return isConfigure(batch) || isMemories(batch) || is(batch, Kind.RESIZE);
+  }
+
+  /** Whether a batch is a change of membership that an operator has asked for. */
+  public static boolean isConfigure(Value batch) {
+    return is(batch, Kind.CONFIGURE);
+  }
+
+  /** Whether a batch names the memories' incarnations. */
+  public static boolean isMemories(Value batch) {
+    return is(batch, Kind.MEMORIES);
+  }
+
+  /** Whether a batch opens the session with this number. */
+  public static boolean opens(Value batch, long number) {
+    return decodeAll(batch).stream()
+        .anyMatch(command -> command.kind == Kind.OPEN && command.session == number);
+  }
+
+  private static boolean is(Value batch, Kind kind) {
+    return batch.length() > 0 && batch.byteAt(0) == kind.code;
+  }
+}

@@ -1,0 +1,101 @@
+package org.remora.crash.log.format;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+
+/**
+ * The format versions of everything that the log writes. This release writes version 1, which is
+ * the format of release 0.1. That format has no separate field for a version. So the version is
+ * stored in the unused high bits of another field, as listed below. These bits hold the version
+ * minus 1, and are therefore 0 in version 1.
+ *
+ * <pre>
+ *   entry      the first byte of its index
+ *   promise    the first byte of its log index ({@link Promise#from})
+ *   snapshot   the first byte of its configuration's index
+ *   command    the high 3 bits of its kind. For the log's internal commands, such as a change of
+ *              members, this is also the version of the payload
+ *   message    the high 3 bits of its kind
+ * </pre>
+ *
+ * <p>If a replica reads a version or a kind that it does not know, it logs the problem. If that
+ * version or kind is in a message, the replica ignores the message. If it is in an entry or a
+ * promise, the replica stops, because it cannot obey what it cannot read.
+ *
+ * <p>Release 0.1 does not know the version bits, which were defined later. It misreads the version
+ * of a newer entry or promise as part of a very high index. A replica of that release concludes
+ * that it lags far behind, and gives up its attempt to lead. It therefore writes no entries and
+ * does not damage the log.
+ *
+ * <p>Because older replicas cannot continue after a newer entry or promise, a release may write a
+ * newer version, or another kind of command, only when all members can read it. Either one release
+ * learns to read the new format and the next release writes it, or an operator enables the format
+ * after the upgrade of all members. A new kind of message may be sent to the replicas that have
+ * announced support for it; {@link LogMessage.SnapshotChunk} is an example.
+ */
+public final class Format {
+  private static final int VERSION = 1;
+  private static final int KIND_BITS = 5;
+
+  private Format() {}
+
+  /** The exception for the first byte of a command or a message that this release does not know. */
+  static MalformedValueException unknownKind(String what, int code) {
+    int version = 1 + (code >> KIND_BITS);
+    return new MalformedValueException(
+        version == VERSION
+            ? what + " of unknown kind " + code + "; it was probably written by a newer release"
+            : newer(what, version));
+  }
+
+  private static String newer(String what, int version) {
+    return what + " in format " + version + "; this release knows format " + VERSION;
+  }
+
+  /**
+   * Checks the version of a snapshot.
+   *
+   * @throws MalformedValueException if it is newer
+   */
+  public static void checkSnapshot(Value snapshot) {
+    int version = versionAt(snapshot, 0);
+    if (version != VERSION) {
+      throw new MalformedValueException(newer("a snapshot", version));
+    }
+  }
+
+  /**
+   * Describes the first content of these registers, from the log's region, that this release does
+   * not know; null if there is none.
+   */
+  public static @Nullable String unknownIn(List<Value> registers) {
+    for (int i = 0; i < registers.size(); i++) {
+      Value register = registers.get(i);
+      if (register.length() < Promise.BYTES) {
+        continue; // empty
+      }
+      if (versionAt(register, 0) != VERSION) {
+        return newer("an entry", versionAt(register, 0));
+      }
+      if (versionAt(register, Long.BYTES) != VERSION) {
+        // In an entry, this is the highest byte of the proposal, which is 0 in every version.
+        return newer("a promise", versionAt(register, Long.BYTES));
+      }
+      if (register.length() > Entry.HEADER_BYTES) {
+        // An unknown command may change the members or the region, and a leader must not go on
+        // after that. Such a command is always the first one of its entry.
+        int code = register.byteAt(Entry.HEADER_BYTES) & 0xff;
+        if (!Command.Kind.isKnown(code)) {
+          return unknownKind("a command", code).getMessage();
+        }
+      }
+    }
+    return null;
+  }
+
+  private static int versionAt(Value value, int at) {
+    return value.length() > at ? 1 + (value.byteAt(at) & 0xff) : VERSION;
+  }
+}

@@ -1,0 +1,288 @@
+package org.remora.crash.log.format;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * The messages between replicas. Some of them report that entries are decided ({@code
+ * CommitTracker}). These reports must be true for the log to be safe. Safety depends on nothing
+ * else in the messages.
+ */
+public sealed interface LogMessage {
+  /**
+   * From the leader of a term: all entries up to {@code decided} are decided.
+   *
+   * @param wantsReport whether the receiver is to answer with a {@link Report}
+   */
+  record Notice(long proposal, long decided, boolean wantsReport) implements LogMessage {}
+
+  /**
+   * The sender has applied and kept all entries up to {@code applied}, and no longer needs them in
+   * the ring.
+   */
+  record Report(long applied) implements LogMessage {}
+
+  /** Commands for the leader to append. */
+  record Forward(Value batch) implements LogMessage {}
+
+  /**
+   * A replica that is behind asks for the entries that it misses.
+   *
+   * <p>A negative {@code snapshot} means that the sender reads {@link SnapshotChunk}. Earlier
+   * releases do not, and get a {@link Chunk}. They answer {@link #ANY_SNAPSHOT} as if it were 0.
+   *
+   * @param next the first entry that it misses
+   * @param snapshot the snapshot of which it has a part already: the number of its transfer, or its
+   *     index if it arrives in chunks of the other kind. {@link #ANY_SNAPSHOT} or 0 for none
+   * @param offset how many bytes of that snapshot it has
+   */
+  record Fetch(long next, long snapshot, long offset) implements LogMessage {
+    /** Stands for no snapshot. The numbers of transfers are below this one. */
+    public static final long ANY_SNAPSHOT = -1;
+  }
+
+  /**
+   * Decided entries.
+   *
+   * @param proposal at least the number of each term in which they were decided
+   * @param decided the last entry that the sender has applied
+   * @param first the index of the first batch
+   */
+  record Entries(long proposal, long decided, long first, List<Value> batches)
+      implements LogMessage {}
+
+  /**
+   * A part of a snapshot, for a replica of an earlier release. An empty part at the beginning means
+   * that the snapshot is being encoded: the receiver asks again.
+   *
+   * @param proposal as in {@link Entries}
+   * @param snapshot the index of the last entry in it
+   * @param total the size of the snapshot in bytes
+   * @param offset the position of this part in the snapshot
+   */
+  record Chunk(long proposal, long snapshot, long total, long offset, Value bytes)
+      implements LogMessage {}
+
+  /**
+   * Some bytes of a snapshot that {@code SnapshotSender} sends and {@code SnapshotReceiver}
+   * receives. The bytes of all chunks together are the log's own state and then the parts of the
+   * state machine's, each after its length.
+   *
+   * @param proposal as in {@link Entries}
+   * @param snapshot the index of the last entry in it
+   * @param transfer the number of the transfer: two snapshots of the same entry may differ in their
+   *     bytes. It is below {@link Fetch#ANY_SNAPSHOT}
+   * @param offset the position of these bytes in the snapshot
+   * @param last whether the snapshot ends with them
+   */
+  record SnapshotChunk(
+      long proposal, long snapshot, long transfer, long offset, boolean last, Value bytes)
+      implements LogMessage {}
+
+  /**
+   * Asks the leader which entries must be applied before a read that begins now may be answered.
+   */
+  record ReadAsk(long id) implements LogMessage {}
+
+  /**
+   * The leader's answer to {@link ReadAsk}: serve the read once all entries up to {@code index} are
+   * applied.
+   */
+  record ReadFrom(long id, long index) implements LogMessage {}
+
+  /** Which commands have failed at the sender; see {@code DivergenceDetector}. */
+  record Failed(List<DigestChange> changes) implements LogMessage {}
+
+  /**
+   * A replica's digest of failed commands before and after a command.
+   *
+   * @param position of the command: the index of its entry, and its place there
+   */
+  record DigestChange(long position, long before, long after) {}
+
+  /** The sender has no snapshot for a replica that is behind, for this reason. */
+  record Refused(String why) implements LogMessage {}
+
+  /**
+   * A majority of the memories has lost its contents: asks the receiver to join the sender's
+   * attempt to continue the log. See {@code QuorumLossRecovery}.
+   *
+   * @param number the number of the attempt
+   * @param decided the last entry that the sender has applied
+   * @param members the index of the entry that set the members, as far as the sender knows
+   */
+  record Gather(long number, long decided, long members) implements LogMessage {}
+
+  /**
+   * The answer to {@link Gather}.
+   *
+   * @param whole whether the sender knows every command that it has ever answered
+   */
+  record Gathered(long number, long decided, long members, boolean whole) implements LogMessage {}
+
+  /** The message as a value. */
+  default Value encode() {
+    if (this instanceof Notice m) {
+      return new ValueWriter(2 + 2 * Long.BYTES)
+          .putByte(1)
+          .putLong(m.proposal)
+          .putLong(m.decided)
+          .putByte(m.wantsReport ? 1 : 0)
+          .toValue();
+    } else if (this instanceof Report m) {
+      return new ValueWriter(1 + Long.BYTES).putByte(2).putLong(m.applied).toValue();
+    } else if (this instanceof Forward m) {
+      return new ValueWriter(1 + ValueWriter.sizeOf(m.batch))
+          .putByte(3)
+          .putValue(m.batch)
+          .toValue();
+    } else if (this instanceof Fetch m) {
+      return new ValueWriter()
+          .putByte(4)
+          .putLong(m.next)
+          .putLong(m.snapshot)
+          .putLong(m.offset)
+          .toValue();
+    } else if (this instanceof Entries m) {
+      int bytes = 1 + 3 * Long.BYTES + Integer.BYTES;
+      for (Value batch : m.batches) {
+        bytes += ValueWriter.sizeOf(batch);
+      }
+      ValueWriter writer =
+          new ValueWriter(bytes)
+              .putByte(5)
+              .putLong(m.proposal)
+              .putLong(m.decided)
+              .putLong(m.first)
+              .putInt(m.batches.size());
+      m.batches.forEach(writer::putValue);
+      return writer.toValue();
+    } else if (this instanceof Chunk m) {
+      return new ValueWriter(1 + 4 * Long.BYTES + ValueWriter.sizeOf(m.bytes))
+          .putByte(6)
+          .putLong(m.proposal)
+          .putLong(m.snapshot)
+          .putLong(m.total)
+          .putLong(m.offset)
+          .putValue(m.bytes)
+          .toValue();
+    } else if (this instanceof SnapshotChunk m) {
+      return new ValueWriter(2 + 4 * Long.BYTES + ValueWriter.sizeOf(m.bytes))
+          .putByte(13)
+          .putLong(m.proposal)
+          .putLong(m.snapshot)
+          .putLong(m.transfer)
+          .putLong(m.offset)
+          .putByte(m.last ? 1 : 0)
+          .putValue(m.bytes)
+          .toValue();
+    } else if (this instanceof ReadAsk m) {
+      return new ValueWriter(1 + Long.BYTES).putByte(7).putLong(m.id).toValue();
+    } else if (this instanceof Failed m) {
+      ValueWriter writer = new ValueWriter().putByte(9).putInt(m.changes.size());
+      m.changes.forEach(c -> writer.putLong(c.position()).putLong(c.before()).putLong(c.after()));
+      return writer.toValue();
+    } else if (this instanceof Refused m) {
+      return new ValueWriter().putByte(10).putValue(Value.of(m.why)).toValue();
+    } else if (this instanceof Gather m) {
+      return new ValueWriter()
+          .putByte(11)
+          .putLong(m.number)
+          .putLong(m.decided)
+          .putLong(m.members)
+          .toValue();
+    } else if (this instanceof Gathered m) {
+      return new ValueWriter()
+          .putByte(12)
+          .putLong(m.number)
+          .putLong(m.decided)
+          .putLong(m.members)
+          .putByte(m.whole ? 1 : 0)
+          .toValue();
+    } else {
+      ReadFrom m = (ReadFrom) this;
+      return new ValueWriter(1 + 2 * Long.BYTES)
+          .putByte(8)
+          .putLong(m.id)
+          .putLong(m.index)
+          .toValue();
+    }
+  }
+
+  /**
+   * The message in a value.
+   *
+   * @throws MalformedValueException if the value is no message
+   */
+  static LogMessage decode(Value value) {
+    ValueReader reader = new ValueReader(value);
+    int kind = reader.takeByte();
+    LogMessage message =
+        switch (kind) {
+          case 1 -> new Notice(reader.takeLong(), reader.takeLong(), reader.takeByte() == 1);
+          case 2 -> new Report(reader.takeLong());
+          case 3 -> new Forward(takeBytes(reader));
+          case 4 -> new Fetch(reader.takeLong(), reader.takeLong(), reader.takeLong());
+          case 5 -> takeEntries(reader);
+          case 6 ->
+              new Chunk(
+                  reader.takeLong(),
+                  reader.takeLong(),
+                  reader.takeLong(),
+                  reader.takeLong(),
+                  takeBytes(reader));
+          case 7 -> new ReadAsk(reader.takeLong());
+          case 8 -> new ReadFrom(reader.takeLong(), reader.takeLong());
+          case 9 -> takeFailed(reader);
+          case 10 -> new Refused(new String(takeBytes(reader).toBytes(), UTF_8));
+          case 11 -> new Gather(reader.takeLong(), reader.takeLong(), reader.takeLong());
+          case 12 ->
+              new Gathered(
+                  reader.takeLong(), reader.takeLong(), reader.takeLong(), reader.takeByte() == 1);
+          case 13 ->
+              new SnapshotChunk(
+                  reader.takeLong(),
+                  reader.takeLong(),
+                  reader.takeLong(),
+                  reader.takeLong(),
+                  reader.takeByte() == 1,
+                  takeBytes(reader));
+          default -> throw Format.unknownKind("a message", kind);
+        };
+    reader.end();
+    return message;
+  }
+
+  private static Entries takeEntries(ValueReader reader) {
+    long proposal = reader.takeLong();
+    long decided = reader.takeLong();
+    long first = reader.takeLong();
+    List<Value> batches = new ArrayList<>();
+    for (int left = reader.takeInt(); left > 0; left--) {
+      batches.add(takeBytes(reader));
+    }
+    return new Entries(proposal, decided, first, batches);
+  }
+
+  private static Failed takeFailed(ValueReader reader) {
+    List<DigestChange> changes = new ArrayList<>();
+    for (int left = reader.takeInt(); left > 0; left--) {
+      changes.add(new DigestChange(reader.takeLong(), reader.takeLong(), reader.takeLong()));
+    }
+    return new Failed(changes);
+  }
+
+  private static Value takeBytes(ValueReader reader) {
+    Value bytes = reader.takeValue();
+    if (bytes.isBottom()) {
+      throw new MalformedValueException("a required field of a log message has no value");
+    }
+    return bytes;
+  }
+}

@@ -1,0 +1,126 @@
+package org.remora.crash.log.leader;
+
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.format.LogMessage;
+
+/**
+ * Records how far the other replicas have applied the log, according to their reports. Before the
+ * leader overwrites an entry in the memories' ring buffer, it waits until those replicas have
+ * applied that entry. The leader may give up on a replica that makes no progress. This is safe,
+ * because that replica can later catch up from another replica's snapshot.
+ */
+public final class FollowerProgress {
+  /** The part that owns this one. */
+  interface Owner {
+    /** Whether this replica leads, or tries to. */
+    boolean hasTerm();
+
+    /** The last entry that this replica would find again after a crash. */
+    long kept();
+  }
+
+  private final LogContext core;
+  private final Owner owner;
+  private final long[] reported;
+
+  /** Whether the ring is no longer kept for a replica. */
+  private final boolean[] dropped;
+
+  private long lowest;
+  private long toldLast;
+  private boolean waitsForDisk;
+
+  FollowerProgress(LogContext core, Owner owner) {
+    this.core = core;
+    this.owner = owner;
+    reported = new long[core.process().processes() + 1];
+    dropped = new boolean[core.process().processes() + 1];
+  }
+
+  /** The last entry that a replica is known to have applied. */
+  public long of(int process) {
+    return reported[process];
+  }
+
+  /** The last entry applied by all replicas that the ring is kept for. */
+  long lowest() {
+    return lowest;
+  }
+
+  /**
+   * A leader that says that entries are decided has applied them, so this counts as its report.
+   * Otherwise its successor would delay its first appends for a report that never comes.
+   */
+  public void claimed(int leader, long upTo) {
+    if (upTo > reported[leader] && upTo < Long.MAX_VALUE / 2) {
+      reported[leader] = upTo;
+    }
+  }
+
+  /** A replica has reported its progress. */
+  void received(int from, LogMessage.Report report) {
+    reported[from] = Math.max(reported[from], Math.min(report.applied(), Long.MAX_VALUE / 2));
+    if (reported[from] >= core.decided() - core.settings().ring()) {
+      dropped[from] = false;
+    }
+    judge();
+  }
+
+  /** Stops keeping the ring for replicas that have not reached {@code index}. */
+  void dropBelow(long index) {
+    for (int p = 1; p < reported.length; p++) {
+      if (isWaitedFor(p) && reported[p] < index) {
+        dropped[p] = true;
+        core.listener().leftBehind(p, reported[p]);
+      }
+    }
+    judge();
+  }
+
+  /** Computes {@link #lowest} anew, after a report or a change of the members. */
+  public void judge() {
+    lowest = Long.MAX_VALUE;
+    for (int p = 1; p < reported.length; p++) {
+      if (isWaitedFor(p)) {
+        lowest = Math.min(lowest, reported[p]);
+      }
+    }
+  }
+
+  private boolean isWaitedFor(int process) {
+    return process != core.process().self()
+        && core.configuration().replicas().contains(process)
+        && !dropped[process];
+  }
+
+  /** Reports this replica's progress to the others from time to time. */
+  public void applied(long index) {
+    if (index - toldLast >= Math.max(1, core.settings().ring() / 4) && !owner.hasTerm()) {
+      tell();
+    }
+  }
+
+  /**
+   * Reports this replica's progress to the others. Only entries that it has kept count, because the
+   * leader may overwrite them then.
+   */
+  public void tell() {
+    if (owner.kept() == core.decided()) {
+      tellKept();
+    } else if (!waitsForDisk) {
+      waitsForDisk = true;
+      core.after(
+          core.settings().timing().pollNanosMax(),
+          () -> {
+            waitsForDisk = false;
+            tellKept();
+            applied(core.decided());
+          });
+    }
+  }
+
+  private void tellKept() {
+    toldLast = owner.kept();
+    core.broadcast(new LogMessage.Report(toldLast));
+  }
+}

@@ -1,0 +1,447 @@
+package org.remora.crash.log.leader;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.Omega;
+import org.remora.crash.internal.Proposals;
+import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.context.Memories;
+import org.remora.crash.log.format.Command;
+import org.remora.crash.log.format.LogMessage;
+import org.remora.crash.log.format.Membership;
+import org.remora.crash.log.format.Shape;
+import org.remora.crash.log.state.ReplicatedState;
+import org.remora.crash.log.state.Sessions;
+import org.remora.memory.Clock;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+
+/**
+ * Decides when this replica leads, and knows which replica does. It begins a {@link LeaderTerm}
+ * when Ω names this process, ends it when Ω names another, and backs off after a rival.
+ */
+public final class Leadership
+    implements LeaderTerm.Owner, FollowerProgress.Owner, QuorumMonitor.Owner {
+  /** The replica, as far as this part needs it. */
+  public interface Owner {
+    /** Whether enough memories have accepted this replica's settings for it to lead. */
+    boolean isAdmitted();
+
+    /** Whether this replica is fetching missing entries. */
+    boolean isFetching();
+
+    /** Whether a recovery after a loss waits for the answers of other replicas. */
+    boolean isRecoveryWaiting();
+
+    /** As {@link LeaderTerm.Owner#mayBegin}. */
+    boolean mayBegin();
+
+    /** As {@link LeaderTerm.Owner#mayFound}. */
+    boolean mayFound(long proposal);
+
+    /** This replica misses entries that it may not find in the memories. */
+    void behind();
+
+    /** Continues a resize, or the recovery after a loss. To be called regularly. */
+    void continueChanges();
+
+    /** Stops reading entries from the memories. */
+    void stopFollowing();
+
+    /** Reads entries from the memories again. */
+    void follow();
+
+    /** This replica's term has ended. */
+    void termEnded();
+
+    /** Sends all pending requests to the present leader. */
+    void pushAll();
+  }
+
+  private final LogContext core;
+  private final Owner owner;
+  private final Omega omega;
+  private final ReplicatedState state;
+  private final Memories memories;
+  private final Replicators replicators;
+  private final FollowerProgress progress;
+  private final QuorumMonitor monitor;
+
+  /** Whether the next entry, which may be decided or not, makes this process a replica. */
+  private boolean invited;
+
+  /** The highest proposal number seen anywhere, or used. */
+  private long highestSeen;
+
+  private @Nullable LeaderTerm term;
+
+  private Clock.@Nullable Timer pause;
+
+  private long attempts;
+
+  /** The last known leader, 0 for none, and its term. */
+  private int leader;
+
+  private long leaderProposal;
+
+  /** Whether Ω is being asked to prefer another leader, or no longer to. */
+  private boolean stands;
+
+  /** A replica that has no term, and knows no leader. */
+  public Leadership(
+      LogContext core, Owner owner, Omega omega, ReplicatedState state, Memories memories) {
+    this.core = core;
+    this.owner = owner;
+    this.omega = omega;
+    this.state = state;
+    this.memories = memories;
+    replicators = new Replicators(core, memories, state.region());
+    progress = new FollowerProgress(core, this);
+    monitor = new QuorumMonitor(core, this, memories, replicators);
+    progress.judge();
+  }
+
+  /** Acts on Ω's changes from now on. */
+  public void start() {
+    omega.onChange(this::leaderNamed);
+  }
+
+  // ---- Knowledge of leaders.
+
+  @Override
+  public @Nullable LeaderTerm term() {
+    return term;
+  }
+
+  @Override
+  public boolean hasTerm() {
+    return term != null;
+  }
+
+  /** Whether entries may be learned from others, because there is no own term. */
+  public boolean follows() {
+    return term == null && !core.isClosed();
+  }
+
+  /** The last known leader; 0 for none. */
+  public int leader() {
+    return leader;
+  }
+
+  /** The proposal number of the newest term that is known to have led. */
+  public long leaderProposal() {
+    return leaderProposal;
+  }
+
+  /** The highest proposal number that this replica has seen or used. */
+  public long highestSeen() {
+    return highestSeen;
+  }
+
+  @Override
+  public void seen(long proposal) {
+    highestSeen = Math.max(highestSeen, proposal);
+  }
+
+  /** The process that leads, as far as this one knows; 0 if it is itself, or unknown. */
+  public int target() {
+    int named = omega.leader();
+    int to = named != 0 && named != core.process().self() ? named : leader;
+    return to == core.process().self() ? 0 : to;
+  }
+
+  /** How far the other replicas have applied the log. */
+  public FollowerProgress progress() {
+    return progress;
+  }
+
+  /** Which memories do not answer this replica's terms. */
+  public QuorumMonitor monitor() {
+    return monitor;
+  }
+
+  /** Process {@code from} has led under this proposal number; ignored if a later term is known. */
+  public void heard(int from, long proposal) {
+    if (proposal >= leaderProposal && (leader != from || proposal > leaderProposal)) {
+      leader = from;
+      leaderProposal = proposal;
+      core.listener().leaderChanged(from, proposal);
+      owner.pushAll();
+    }
+  }
+
+  // ---- Fitness to lead.
+
+  /** Whether this replica is a member that may lead. */
+  public boolean mayLead() {
+    return owner.isAdmitted()
+        && (invited || core.configuration().replicas().contains(core.process().self()));
+  }
+
+  /**
+   * The next entry was found in a memory; it is not known whether it is decided. If it makes this
+   * process a replica, this process may lead already, and have the entry decided. That may be
+   * necessary: the leader that decided it may have been the last replica, and have crashed before
+   * it notified anybody. Safety does not depend on who leads.
+   */
+  public void found(Value batch) {
+    if (!mayLead() && Command.isConfigure(batch)) {
+      Value change = Command.decodeAll(batch).get(0).payload();
+      invited = state.after(core.decided() + 1, change).replicas().contains(core.process().self());
+      if (invited) {
+        stand();
+        core.process().execute(this::advance);
+      }
+    }
+  }
+
+  /** The entry that {@link #found} has examined is decided, or a snapshot covers it. */
+  public void learned() {
+    invited = false;
+  }
+
+  /**
+   * Asks Ω to prefer another leader while this replica cannot or should not lead. It cannot while
+   * it is no member. It should not while it is catching up, reaches no majority of the memories, or
+   * cannot write to its disk: the log goes on better under another leader.
+   */
+  @Override
+  public void stand() {
+    stands = true;
+    omega.standBack(
+        owner.isFetching() || monitor.isCutOff() || state.keeper().isStuck() || !mayLead());
+    stands = false;
+  }
+
+  /**
+   * Ω names another leader. It may do so while {@link #stand} asks it, in the middle of a group of
+   * entries that this replica learns. A term must not begin before the last of them.
+   */
+  private void leaderNamed() {
+    if (stands) {
+      core.process().execute(this::advance);
+    } else {
+      advance();
+    }
+  }
+
+  // ---- Terms.
+
+  /** Begins a term if Ω names this process, and ends it if Ω names another. */
+  public void advance() {
+    boolean mine = !core.isClosed() && omega.leader() == core.process().self() && mayLead();
+    LeaderTerm current = term;
+    if (!mine) {
+      if (current != null) {
+        current.end();
+        termEnded(current, false);
+      } else {
+        owner.pushAll();
+      }
+    } else if (current == null
+        && pause == null
+        && !owner.isFetching()
+        && !owner.isRecoveryWaiting()) {
+      owner.stopFollowing();
+      highestSeen = Proposals.after(highestSeen, core.process().self(), core.layout().processes);
+      attempts++;
+      LeaderTerm next =
+          new LeaderTerm(core, this, memories, replicators, progress, state.cache(), highestSeen);
+      term = next;
+      monitor.begin();
+      next.begin();
+    }
+  }
+
+  @Override
+  public void leads(LeaderTerm current) {
+    attempts = 0;
+    heard(core.process().self(), current.proposal);
+    progress.judge();
+    current.notice(true);
+    owner.pushAll();
+  }
+
+  @Override
+  public void termEnded(LeaderTerm ended, boolean rival) {
+    if (term != ended) {
+      return;
+    }
+    term = null;
+    owner.termEnded();
+    if (leader == core.process().self()) {
+      leader = 0;
+      core.listener().leaderChanged(0, leaderProposal);
+    }
+    if (core.isClosed()) {
+      return;
+    }
+    owner.follow();
+    if (rival) {
+      LogSettings.Timing timing = core.settings().timing();
+      rest(
+          Proposals.backoffNanos(
+              core.process().coin(), attempts, timing.retryNanos(), timing.retryNanosMax()));
+    }
+    core.process().execute(this::advance);
+  }
+
+  @Override
+  public void rest(long nanos) {
+    pause =
+        core.after(
+            nanos,
+            () -> {
+              pause = null;
+              advance();
+            });
+  }
+
+  /** Ends this replica's term, if there is one, to let another replica finish something first. */
+  public void abandonTerm() {
+    owner.stopFollowing();
+    LeaderTerm current = term;
+    if (current != null) {
+      current.end();
+      termEnded(current, true);
+    }
+  }
+
+  /** Whether the term has commands that are not decided yet. */
+  public boolean hasUndecided() {
+    LeaderTerm current = term;
+    return current != null
+        && current.isLeading()
+        && (current.queued() > 0 || current.next() - 1 > core.decided());
+  }
+
+  /**
+   * Notifies the others of the last decisions, if this replica leads, and gives up leading for
+   * good.
+   */
+  public void resign() {
+    LeaderTerm current = term;
+    if (current != null && current.isLeading()) {
+      current.notice(false);
+    }
+    abdicate();
+  }
+
+  /** Asks Ω never to name this process again. */
+  public void abdicate() {
+    omega.abdicate();
+  }
+
+  /** Ends the term and the wait for the next one, because the replica stops. */
+  public void close() {
+    LeaderTerm current = term;
+    if (current != null) {
+      current.end();
+      term = null;
+    }
+    if (pause != null) {
+      pause.cancel();
+    }
+  }
+
+  /** Forgets the term. May be called on any thread, and does not use the process. */
+  public void processEnded() {
+    term = null;
+  }
+
+  // ---- Messages.
+
+  /** Another leader reports its decisions. */
+  public void received(int from, LogMessage.Notice notice) {
+    LeaderTerm current = term;
+    if (current != null && notice.proposal() > current.proposal) {
+      // A leader that has nothing to write would never get a nak.
+      seen(notice.proposal());
+      current.giveUp();
+    }
+    heard(from, notice.proposal());
+    if (notice.wantsReport()) {
+      core.send(from, new LogMessage.Report(kept()));
+    }
+  }
+
+  /** A replica reports its progress, which may free positions of the ring. */
+  public void received(int from, LogMessage.Report report) {
+    progress.received(from, report);
+    if (term != null) {
+      term.fill();
+    }
+  }
+
+  /** A replica sends commands to append. They are dropped unless this replica leads. */
+  public void received(int from, LogMessage.Forward forward) {
+    LeaderTerm current = term;
+    if (current == null || !current.isLeading()) {
+      return;
+    }
+    List<Command> commands;
+    try {
+      commands = Command.decodeAll(forward.batch());
+      for (Command command : commands) {
+        if (command.kind() == Command.Kind.CONFIGURE) {
+          Membership.Request.decode(command.payload());
+        } else if (command.kind() == Command.Kind.RESIZE) {
+          Shape.decode(command.payload());
+        } else if (command.kind() == Command.Kind.MEMORIES) {
+          return; // only a leader creates this command, and for itself
+        }
+      }
+    } catch (MalformedValueException notOurs) {
+      return;
+    }
+    for (Command command : commands) {
+      if (command.bytes() <= core.settings().entryBytes()) {
+        current.enqueue(command, from);
+      }
+    }
+    current.fillSoon();
+  }
+
+  // ---- The rest of the replica, for the term and the monitor.
+
+  @Override
+  public Sessions sessions() {
+    return state.sessions();
+  }
+
+  @Override
+  public void decide(long index, Value batch, @Nullable List<Command> known) {
+    state.decide(index, batch, known);
+  }
+
+  @Override
+  public long kept() {
+    return state.keeper().kept();
+  }
+
+  @Override
+  public boolean mayReuseRing(long next) {
+    return state.keeper().mayReuseRing(next);
+  }
+
+  @Override
+  public void behind() {
+    owner.behind();
+  }
+
+  @Override
+  public boolean mayBegin() {
+    return owner.mayBegin();
+  }
+
+  @Override
+  public boolean mayFound(long proposal) {
+    return owner.mayFound(proposal);
+  }
+
+  @Override
+  public void continueChanges() {
+    owner.continueChanges();
+  }
+}

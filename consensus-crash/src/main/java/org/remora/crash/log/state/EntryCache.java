@@ -1,0 +1,109 @@
+package org.remora.crash.log.state;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.LogSettings;
+import org.remora.memory.Value;
+
+/**
+ * Keeps the newest decided batches of commands, up to a limit in bytes, for replicas that are
+ * behind.
+ */
+public final class EntryCache {
+  /** The approximate overhead of an entry in memory. */
+  private static final int OVERHEAD_BYTES = 64;
+
+  private final long bytesUsual;
+  private long bytesMax;
+
+  /** By index, modulo the length, which is a power of 2. */
+  private @Nullable Value[] batches = new Value[16];
+
+  private long first = 1;
+  private long next = 1;
+  private long bytes;
+
+  /** An empty cache of at most {@link LogSettings#tailBytes} bytes. */
+  public EntryCache(LogSettings settings) {
+    bytesUsual = settings.tailBytes();
+    bytesMax = bytesUsual;
+  }
+
+  /** Keeps the next decided batch. */
+  void add(Value batch) {
+    if (next - first == batches.length) {
+      grow();
+    }
+    batches[at(next++)] = batch;
+    bytes += batch.length() + OVERHEAD_BYTES;
+    trim();
+  }
+
+  /** About how many bytes the kept batches take. */
+  public long bytes() {
+    return bytes;
+  }
+
+  /** Keeps up to {@code more} bytes beyond the usual bound from now on. */
+  public void keepMore(long more) {
+    bytesMax = bytesUsual + more;
+    trim();
+  }
+
+  private void trim() {
+    while (bytes > bytesMax && first < next) {
+      bytes -= Objects.requireNonNull(batches[at(first)]).length() + OVERHEAD_BYTES;
+      batches[at(first++)] = null;
+    }
+  }
+
+  /** Begins anew after a snapshot. */
+  void restart(long firstIndex) {
+    batches = new Value[16];
+    bytes = 0;
+    first = firstIndex;
+    next = firstIndex;
+  }
+
+  /** The index of the batch that will be added next. */
+  public long next() {
+    return next;
+  }
+
+  /** The first index that is kept, or will be. */
+  public long first() {
+    return first;
+  }
+
+  /**
+   * The batches from {@code index} on, which must be kept: at least one, up to {@code bytesUpTo}
+   * bytes.
+   */
+  public List<Value> from(long index, int bytesUpTo) {
+    List<Value> found = new ArrayList<>();
+    long left = bytesUpTo;
+    for (long i = index; i < next; i++) {
+      Value batch = Objects.requireNonNull(batches[at(i)]);
+      left -= batch.length() + Integer.BYTES;
+      if (left < 0 && !found.isEmpty()) {
+        break;
+      }
+      found.add(batch);
+    }
+    return found;
+  }
+
+  private int at(long index) {
+    return (int) index & batches.length - 1;
+  }
+
+  private void grow() {
+    @Nullable Value[] old = batches;
+    batches = new Value[2 * old.length];
+    for (long i = first; i < next; i++) {
+      batches[at(i)] = old[(int) i & old.length - 1];
+    }
+  }
+}

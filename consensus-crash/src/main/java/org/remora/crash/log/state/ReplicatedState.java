@@ -1,0 +1,337 @@
+package org.remora.crash.log.state;
+
+import java.util.Iterator;
+import java.util.List;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.Configuration;
+import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.StateMachine;
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.format.Command;
+import org.remora.crash.log.format.LogMessage;
+import org.remora.crash.log.format.Membership;
+import org.remora.crash.log.format.Shape;
+import org.remora.memory.Archive;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+
+/**
+ * The state that all replicas agree on: the state machine, the sessions, the members and the
+ * region, after all entries up to {@link #decided}. It changes in two ways only: the next decided
+ * entry is applied, or a snapshot replaces everything.
+ */
+public final class ReplicatedState implements StateKeeper.Owner {
+  /** The replica, which is notified of each change. */
+  public interface Owner {
+    /** All entries up to this index are known now, one by one or from a snapshot. */
+    void learned(long index);
+
+    /** A new entry was applied, and handed to the archive. */
+    void applied(long index);
+
+    /** A command has opened a session. */
+    void sessionOpened(Sessions.Session session);
+
+    /** A session has ended, to make room for another. */
+    void sessionEnded(Sessions.Session session);
+
+    /** A command was not applied: its session has ended, or its number is out of bounds. */
+    void commandRefused(Command command, boolean hasEnded);
+
+    /** An entry has changed the members. */
+    void reconfigured(Configuration next);
+
+    /** The log has moved to another region. */
+    void moved(LogSettings settings);
+
+    /** A snapshot has replaced the state, and perhaps the members. */
+    void replaced();
+
+    /** The archive has begun or ceased to fail. */
+    void diskChanged();
+  }
+
+  private final LogContext core;
+  private final Owner owner;
+  private final Function<String, RuntimeException> failure;
+  private final UserMachine machine;
+  private final LogRegion region;
+  private final EntryCache cache;
+  private final StateKeeper keeper;
+  private final DivergenceDetector divergence;
+
+  /** c: all entries up to here are decided, and applied. */
+  private long decided;
+
+  private Configuration configuration;
+
+  private Sessions sessions;
+
+  /**
+   * The state before the first entry.
+   *
+   * @param failure makes the exception for the text of a failed command
+   */
+  public ReplicatedState(
+      LogContext core,
+      Owner owner,
+      StateMachine machine,
+      LogSettings settings,
+      Configuration configuration,
+      Archive archive,
+      Function<String, RuntimeException> failure) {
+    this.core = core;
+    this.owner = owner;
+    this.configuration = configuration;
+    this.failure = failure;
+    this.machine = new UserMachine(core, machine);
+    region = new LogRegion(core, settings, owner::moved);
+    cache = new EntryCache(settings);
+    sessions = new Sessions(settings, failure);
+    keeper = new StateKeeper(core, this, archive);
+    divergence = new DivergenceDetector(core, keeper::forget);
+  }
+
+  /** The index of the last entry that was applied. */
+  public long decided() {
+    return decided;
+  }
+
+  /** The members after the entry {@link #decided}. */
+  public Configuration configuration() {
+    return configuration;
+  }
+
+  /** The sessions after the entry {@link #decided}. A snapshot replaces the object. */
+  public Sessions sessions() {
+    return sessions;
+  }
+
+  /** The application's state machine, for queries. */
+  public UserMachine machine() {
+    return machine;
+  }
+
+  /** The region and the settings of the entries after {@link #decided}. */
+  public LogRegion region() {
+    return region;
+  }
+
+  /** The newest decided entries, for replicas that are behind. */
+  public EntryCache cache() {
+    return cache;
+  }
+
+  /** The copy of this state on disk. */
+  public StateKeeper keeper() {
+    return keeper;
+  }
+
+  @Override
+  public void stand() {
+    owner.diskChanged();
+  }
+
+  // ---- Entries.
+
+  @Override
+  public void decide(long index, Value batch) {
+    decide(index, batch, null);
+  }
+
+  /** Applies the next entry, which is decided. {@code known} has its commands, or is null. */
+  public void decide(long index, Value batch, @Nullable List<Command> known) {
+    if (core.isClosed()) {
+      return; // an earlier entry of the same group has stopped this replica
+    }
+    if (index != decided + 1) {
+      throw new IllegalStateException(
+          "entry " + index + " was decided out of order, directly after entry " + decided);
+    }
+    decided = index;
+    cache.add(batch);
+    owner.learned(index);
+    if (batch.length() > 0) {
+      List<Command> commands = known != null ? known : commandsOf(index, batch);
+      for (int i = 0; i < commands.size() && !core.isClosed(); i++) {
+        apply(index, i, commands.get(i));
+      }
+      if (core.isClosed()) {
+        return;
+      }
+      divergence.applied(index);
+    }
+    if (keeper.isRecovering()) {
+      return;
+    }
+    keeper.decided(index, batch);
+    owner.applied(index);
+  }
+
+  /** The commands of a batch; stops this replica if this release cannot read them. */
+  private List<Command> commandsOf(long index, Value batch) {
+    try {
+      return Command.decodeAll(batch);
+    } catch (MalformedValueException notOurs) {
+      decided = index - 1;
+      core.leave("entry " + index + " holds " + notOurs.getMessage(), null);
+      return List.of();
+    }
+  }
+
+  private void apply(long index, int place, Command command) {
+    if (command.kind() == Command.Kind.OPEN) {
+      owner.sessionOpened(sessions.open(command.session(), owner::sessionEnded));
+      return;
+    }
+    if (command.kind() == Command.Kind.MEMORIES) {
+      List<Long> answering = Membership.decodeIncarnations(command.payload());
+      become(Membership.with(configuration, answering, index), index);
+      return;
+    }
+    Sessions.Session session = sessions.use(command.session());
+    if (session == null || !sessions.accepts(session, command)) {
+      owner.commandRefused(command, session == null);
+      return;
+    }
+    if (!session.isDone(command.sequence())
+        || !core.rules().deduplicates()
+        || (session.hasFailed(command.sequence()) && !core.rules().keepsFailures())) {
+      if (command.kind() == Command.Kind.RESIZE) {
+        session.done(
+            command.sequence(),
+            Value.ofWord(region.apply(index, command.payload()) ? 1 : 0),
+            false);
+      } else if (command.kind() != Command.Kind.APPLY) {
+        session.done(command.sequence(), configure(index, command.payload()), false);
+      } else if (!machine.apply(index, command, session)) {
+        divergence.failed(index, place);
+      }
+    }
+    LocalSession local = session.local;
+    if (local != null) {
+      local.answered(command.sequence(), session);
+    }
+  }
+
+  private Value configure(long index, Value payload) {
+    return Value.ofWord(become(after(index, payload), index) ? 1 : 0);
+  }
+
+  /** The members if entry {@code index}, the next one or the present one, holds this change. */
+  public Configuration after(long index, Value change) {
+    Membership.Request request = Membership.Request.decode(change);
+    Configuration.Change decoded = request.change();
+    return !request.appliesTo(configuration)
+            || Membership.addsUnknown(
+                decoded, Integer.MAX_VALUE, core.rules().memoriesMax(core.process().memories()))
+        ? configuration
+        : Membership.after(configuration, decoded, index, region.layout().processes);
+  }
+
+  /**
+   * Adopts the configuration after entry {@code index}; returns whether that entry has changed it.
+   */
+  private boolean become(Configuration next, long index) {
+    boolean changes = next.index() == index;
+    if (changes) {
+      configuration = next;
+      owner.reconfigured(next);
+    }
+    return changes;
+  }
+
+  /** Another replica reports which commands have failed there. */
+  public void received(int from, LogMessage.Failed failed) {
+    divergence.received(from, failed);
+  }
+
+  // ---- Snapshots.
+
+  @Override
+  public Value frame() {
+    return SnapshotCodec.frame(core.rules(), configuration, sessions, divergence, region.shape());
+  }
+
+  @Override
+  public Iterator<Value> capture() {
+    return machine.capture();
+  }
+
+  /** The frame, and then the state machine's parts. Throws what the user's code throws. */
+  public Iterator<Value> parts() {
+    return new StateKeeper.Parts(frame(), capture());
+  }
+
+  /**
+   * The state machine's snapshot for a replica of an earlier release, in parts. Throws what the
+   * user's code throws.
+   */
+  public Iterator<Value> snapshot() {
+    return machine.snapshot();
+  }
+
+  /**
+   * Reads a snapshot, and changes nothing.
+   *
+   * @throws MalformedValueException if this release cannot read it
+   */
+  public SnapshotCodec.Decoded decode(Value snapshot) {
+    return SnapshotCodec.decode(snapshot, new Sessions(region.settings(), failure));
+  }
+
+  /**
+   * Replaces everything by another replica's snapshot of all entries up to {@code index}.
+   *
+   * @param parts the state machine's state; null if the snapshot itself holds it
+   * @return false if that failed, and this replica has stopped
+   */
+  public boolean install(
+      long index, SnapshotCodec.Decoded snapshot, @Nullable Iterator<Value> parts) {
+    if (!(parts == null
+        ? machine.restore(index, snapshot.state())
+        : machine.restore(index, parts))) {
+      return false;
+    }
+    replace(index, snapshot);
+    if (core.isClosed()) {
+      // This replica cannot follow the log to its present region. If it kept the snapshot, its next
+      // run would go on in the region that the log has left.
+      return false;
+    }
+    keeper.restored(index);
+    return true;
+  }
+
+  @Override
+  public void recover(long index, Value frame, Iterator<Value> state) {
+    SnapshotCodec.Decoded decoded;
+    try {
+      decoded = decode(frame);
+    } catch (MalformedValueException notOurs) {
+      core.leave("its store holds " + notOurs.getMessage(), null);
+      return;
+    }
+    if (machine.restore(index, state)) {
+      replace(index, decoded);
+    }
+  }
+
+  private void replace(long index, SnapshotCodec.Decoded decoded) {
+    sessions = decoded.sessions();
+    configuration = decoded.configuration();
+    decided = index;
+    Shape shape = decoded.shape();
+    if (shape != null && !shape.equals(region.shape())) {
+      region.become(shape);
+      if (core.isClosed()) {
+        return;
+      }
+    }
+    divergence.restored(index, decoded.failures());
+    cache.restart(index + 1);
+    owner.learned(index);
+    owner.replaced();
+  }
+}

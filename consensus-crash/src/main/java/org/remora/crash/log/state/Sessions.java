@@ -1,0 +1,257 @@
+package org.remora.crash.log.state;
+
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.SessionEndedException;
+import org.remora.crash.log.format.Command;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * The client sessions with the results of their commands. This part of the replicated state makes a
+ * command take effect once, however often it is sent. Every replica has the same table of sessions
+ * after the same entries.
+ *
+ * <p>A session keeps the results of its commands until a later command says that the client has
+ * received these results. The table is bounded: when it is full, opening a new session ends the
+ * session whose last use is earliest in the log. Commands of a session that has ended are not
+ * applied.
+ */
+public final class Sessions {
+  private final int sessionsMax;
+  private final int commandsMax;
+  private final Function<String, RuntimeException> failure;
+
+  /** In the order of their last use, the one used last at the end. */
+  private final Map<Long, Session> sessions = new LinkedHashMap<>(16, 0.75f, true);
+
+  /** The same sessions, to look one up without using it. */
+  private final Map<Long, Session> byId = new LinkedHashMap<>();
+
+  /** The session used last: it need not be moved to the end. */
+  private @Nullable Session last;
+
+  private long opened;
+
+  /** An empty table; {@code failure} makes the exception for the text of a failed command. */
+  public Sessions(LogSettings settings, Function<String, RuntimeException> failure) {
+    this.failure = failure;
+    sessionsMax = settings.sessions();
+    commandsMax = settings.sessionCommands();
+  }
+
+  /** One session. */
+  public static final class Session {
+
+    /** The number that the log has given the session, from 1. */
+    public final long id;
+
+    /** The random number under which a replica asked for the session. */
+    public final long openedAs;
+
+    private final Function<String, RuntimeException> failure;
+
+    /** All commands with a lower number have been answered. */
+    private long answeredBelow = 1;
+
+    /** By the command's number, modulo the length, which is a power of 2; 0 where there is none. */
+    private long[] sequences = new long[8];
+
+    private @Nullable Value[] results = new Value[8];
+
+    /** Whether a result is the text of an exception from {@code apply}. */
+    private boolean[] failed = new boolean[8];
+
+    /** The commands of this session that this replica has been asked for; not replicated. */
+    public @Nullable LocalSession local;
+
+    private Session(long id, long openedAs, Function<String, RuntimeException> failure) {
+      this.failure = failure;
+      this.id = id;
+      this.openedAs = openedAs;
+    }
+
+    /** Whether a command was applied. */
+    public boolean isDone(long sequence) {
+      return sequence < answeredBelow || sequences[at(sequence)] == sequence;
+    }
+
+    /** Whether a command was applied, and failed. */
+    boolean hasFailed(long sequence) {
+      return sequences[at(sequence)] == sequence && failed[at(sequence)];
+    }
+
+    /** Completes a future with the answer to a command that was applied. */
+    public void answer(long sequence, CompletableFuture<Value> future) {
+      Value result = sequences[at(sequence)] == sequence ? results[at(sequence)] : null;
+      if (result == null) {
+        future.completeExceptionally(new SessionEndedException()); // the result is no longer kept
+      } else if (hasFailed(sequence)) {
+        future.completeExceptionally(failure.apply(UserMachine.text(result)));
+      } else {
+        future.complete(result);
+      }
+    }
+
+    private int at(long sequence) {
+      return (int) sequence & sequences.length - 1;
+    }
+
+    private void answered(long below) {
+      // A jump over more commands than the table holds clears all of it.
+      for (long s = Math.max(answeredBelow, below - sequences.length); s < below; s++) {
+        if (sequences[at(s)] < below) {
+          sequences[at(s)] = 0;
+          results[at(s)] = null;
+        }
+      }
+      answeredBelow = Math.max(answeredBelow, below);
+    }
+
+    /** A command was applied. */
+    void done(long sequence, Value result, boolean hasFailed) {
+      if (sequence - answeredBelow >= sequences.length) {
+        grow(sequence - answeredBelow + 1);
+      }
+      sequences[at(sequence)] = sequence;
+      results[at(sequence)] = result;
+      failed[at(sequence)] = hasFailed;
+    }
+
+    private void grow(long needed) {
+      long[] oldSequences = sequences;
+      @Nullable Value[] oldResults = results;
+      boolean[] oldFailed = failed;
+      int length = Integer.highestOneBit((int) needed - 1) << 1;
+      sequences = new long[length];
+      results = new Value[length];
+      failed = new boolean[length];
+      for (int i = 0; i < oldSequences.length; i++) {
+        if (oldSequences[i] != 0) {
+          sequences[at(oldSequences[i])] = oldSequences[i];
+          results[at(oldSequences[i])] = oldResults[i];
+          failed[at(oldSequences[i])] = oldFailed[i];
+        }
+      }
+    }
+  }
+
+  private void put(Session session) {
+    sessions.put(session.id, session);
+    byId.put(session.id, session);
+  }
+
+  /** Opens a session. If another one has to end for it, that one is given to {@code ended}. */
+  public Session open(long openedAs, Consumer<Session> ended) {
+    Session session = new Session(++opened, openedAs, failure);
+    put(session);
+    if (sessions.size() > sessionsMax) {
+      Iterator<Session> eldest = sessions.values().iterator();
+      Session unused = eldest.next();
+      eldest.remove();
+      byId.remove(unused.id);
+      ended.accept(unused);
+    }
+    last = session;
+    return session;
+  }
+
+  /** The session of a command, which is used now; null if it has ended. */
+  @Nullable Session use(long id) {
+    Session known = last;
+    if (known != null && known.id == id) {
+      return known;
+    }
+    known = sessions.get(id);
+    if (known != null) {
+      last = known;
+    }
+    return known;
+  }
+
+  /**
+   * Drops the results that the command says were answered; false if its number is out of bounds.
+   */
+  boolean accepts(Session session, Command command) {
+    if (command.answeredBelow() > session.answeredBelow) {
+      session.answered(Math.min(command.answeredBelow(), command.sequence()));
+    }
+    return command.sequence() - session.answeredBelow < commandsMax;
+  }
+
+  /** The session that was opened under a number; null if there is none. */
+  public @Nullable Session openedAs(long number) {
+    for (Session session : sessions.values()) {
+      if (session.openedAs == number) {
+        return session;
+      }
+    }
+    return null;
+  }
+
+  /** A session, without using it; null if there is none. */
+  public @Nullable Session peek(long id) {
+    return byId.get(id);
+  }
+
+  /** Whether a session with this id may be opened by a later entry. */
+  public boolean mayOpen(long id) {
+    return id > opened;
+  }
+
+  /** How many sessions are open. */
+  public int size() {
+    return sessions.size();
+  }
+
+  void encodeTo(ValueWriter writer) {
+    writer.putLong(opened).putInt(sessions.size());
+    for (Session session : sessions.values()) {
+      writer.putLong(session.id).putLong(session.openedAs).putLong(session.answeredBelow);
+      writer.putInt((int) Arrays.stream(session.sequences).filter(s -> s != 0).count());
+      for (int i = 0; i < session.sequences.length; i++) {
+        Value result = session.results[i];
+        if (result != null) {
+          // Numbers are positive, and a minus marks a failure. A release that knows no failures
+          // refuses to read that; otherwise it would take the text for a result.
+          long sequence = session.sequences[i];
+          writer.putLong(session.failed[i] ? -sequence : sequence).putValue(result);
+        }
+      }
+    }
+  }
+
+  /** Replaces the table by that of a snapshot. */
+  void decodeFrom(ValueReader reader) {
+    sessions.clear();
+    byId.clear();
+    last = null;
+    opened = reader.takeLong();
+    for (int left = reader.takeInt(); left > 0; left--) {
+      Session session = new Session(reader.takeLong(), reader.takeLong(), failure);
+      session.answeredBelow = reader.takeLong();
+      for (int results = reader.takeInt(); results > 0; results--) {
+        long signed = reader.takeLong();
+        long sequence = Math.abs(signed);
+        Value result = reader.takeValue();
+        if (sequence < session.answeredBelow
+            || sequence - session.answeredBelow >= commandsMax
+            || result.isBottom()) {
+          throw new MalformedValueException(
+              "corrupt snapshot: the stored result of command " + sequence + " is invalid");
+        }
+        session.done(sequence, result, signed < 0);
+      }
+      put(session);
+    }
+  }
+}

@@ -1,0 +1,108 @@
+package org.remora.crash.log.state;
+
+import java.util.NavigableMap;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.Configuration;
+import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.context.LogRules;
+import org.remora.crash.log.format.Format;
+import org.remora.crash.log.format.Membership;
+import org.remora.crash.log.format.Shape;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * Encodes and decodes the part of a snapshot that belongs to the log itself, such as the client
+ * sessions. Also computes the size limit for a snapshot that is held in a single {@link Value}, and
+ * builds the error text for a snapshot that is too large.
+ */
+public final class SnapshotCodec {
+  private SnapshotCodec() {}
+
+  /**
+   * Encodes a snapshot of the log's own replicated state. Its last value is the state machine's
+   * state, which is empty here. The byte after the configuration says which parts come before that:
+   * 1 for sessions, 2 for failures, 4 for the log's shape. Failures are omitted if there are none,
+   * and the shape if it never changed, because a release that does not know them refuses the whole
+   * snapshot.
+   */
+  static Value frame(
+      LogRules rules,
+      Configuration configuration,
+      Sessions sessions,
+      DivergenceDetector divergence,
+      Shape shape) {
+    boolean fails = divergence.hasFailures();
+    boolean whole = rules.snapshotsSessions();
+    boolean resized = shape.generation() > 0;
+    ValueWriter writer = new ValueWriter();
+    Membership.encodeTo(writer, configuration);
+    writer.putByte((whole ? 1 : 0) + (fails ? 2 : 0) + (resized ? 4 : 0));
+    if (whole) {
+      sessions.encodeTo(writer);
+    }
+    if (fails) {
+      divergence.encodeTo(writer);
+    }
+    if (resized) {
+      shape.encodeTo(writer);
+    }
+    return writer.putValue(Value.EMPTY).toValue();
+  }
+
+  /** Decodes a snapshot: fills {@code sessions}, and returns them with the rest. */
+  static Decoded decode(Value snapshot, Sessions sessions) {
+    Format.checkSnapshot(snapshot);
+    ValueReader reader = new ValueReader(snapshot);
+    Configuration configuration = Membership.decodeFrom(reader);
+    int holds = reader.takeByte();
+    if (holds > 7) {
+      throw new MalformedValueException(
+          "the snapshot was written by a newer release, and has parts that this one cannot read");
+    }
+    if ((holds & 1) != 0) {
+      sessions.decodeFrom(reader);
+    }
+    NavigableMap<Long, Long> failures =
+        (holds & 2) != 0 ? DivergenceDetector.decodeFrom(reader) : DivergenceDetector.none();
+    Shape shape = (holds & 4) != 0 ? Shape.decodeFrom(reader) : null;
+    Value state = reader.takeValue();
+    reader.end();
+    return new Decoded(configuration, sessions, failures, shape, state);
+  }
+
+  /**
+   * The content of a snapshot.
+   *
+   * @param configuration the members
+   * @param sessions the client sessions
+   * @param failures as in {@link DivergenceDetector}
+   * @param shape the log's shape; null if it never changed
+   * @param state the state machine's bytes
+   */
+  public record Decoded(
+      Configuration configuration,
+      Sessions sessions,
+      NavigableMap<Long, Long> failures,
+      @Nullable Shape shape,
+      Value state) {}
+
+  /** The end of a message about a snapshot that is too large, with the cure. */
+  public static String tooLarge(LogSettings settings, long bytes) {
+    return bytes > settings.snapshotBytesMax()
+        ? " has at least "
+            + bytes
+            + " bytes, and snapshotBytesMax allows "
+            + settings.snapshotBytesMax()
+            + ": raise that limit at every replica (snapshot-bytes-max in the group file)"
+        : " has more than 2 GiB, which a replica of an earlier release cannot read: "
+            + "upgrade the replicas that run an earlier release";
+  }
+
+  /** The largest snapshot that fits into one value, and is accepted. */
+  public static long wholeBytesMax(LogSettings settings) {
+    return Math.min(settings.snapshotBytesMax(), Integer.MAX_VALUE);
+  }
+}

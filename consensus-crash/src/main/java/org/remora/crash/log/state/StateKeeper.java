@@ -1,0 +1,248 @@
+package org.remora.crash.log.state;
+
+import java.util.Iterator;
+import org.remora.crash.log.Replica;
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.context.LogRules;
+import org.remora.memory.Archive;
+import org.remora.memory.Value;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps this replica's state in an archive on its own disk. The replica adds each log entry to the
+ * archive when it learns that the entry is decided. From time to time, a snapshot replaces the
+ * entries that it covers.
+ *
+ * <p>The memories hold only the most recent entries, in a ring buffer. Without archives, all
+ * earlier entries would be lost if all replicas stopped at once. So a leader overwrites an entry in
+ * the ring only after that entry, or a snapshot that includes it, is in the leader's own archive
+ * ({@link LogRules#mayReuseRing}). When the replicas start again, the last leader's archive and the
+ * memories together hold every entry.
+ */
+public final class StateKeeper {
+  /** The part that owns this one. */
+  interface Owner {
+    /** A snapshot with an empty state of the state machine. */
+    Value frame();
+
+    /** The present state, in parts that any thread may take. Throws what the user's code throws. */
+    Iterator<Value> capture();
+
+    /** Restores a snapshot that this replica has kept itself, in the parts that it was made of. */
+    void recover(long index, Value frame, Iterator<Value> state);
+
+    /** The next entry is decided: applies it. */
+    void decide(long index, Value batch);
+
+    /** Notifies Ω again whether this replica is fit to lead. */
+    void stand();
+  }
+
+  private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+
+  /** How often the disk is checked, and how long to wait after a failed snapshot. */
+  private static final long LOOK_NANOS = 1_000_000_000L;
+
+  private static final long RETRY_NANOS = 30 * LOOK_NANOS;
+
+  private final LogContext core;
+  private final Owner owner;
+  private final Archive archive;
+
+  /** The size of the ring for which the archive was last configured. */
+  private int ring;
+
+  private boolean recovers;
+  private boolean lookSet;
+  private long noSnapshotUntil = Long.MIN_VALUE;
+
+  /** Whether the archive lacks the entries of a snapshot that was installed here. */
+  private boolean lacksSnapshot;
+
+  /** The reason why nothing can be written at present; empty if all is well. */
+  private String trouble = "";
+
+  StateKeeper(LogContext core, Owner owner, Archive archive) {
+    this.core = core;
+    this.owner = owner;
+    this.archive = archive;
+  }
+
+  /** Restores the state that the previous run of this replica has left. */
+  public void recover() {
+    recovers = true;
+    long last =
+        archive.recover(
+            new Archive.Recovery() {
+              @Override
+              public void snapshot(long number, Iterator<Value> parts) {
+                owner.recover(number, parts.next(), parts);
+              }
+
+              @Override
+              public void record(long number, Value batch) {
+                owner.decide(number, batch);
+              }
+            });
+    recovers = false;
+    if (last > 0) {
+      LOG.info("replica {} has loaded its state up to entry {}", core.process().self(), last);
+    }
+  }
+
+  /** Whether the previous run has left its whole state. */
+  public boolean isWhole() {
+    return archive.isWhole();
+  }
+
+  /** Whether the entries that are decided now come from the archive. */
+  public boolean isRecovering() {
+    return recovers;
+  }
+
+  /** An entry was learned and applied. */
+  void decided(long index, Value batch) {
+    if (ring != core.settings().ring()) {
+      ring = core.settings().ring();
+      // The leader stops appending if an archive lags by more than the ring (see FollowerProgress).
+      archive.gatherAtMost(ring / 4);
+    }
+    archive.append(index, batch);
+    if (archive.wantsSnapshot()) {
+      snapshot(index);
+    }
+    lookLater();
+  }
+
+  /** A snapshot of another replica was installed, with all entries up to this one. */
+  void restored(long index) {
+    noSnapshotUntil = Long.MIN_VALUE;
+    lacksSnapshot = archive != Archive.NONE;
+    snapshot(index);
+    if (lacksSnapshot) {
+      // The archive must know that it has a gap, or it would take itself for whole.
+      archive.snapshot(index, new NoState());
+      lookLater();
+    }
+  }
+
+  private void snapshot(long index) {
+    long now = core.process().clock().now();
+    if (archive == Archive.NONE || now < noSnapshotUntil) {
+      return;
+    }
+    try {
+      // The frame is encoded here, because only this thread may read the sessions.
+      archive.snapshot(index, new Parts(owner.frame(), owner.capture()));
+      lacksSnapshot = false;
+    } catch (Throwable thrown) { // the user's code; all entries are still kept one by one
+      noSnapshotUntil = now + RETRY_NANOS;
+      LOG.warn(
+          "replica {} cannot write a snapshot of its state; its log on disk keeps"
+              + " growing until a snapshot is written",
+          core.process().self(),
+          thrown);
+    }
+  }
+
+  /** The log's own replicated state, and then the state machine's parts. */
+  static final class Parts implements Iterator<Value> {
+    private final Value frame;
+    private final Iterator<Value> state;
+    private boolean begun;
+
+    Parts(Value frame, Iterator<Value> state) {
+      this.frame = frame;
+      this.state = state;
+    }
+
+    @Override
+    public boolean hasNext() {
+      return !begun || state.hasNext();
+    }
+
+    @Override
+    public Value next() {
+      if (begun) {
+        return state.next();
+      }
+      begun = true;
+      return frame;
+    }
+  }
+
+  /** Stands for the parts of a state that could not be copied. */
+  private static final class NoState implements Iterator<Value> {
+    @Override
+    public boolean hasNext() {
+      return true;
+    }
+
+    @Override
+    public Value next() {
+      throw new IllegalStateException(
+          "the state from another replica was installed, but cannot be saved to disk:"
+              + " saving needs a snapshot of the state machine, and none could be taken");
+    }
+  }
+
+  /** Room for the state of another replica while it arrives. */
+  public Archive.Staging stage() {
+    return archive.stage();
+  }
+
+  /** The last entry that this replica would find again after a crash. */
+  public long kept() {
+    return Math.min(core.decided(), archive.kept());
+  }
+
+  /** Whether the leader may overwrite an old entry. If not, it asks again soon. */
+  public boolean mayReuseRing(long next) {
+    long kept = archive.kept();
+    int reach = core.layout().reach;
+    if (next - kept > reach / 2) {
+      archive.hurry(); // before the leader has to wait
+    }
+    return core.rules().mayReuseRing(next, kept, reach);
+  }
+
+  /** Makes the next run begin without a state, because this one's is wrong. */
+  void forget() {
+    archive.forget();
+  }
+
+  /** Whether nothing can be written at present. */
+  public boolean isStuck() {
+    return !trouble.isEmpty();
+  }
+
+  private void lookLater() {
+    if (!lookSet && archive != Archive.NONE) {
+      lookSet = true;
+      core.after(
+          LOOK_NANOS,
+          () -> {
+            lookSet = false;
+            look();
+          });
+    }
+  }
+
+  private void look() {
+    // A lone leader may decide nothing more until the archive is complete again. So the next entry
+    // cannot be what brings the snapshot.
+    if (lacksSnapshot || archive.wantsSnapshot()) {
+      snapshot(core.decided());
+    }
+    String now = archive.trouble();
+    if (now.isEmpty() != trouble.isEmpty()) {
+      trouble = now;
+      core.listener().diskFails(now);
+      owner.stand();
+    }
+    if (!now.isEmpty() || lacksSnapshot) {
+      lookLater();
+    }
+  }
+}

@@ -1,0 +1,176 @@
+package org.remora.crash.log.state;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.Iterator;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import org.remora.crash.log.Replica;
+import org.remora.crash.log.StateMachine;
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.format.Command;
+import org.remora.memory.Value;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Calls the user's state machine and handles its failures. An exception is returned as the result
+ * of the command or read that caused it. The replica stops if {@code apply} throws a {@link
+ * LinkageError} or a {@link VirtualMachineError} other than a stack overflow. It also stops if
+ * {@code restore} throws anything. In both cases, the state machine's state is unknown. Only this
+ * replica stops: the JVM and any other replicas in it keep running.
+ */
+public final class UserMachine {
+  private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+
+  /** The answer to a failed command is kept like any other, so its length has a bound. */
+  private static final int TEXT_MAX = 200;
+
+  /** The shortest time between two log lines about failed commands, or about failed reads. */
+  private static final long LOG_NANOS = 1_000_000_000L;
+
+  private final LogContext core;
+  private final StateMachine machine;
+  private final Warnings commands = new Warnings("commands");
+  private final Warnings reads = new Warnings("reads");
+
+  /** Wraps a state machine; only the event loop may call it from now on. */
+  public UserMachine(LogContext core, StateMachine machine) {
+    this.core = core;
+    this.machine = machine;
+  }
+
+  /**
+   * Applies a command and keeps the answer in its session.
+   *
+   * @return false if it failed
+   */
+  boolean apply(long index, Command command, Sessions.Session session) {
+    try {
+      Value result = Objects.requireNonNull(machine.apply(index, command.payload()), "no result");
+      session.done(command.sequence(), result, false);
+      return true;
+    } catch (Throwable thrown) {
+      if (isOfThisJvm(thrown)) {
+        // The error may have interrupted a change, at another point than in the other replicas.
+        core.leave(
+            "the state machine's apply threw " + text(thrown) + " in entry " + index, thrown);
+        return false;
+      }
+      if (!core.rules().containsApplyFailures()) {
+        throw thrown;
+      }
+      // The command is decided, so every replica gets the same exception, now or after a restart.
+      // Kept in the session, it is also the answer if the command is sent again.
+      session.done(command.sequence(), Value.of(text(thrown)), true);
+      commands.log(", in entry " + index, thrown);
+      return false;
+    }
+  }
+
+  /**
+   * Whether the cause of a failure is this JVM, and not the command. An operator can remove such a
+   * cause, with a larger heap or another class path. A command that recurses without end, or fails
+   * an assertion, would stop every replica again after each restart.
+   */
+  private static boolean isOfThisJvm(Throwable thrown) {
+    return thrown instanceof LinkageError
+        || (thrown instanceof VirtualMachineError && !(thrown instanceof StackOverflowError));
+  }
+
+  /** Logs failures of one kind, at a bounded rate, because clients can cause them at will. */
+  private final class Warnings {
+    private final String kind;
+    private long failed;
+    private long loggedAt = Long.MIN_VALUE / 2;
+
+    Warnings(String kind) {
+      this.kind = kind;
+    }
+
+    void log(String where, Throwable thrown) {
+      failed++;
+      long now = core.process().clock().now();
+      if (now - loggedAt >= LOG_NANOS) {
+        loggedAt = now;
+        LOG.warn(
+            "replica {}: the state machine threw an exception. Number of failed {} since the last"
+                + " such warning: {}. The latest exception{}:",
+            core.process().self(),
+            kind,
+            failed,
+            where,
+            thrown);
+        failed = 0;
+      }
+    }
+  }
+
+  /** Answers a question. */
+  public void query(Value question, CompletableFuture<Value> answer) {
+    Value result;
+    try {
+      result = Objects.requireNonNull(machine.query(question), "query returned null");
+    } catch (Throwable thrown) { // goes to the caller: a question changes nothing
+      if (!core.rules().containsQueryFailures()) {
+        throw thrown;
+      }
+      reads.log("", thrown);
+      answer.completeExceptionally(thrown);
+      return;
+    }
+    answer.complete(result);
+  }
+
+  /** The bytes of a snapshot, in parts. Throws what the user's code throws. */
+  Iterator<Value> snapshot() {
+    return Objects.requireNonNull(machine.snapshotParts(), "snapshotParts returned null");
+  }
+
+  /** The present state, in parts that any thread may take. Throws what the user's code throws. */
+  public Iterator<Value> capture() {
+    return Objects.requireNonNull(machine.capture(), "capture returned null");
+  }
+
+  /** As below, with the parts of a captured state. */
+  boolean restore(long index, Iterator<Value> parts) {
+    return restore(index, () -> machine.restore(parts));
+  }
+
+  /** Replaces the state; false if that failed, and this replica has stopped. */
+  boolean restore(long index, Value state) {
+    return restore(index, () -> machine.restore(state));
+  }
+
+  private boolean restore(long index, Runnable replaces) {
+    try {
+      replaces.run();
+      return true;
+    } catch (Throwable thrown) { // whatever it is, the state is neither the old nor the new one
+      core.leave(
+          "the state machine's restore() threw "
+              + text(thrown)
+              + " for the snapshot taken at log index "
+              + index,
+          thrown);
+      return false;
+    }
+  }
+
+  /** The class and message, cut to a bounded length. */
+  public static String text(Throwable thrown) {
+    String message;
+    try {
+      message = thrown.getMessage();
+    } catch (RuntimeException inMessage) {
+      message = null;
+    }
+    String name = thrown.getClass().getName();
+    String text = message == null ? name : name + ": " + message;
+    return text.length() > TEXT_MAX ? text.substring(0, TEXT_MAX) + "..." : text;
+  }
+
+  static String text(Value value) {
+    return new String(value.toBytes(), UTF_8);
+  }
+}

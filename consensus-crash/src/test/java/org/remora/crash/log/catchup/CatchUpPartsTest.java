@@ -1,0 +1,90 @@
+package org.remora.crash.log.catchup;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Iterator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.remora.crash.log.LearningReplica;
+import org.remora.crash.log.LogWorld;
+import org.remora.crash.log.format.LogMessage;
+import org.remora.memory.Archive;
+import org.remora.memory.Value;
+
+/**
+ * Tests the follower and the transfer without a whole replica. Each nested class stands in for the
+ * owner of a part.
+ */
+class CatchUpPartsTest {
+  @Nested
+  class OfFollower extends LearningReplica implements Follower.Owner {
+    private final CommitTracker commits = new CommitTracker(rules());
+    private final Follower follower = new Follower(this, this, memories, commits);
+
+    @Test
+    void anEntryIsLearnedWhenALaterOneClaimsIt() {
+      store(1, 1, 4, 0, "red");
+      run(50, follower::start);
+      assertThat(learned).isEmpty();
+      store(1, 2, 4, 1, "blue");
+      run(50, follower::hurry);
+      assertThat(learned).containsExactly(batch("red"));
+    }
+
+    @Test
+    void anOverwrittenEntryIsReported() {
+      store(1, 1 + layout().positions, 4, 3, "late");
+      run(10, follower::start);
+      assertThat(isBehind).isTrue();
+      assertThat(learned).isEmpty();
+    }
+
+    @Override
+    public void claimed(long proposal, long upTo) {
+      commits.add(proposal, upTo);
+    }
+
+    @Override
+    public boolean holdsFollower() {
+      return false;
+    }
+
+    @Override
+    public void found(Value batch) {}
+
+    @Override
+    public void seekLeader() {}
+  }
+
+  @Nested
+  class OfTransfer extends LearningReplica implements Transfer.Owner {
+    private final Transfer transfer = new Transfer(this, this, new CommitTracker(rules()));
+    private int ended;
+
+    @Test
+    void theNextReplicaIsAskedIfTheFirstIsSilent() {
+      run(1 + settings().timing().silenceNanos() / LogWorld.DELAY, () -> transfer.begin(2));
+      assertThat(sent).extracting(Sent::to).containsExactly(2, 3);
+      transfer.received(3, new LogMessage.Entries(4, 1, 1, List.of(batch("red"))));
+      assertThat(learned).containsExactly(batch("red"));
+      assertThat(ended).isOne();
+    }
+
+    @Override
+    public void transferred() {
+      ended++;
+    }
+
+    @Override
+    public Archive.Staging stage() {
+      return Archive.NONE.stage();
+    }
+
+    @Override
+    public boolean install(long index, Value snapshot, @Nullable Iterator<Value> parts) {
+      return false;
+    }
+  }
+}

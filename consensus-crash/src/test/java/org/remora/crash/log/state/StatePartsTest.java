@@ -1,0 +1,100 @@
+package org.remora.crash.log.state;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.remora.crash.log.LearningReplica;
+import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.LogWorld;
+import org.remora.crash.log.StatefulReplica;
+import org.remora.crash.log.format.Command;
+import org.remora.memory.Archive;
+import org.remora.memory.Value;
+import org.remora.sim.SlowArchive;
+
+/**
+ * Tests the replicated state and its copy on disk without a whole replica. Each nested class stands
+ * in for the owner of a part.
+ */
+class StatePartsTest {
+  @Nested
+  class OfStateKeeper extends LearningReplica implements StateKeeper.Owner {
+    private final List<Integer> limits = new ArrayList<>();
+    private LogSettings sizes = LogWorld.quiet(64, 2);
+    private final Archive archive =
+        new SlowArchive(bound -> bound - 1) {
+          @Override
+          public void gatherAtMost(int records) {
+            limits.add(records);
+          }
+        };
+
+    /** The leader would wait for a follower whose archive gathers as many entries as the ring. */
+    @Test
+    void theArchiveGathersAQuarterOfTheRingEvenAfterAResize() {
+      StateKeeper keeper = new StateKeeper(this, this, archive);
+      run(1, () -> keeper.decided(1, batch("red")));
+      run(1, () -> keeper.decided(2, batch("green")));
+      sizes = LogWorld.quiet(8, 2);
+      run(1, () -> keeper.decided(3, batch("blue")));
+      assertThat(limits).containsExactly(16, 2);
+    }
+
+    @Override
+    public LogSettings settings() {
+      return sizes;
+    }
+
+    @Override
+    public Value frame() {
+      return Value.EMPTY;
+    }
+
+    @Override
+    public Iterator<Value> capture() {
+      return List.of(Value.EMPTY).iterator();
+    }
+
+    @Override
+    public void recover(long index, Value frame, Iterator<Value> state) {}
+  }
+
+  @Nested
+  class OfReplicatedState extends StatefulReplica {
+    private final Value open =
+        Command.encodeAll(List.of(new Command(Command.Kind.OPEN, 7, 0, 0, Value.EMPTY)));
+    private final Value word =
+        Command.encodeAll(List.of(new Command(Command.Kind.APPLY, 1, 1, 1, Value.ofWord(5))));
+
+    @Test
+    void aCommandWithoutASessionIsRefused() {
+      state.decide(1, word);
+      assertThat(changes).containsExactly("refused", "applied 1");
+      assertThat(machine.size()).isZero();
+    }
+
+    @Test
+    void aSnapshotKeepsACommandFromBeingAppliedAgain() {
+      journal.append(Value.ofWord(5));
+      state.decide(1, open);
+      state.decide(2, word);
+
+      StatefulReplica other = new StatefulReplica();
+      assertThat(other.state.install(2, other.state.decode(state.frame()), state.capture()))
+          .isTrue();
+      other.state.decide(3, word);
+      assertThat(other.changes).containsExactly("replaced", "applied 3");
+      assertThat(other.machine.size()).isOne();
+    }
+
+    @Test
+    void anEntryOutOfOrderIsAnError() {
+      assertThatThrownBy(() -> state.decide(2, open)).hasMessageContaining("out of order");
+    }
+  }
+}
