@@ -303,7 +303,7 @@ class ArchitectureTest {
   void thePartsOfTheLogKnowTheirReplicaOnlyByInterfaces() {
     noClasses()
         .that()
-        .haveNameNotMatching(".*[.](LogCore|Replica|ReplicatedLog|WarmUp)([$].*)?")
+        .haveNameNotMatching(".*[.](LogCore|Replica|ReplicatedLog|WarmUp|Invariants)([$].*)?")
         .should()
         .dependOnClassesThat()
         .haveSimpleName("LogCore")

@@ -38,7 +38,7 @@ public final class PaxosProtocol implements Protocol {
     Instance inner = new Instance(1, instance.valueBytes(), instance.timing().paxos());
     paxos =
         rules.acceptsMinority()
-            ? CrashAlgorithm.PAXOS.join(process, omega, inner, DECIDE_ON_MINORITY)
+            ? DECIDE_ON_MINORITY.join(CrashAlgorithm.PAXOS, process, omega, inner)
             : CrashAlgorithm.PAXOS.join(process, omega, inner);
     process.settle();
   }
