@@ -46,10 +46,7 @@ class LogMutationTest {
     assertThat(LOG.violation(failing.get())).as("%s", failing.get()).isEmpty();
   }
 
-  /**
-   * A seed up to the limit of docs/VERIFICATION.md must fail. Starting at a later seed than 1 only
-   * saves time.
-   */
+  /** A seed up to the limit must fail. A first seed later than 1 only saves time. */
   @ParameterizedTest
   @CsvSource({
     "DECIDE_ON_MINORITY, 1, 20",

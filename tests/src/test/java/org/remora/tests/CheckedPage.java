@@ -64,7 +64,7 @@ final class CheckedPage {
     paragraph("Generated from the tests by `" + COMMAND + "`. Do not edit.");
     paragraph(
         """
-        [VERIFICATION.md](VERIFICATION.md) explains the methods, the worlds and their limits. A world of 2 x 3 has 2
+        [VERIFICATION.md](VERIFICATION.md) explains the methods, the worlds and their limits. A world of 2x3 has 2
         processes and 3 memories. The [tier](../CONTRIBUTING.md#tests) says which command runs a test.\
         """);
     paragraph("## Every execution of small worlds");
@@ -73,7 +73,10 @@ final class CheckedPage {
     section("Hybrid Ben-Or", explore + "HybridExplorationTest", "states");
     section("Byzantine worlds", explore + "ByzantineExplorationTest", "states");
     section("The log", explore + "LogExplorationTest", "states");
-    section("The log with one more fault", explore + "LogFaultExplorationTest", "states");
+    section(
+        "The log with one more fault, from prefixes",
+        explore + "LogFaultExplorationTest",
+        "states");
     section(
         "The model of the Byzantine log",
         "consensus-byzantine/src/test/java/org/remora/byzantine/log/SmallWorldTest",
@@ -174,12 +177,8 @@ final class CheckedPage {
     String tier =
         Stream.of(type.getModifiers(), test.getModifiers())
             .flatMap(modifiers -> modifiers.getAnnotations().stream())
-            .map(
-                annotation ->
-                    annotation.getAnnotationType().toString().equals("Tag")
-                        ? strings(annotation).get(0)
-                        : annotation.getAnnotationType().toString())
-            .filter(n -> TIERS.contains(n) || Character.isLowerCase(n.charAt(0)))
+            .map(annotation -> annotation.getAnnotationType().toString())
+            .filter(TIERS::contains)
             .collect(Collectors.joining(", "));
     return tier.isEmpty() ? "default" : tier.toLowerCase(Locale.ROOT);
   }

@@ -15,8 +15,8 @@ import org.remora.tests.support.Search;
 @Search
 class ByzantineMutationTest {
   /**
-   * A seed up to the limit of docs/VERIFICATION.md must fail. Starting at a later seed than 1, and
-   * the option {@code --events}, only save time.
+   * A seed up to the limit must fail with these options of {@code remora check --algorithm}. A
+   * first seed later than 1, and the option {@code --events}, only save time.
    */
   @ParameterizedTest
   @CsvSource({

@@ -11,7 +11,8 @@ import org.remora.tests.support.Search;
 /**
  * Explores the model in {@link SmallWorld}, with two epochs and one entry in each: every execution
  * with one memory, and every execution up to a depth with three. With a safety rule turned off,
- * some execution must fail. docs/VERIFICATION.md lists the numbers of states.
+ * some execution must fail. The liar is a process, or 0 for none; process 1 leads the first epoch,
+ * process 2 the second.
  */
 class SmallWorldTest {
   private static final int ANY_DEPTH = Integer.MAX_VALUE;

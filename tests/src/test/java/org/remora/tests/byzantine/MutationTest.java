@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.byzantine.ByzantineAlgorithm;
 import org.remora.byzantine.ByzantineInstance;
 import org.remora.byzantine.Mutation;
@@ -21,10 +23,12 @@ import org.remora.testing.Trials;
  * tests those of the broadcast.
  */
 class MutationTest {
-  @Test
-  void unanimityOfAllButOne() {
-    Trial mutant = SplitLeader.trial(Mutation.UNANIMITY_OF_ALL_BUT_ONE);
-    Counterexample found = mutant.find(1, 10).orElseThrow();
+  /** With the leader {@link SplitLeader}, a seed up to the limit finds a disagreement. */
+  @ParameterizedTest
+  @CsvSource("UNANIMITY_OF_ALL_BUT_ONE, 10")
+  void unanimityOfAllButOne(Mutation mutation, int limit) {
+    Trial mutant = SplitLeader.trial(mutation);
+    Counterexample found = mutant.find(1, limit).orElseThrow();
     assertThat(found.requirement()).isEqualTo("agreement");
     assertThat(mutant.counterexample(mutant.parse(found.plan().toString())).orElseThrow().wrong())
         .isEqualTo(found.wrong());

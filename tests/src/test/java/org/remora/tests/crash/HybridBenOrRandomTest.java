@@ -24,6 +24,7 @@ class HybridBenOrRandomTest {
   private static final int SCHEDULES = 8_000;
   private static final Hunt HUNT = Hunt.of(AgreeAlgorithm.Hybrid.NAME);
 
+  /** Without a mutation, agreement, validity and termination hold. */
   @Test
   void holdsOverRandomSchedules() {
     int several = 0;
@@ -37,7 +38,7 @@ class HybridBenOrRandomTest {
     assertThat(several).isGreaterThan(SCHEDULES / 20);
   }
 
-  /** The seeds from 1 on find each broken rule within the limit of docs/VERIFICATION.md. */
+  /** A seed from 1 up to the limit finds a violation with each mutation. */
   @ParameterizedTest
   @CsvSource({
     "DECIDE_ON_HALF, 4, 890",

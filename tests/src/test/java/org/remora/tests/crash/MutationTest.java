@@ -24,7 +24,7 @@ import org.remora.tests.support.Search;
 /**
  * Without any one of the safety rules, random schedules find a disagreement. So the tests notice if
  * a rule is lost. Each search runs the seeds of {@code remora check} from 1 on, and must find a
- * disagreement within the limit that docs/VERIFICATION.md lists.
+ * disagreement within its limit.
  */
 @Search
 class MutationTest {
@@ -92,6 +92,7 @@ class MutationTest {
     return rules;
   }
 
+  /** A seed from 1 up to the limit finds a disagreement with each mutation. */
   @ParameterizedTest(name = "{0} {1}")
   @MethodSource("rules")
   void isCaught(CrashAlgorithm algorithm, Mutation mutation) {
@@ -100,16 +101,17 @@ class MutationTest {
         LIMITS.getOrDefault(algorithm + " " + mutation, UNMEASURED_LIMIT));
   }
 
-  /** The lower bound: no consensus over static permissions is 2-deciding [ABGMZ19, section 6]. */
+  /**
+   * The same with memories that ignore permissions. That is the lower bound: no consensus over
+   * static permissions is 2-deciding [ABGMZ19, section 6].
+   */
   @ParameterizedTest
   @CsvSource({"PROTECTED_MEMORY_PAXOS, 1200", "ALIGNED_PAXOS, 4700"})
   void aMemoryThatIgnoresPermissionsIsCaught(CrashAlgorithm algorithm, int limit) {
     hunt(Hunt.of(algorithm.commandName()).ignoringPermissions(), limit);
   }
 
-  /**
-   * Takes a write in flight over several attempts: three rivals, three memories, all adversarial.
-   */
+  /** Disk Paxos 3x3, 150 adversarial events: a write outlives its attempt. */
   @Test
   void aForgottenStragglerIsCaught() {
     hunt(
@@ -119,7 +121,7 @@ class MutationTest {
         26_000);
   }
 
-  /** On memories that tear, an overwritten block must not take the promised number with it. */
+  /** Disk Paxos with a block in one register loses its promise when the register tears. */
   @Test
   void aBlockOfOneRegisterIsCaught() {
     Hunt hunt = Hunt.of(CrashAlgorithm.DISK_PAXOS.commandName()).givingUpEarly();

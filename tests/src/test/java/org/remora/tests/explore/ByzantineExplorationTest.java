@@ -24,7 +24,10 @@ import org.remora.tests.support.Search;
  * covers other executions.
  */
 class ByzantineExplorationTest {
-  /** Agreement and totality of the broadcast, one of three Byzantine, one memory. */
+  /**
+   * Agreement and totality of the broadcast in 3x1, with a Byzantine sender. A brief look is a poll
+   * of the sender's region only.
+   */
   @Search
   @ParameterizedTest(name = "{0} brief looks")
   @CsvSource({"0, 1239", "1, 1542"})
@@ -32,25 +35,27 @@ class ByzantineExplorationTest {
     exhausted(broadcast(3, 1, null).briefLooks(briefLooks).explorer(), states);
   }
 
-  /** Totality, whatever the sender shows after somebody has delivered. */
+  /** Broadcast 3x1 is total, whatever the sender shows after a delivery. */
   @Search
   @Test
   void theBroadcastIsTotalWhateverTheSenderDoes() {
     exhausted(broadcast(3, 1, null).active().explorer(), 1_239);
   }
 
+  /** Broadcast 3x1 with a sender that stays active: totality fails. */
   @Test
   void deliveringWithoutL2IsFoundWhateverTheSenderDoes() {
     isFound(broadcast(3, 1, Mutation.DELIVER_WITHOUT_L2).active().explorer(), "totality");
   }
 
-  /** Two signatures over one message make nobody guilty. */
+  /** Broadcast 3x1: two signatures over one message make nobody guilty. */
   @Search
   @Test
   void whoSignsTwiceIsNotFoundGuilty() {
     exhausted(broadcast(3, 1, null).signsTwice().explorer(), 1_251);
   }
 
+  /** Broadcast 3x1: a correct sender is found guilty. */
   @Search
   @Test
   void comparingSignaturesIsFound() {
@@ -59,49 +64,55 @@ class ByzantineExplorationTest {
         "a correct sender was reported as Byzantine");
   }
 
-  /** A sender that lies about its history is not heard, and an honest one is. */
+  /** Trusted links 3x1: a lie about the history is not received, an honest message is. */
   @Search
   @Test
   void linksAreSafeInEveryExecution() {
     exhausted(new LinksWorld(1, null).history(), 1_925);
   }
 
+  /** Adoption in Preferential Paxos 3x1: no priority without evidence counts. */
   @Search
   @Test
   void noPriorityWithoutEvidenceCountsInAnyExecution() {
     exhausted(new LinksWorld(1, null).preference(), 9_065);
   }
 
-  /** Who has decided aborts too, if anybody does. */
+  /** Cheap Quorum 2x1: a process that has decided aborts too, if any does. */
   @Search
   @Test
   void whoHasDecidedServesInEveryExecution() {
     exhausted(new CheapQuorumWorld(2, 1, 0, null).serving().explorer(), 16_016);
   }
 
+  /** Cheap Quorum 2x1 is safe with correct processes. */
   @Search
   @Test
   void cheapQuorumIsSafeInEveryExecutionOfTheCorrect() {
     exhausted(cheapQuorum(2, 1, 0, null), 16_016);
   }
 
+  /** Cheap Quorum 2x1 is safe with a Byzantine leader. */
   @Test
   void oneFollowerIsSafeInEveryExecutionWithAByzantineLeader() {
     exhausted(cheapQuorum(2, 1, 1, null), 392);
   }
 
+  /** Cheap Quorum 3x1 is safe with a Byzantine leader. */
   @Search
   @Test
   void followersAreSafeInEveryExecutionWithAByzantineLeader() {
     exhausted(cheapQuorum(3, 1, 1, null), 108_865);
   }
 
+  /** Cheap Quorum 3x3 with a Byzantine leader is safe for 26 events. */
   @Search
   @Test
   void threeMemoriesAreSafeForTwentySixEvents() {
     threeMemoriesAreSafe(26, 88_205);
   }
 
+  /** Cheap Quorum 3x3 with a Byzantine leader is safe for 48 events. */
   @Exhaustive
   @Test
   void threeMemoriesAreSafeForFortyEightEvents() {
@@ -120,23 +131,27 @@ class ByzantineExplorationTest {
     assertThat(report.states()).isCloseTo(states, withPercentage(0.01));
   }
 
+  /** Broadcast 3x1: agreement fails. */
   @Search
   @Test
   void copyingAfterLookingIsFound() {
     isFound(broadcast(3, 1, Mutation.COPY_AFTER_LOOKING).explorer(), "agreement");
   }
 
+  /** Broadcast 3x1: totality fails. */
   @Test
   void deliveringWithoutL2IsFound() {
     isFound(broadcast(3, 1, Mutation.DELIVER_WITHOUT_L2).explorer(), "totality");
   }
 
+  /** Trusted links 3x1: two correct processes receive different values. */
   @Search
   @Test
   void anUncheckedHistoryIsFound() {
     isFound(new LinksWorld(1, Mutation.HISTORY_UNCHECKED).history(), "agreement");
   }
 
+  /** Adoption 3x1: a priority without evidence counts. */
   @Test
   void aBelievedPriorityIsFound() {
     isFound(
@@ -144,26 +159,28 @@ class ByzantineExplorationTest {
         "a priority without evidence is ignored");
   }
 
+  /** Broadcast 3x1 in which a correct process sends too: agreement fails. */
   @Search
   @Test
   void signingWithoutDomainIsFound() {
     isFound(broadcast(3, 1, Mutation.SIGN_WITHOUT_DOMAIN).othersSend().explorer(), "agreement");
   }
 
-  /** Of four processes two are Byzantine: their L1 alone make an L2. */
+  /** Broadcast 4x1 with two Byzantine: their L1 alone make an L2. */
   @Search
   @Test
   void tooFewProcessesAreFound() {
     isFound(broadcast(4, 2, Mutation.TOO_FEW_PROCESSES).explorer(), "agreement");
   }
 
+  /** Cheap Quorum 2x1: with these mutations an abort lacks the decision. */
   @ParameterizedTest
   @CsvSource({"PANIC_WITHOUT_REVOKING", "READ_BEFORE_REVOKING"})
   void aBrokenRevocationIsFound(Mutation mutation) {
     isFound(cheapQuorum(2, 1, 0, mutation), "every abort carries the decision");
   }
 
-  /** Nobody can revoke: then nobody aborts, and what the leader decided stands. */
+  /** Cheap Quorum 2x1 where nobody can revoke: nobody aborts, and the decision stands. */
   @Test
   void aMemoryThatRefusesToRevokeIsNoAnswer() {
     Report report = new CheapQuorumWorld(2, 1, 0, null).refusing().explorer().run();
@@ -175,6 +192,7 @@ class ByzantineExplorationTest {
             "one process decides on the fast path while another aborts");
   }
 
+  /** Cheap Quorum 2x1 where nobody can revoke: an abort lacks the decision. */
   @Test
   void countingRefusalsIsFound() {
     isFound(
@@ -182,19 +200,20 @@ class ByzantineExplorationTest {
         "every abort carries the decision");
   }
 
-  /** Signatures from an earlier run are worth nothing. */
+  /** Broadcast 3x1 in its second run: signatures of the first are worthless. */
   @Search
   @Test
   void theBroadcastIsSafeInItsSecondRun() {
     exhausted(broadcast(3, 1, null).secondRun().explorer(), 1_239);
   }
 
+  /** Broadcast 3x1 in its second run: agreement fails. */
   @Test
   void signingWithoutRunIsFound() {
     isFound(broadcast(3, 1, Mutation.SIGN_WITHOUT_RUN).secondRun().explorer(), "agreement");
   }
 
-  /** The leader has decided, and hears of no panic any more: the follower is left alone. */
+  /** Cheap Quorum 2x1: the follower aborts, and the leader never does. */
   @Test
   void aDecidedProcessThatStopsServingIsFound() {
     isFound(
@@ -202,7 +221,7 @@ class ByzantineExplorationTest {
         "a process that has decided goes on serving");
   }
 
-  /** Three processes, of which the leader is Byzantine. */
+  /** Cheap Quorum 3x1, Byzantine leader: an abort lacks the decision. */
   @Test
   void unanimityOfAllButOneIsFound() {
     isFound(
@@ -210,7 +229,12 @@ class ByzantineExplorationTest {
         "every abort carries the decision");
   }
 
-  /** The lower bound: no consensus over static permissions is 2-deciding [ABGMZ19, section 6]. */
+  /**
+   * Cheap Quorum 2x1 fails if the memory ignores permissions.
+   *
+   * <p>That is the lower bound: no consensus over static permissions is 2-deciding [ABGMZ19,
+   * section 6].
+   */
   @Test
   void aMemoryThatIgnoresPermissionsIsFound() {
     isFound(

@@ -21,6 +21,7 @@ import org.remora.tests.support.Search;
  * are pinned: if one changes, check why the algorithm or the explorer covers other executions.
  */
 class CrashExplorationTest {
+  /** Every execution is safe, with these retries of processes 1 and 2. */
   @ParameterizedTest(name = "{0} {1}x{2}, {3} and {4} retries")
   @CsvSource({
     "PAXOS, 2, 0, 0, 0, 133",
@@ -51,6 +52,7 @@ class CrashExplorationTest {
     assertThat(report.states()).isEqualTo(states);
   }
 
+  /** Every execution of these larger worlds is safe. */
   @Search
   @ParameterizedTest(name = "{0} {1}x{2}, {3} and {4} retries")
   @CsvSource({
@@ -67,7 +69,7 @@ class CrashExplorationTest {
     isSafeInEveryExecution(algorithm, processes, memories, retries1, retries2, states);
   }
 
-  /** One retry of each process: tens of millions of states. They take up to 4 GB. */
+  /** Every execution of 2x3 with one retry of each process is safe. They take up to 4 GB. */
   @Exhaustive
   @ParameterizedTest(name = "{0}")
   @CsvSource({"PROTECTED_MEMORY_PAXOS, 30125463", "DISK_PAXOS, 90457952"})
@@ -100,7 +102,7 @@ class CrashExplorationTest {
     assertThat(report.states()).isEqualTo(states);
   }
 
-  /** One process is started again without its state, before, between or after any two events. */
+  /** Safe if one process restarts without its state, at any step. No retries. */
   @ParameterizedTest(name = "{0} {1}x{2}, process {3} restarts")
   @CsvSource({
     "PROTECTED_MEMORY_PAXOS, 2, 1, 1, 1134",
@@ -123,6 +125,7 @@ class CrashExplorationTest {
     assertThat(report.states()).isEqualTo(states);
   }
 
+  /** Safe in 2x3 if one process restarts. No retries. */
   @Exhaustive
   @ParameterizedTest(name = "{0} 2x3, process {1} restarts")
   @CsvSource({
@@ -135,7 +138,7 @@ class CrashExplorationTest {
     isSafeWithARestart(algorithm, 2, 3, restarting, states);
   }
 
-  /** The earlier run stays active, and is served wherever the new one has not arrived yet. */
+  /** Safe with two processes if the earlier run of one stays active until the new one fences it. */
   @ParameterizedTest(name = "{0} 2x{1}, process {2} is replaced")
   @CsvSource({
     "PROTECTED_MEMORY_PAXOS, 1, 1, 1092",
@@ -155,12 +158,14 @@ class CrashExplorationTest {
     assertThat(report.states()).isEqualTo(states);
   }
 
+  /** Protected Memory Paxos 2x3 is safe beside an earlier run of process 2. */
   @Exhaustive
   @Test
   void isSafeBesideAnEarlierRunOverThreeMemories() {
     isSafeBesideAnEarlierRun(CrashAlgorithm.PROTECTED_MEMORY_PAXOS, 3, 2, 944122);
   }
 
+  /** Decisions differ in 2x1 if the earlier run is not fenced. */
   @ParameterizedTest(name = "{0}, process {1} is replaced")
   @CsvSource({
     "PROTECTED_MEMORY_PAXOS, 1",
@@ -172,6 +177,7 @@ class CrashExplorationTest {
     isFound(Rivals.explorer(algorithm, 2, 1, null).replaces(replaced).unfenced());
   }
 
+  /** Decisions differ with these mutations if process 1 of two restarts. */
   @ParameterizedTest(name = "{0} {1} 2x{2}")
   @CsvSource({
     "PROTECTED_MEMORY_PAXOS, SKIP_PHASE_1_AGAIN, 1",
@@ -185,6 +191,7 @@ class CrashExplorationTest {
     isFound(Rivals.explorer(algorithm, 2, memories, mutation).restarts(1));
   }
 
+  /** Decisions differ with these mutations. */
   @ParameterizedTest(name = "{0} {1} {2}x{3}, {4} retries")
   @CsvSource({
     "PAXOS, SKIP_PHASE_1, 2, 0, 1",
@@ -211,7 +218,7 @@ class CrashExplorationTest {
   }
 
   /**
-   * What lies too deep to be come upon in seconds: all that can follow a beginning is explored.
+   * These mutations lie too deep for a search from the start, and are found from a prefix.
    *
    * <ul>
    *   <li>Protected Memory Paxos, process 1 crashed: process 2 has promised at memory 1 and 2, and
@@ -263,7 +270,7 @@ class CrashExplorationTest {
     assertThat(report.states()).isLessThan(516);
   }
 
-  /** As long as it takes from the start: without a beginning. */
+  /** Aligned Paxos 2x1, one retry of process 1. */
   @Search
   @Test
   void memoriesUnpreparedAreFound() {
@@ -272,6 +279,7 @@ class CrashExplorationTest {
             .expiriesMax(1, 1));
   }
 
+  /** Protected Memory Paxos 3x3, process 1 crashed, one retry of process 3. */
   @Search
   @Test
   void anIgnoredPromiseIsFound() {
@@ -310,7 +318,10 @@ class CrashExplorationTest {
     assertThat(report.states()).isEqualTo(states);
   }
 
-  /** The lower bound: no consensus over static permissions is 2-deciding [ABGMZ19, section 6]. */
+  /**
+   * Decisions differ in 2x1 if the memory ignores permissions. That is the lower bound: no
+   * consensus over static permissions is 2-deciding [ABGMZ19, section 6].
+   */
   @ParameterizedTest
   @CsvSource({"PROTECTED_MEMORY_PAXOS", "ALIGNED_PAXOS"})
   void aMemoryThatIgnoresPermissionsIsFound(CrashAlgorithm algorithm) {

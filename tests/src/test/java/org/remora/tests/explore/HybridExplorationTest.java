@@ -58,6 +58,7 @@ class HybridExplorationTest {
         HybridWorld.explorer(graph.neighbourhoods, inputs, coins, rounds, null).workers(1), states);
   }
 
+  /** Each mutation violates the property, with {@code =} for every coin. */
   @ParameterizedTest(name = "{4} {0} {1}, {2} rounds")
   @CsvSource({
     "TWO_ALONE, ab, 1, agreement, DECIDE_ON_HALF, 28",
@@ -80,14 +81,16 @@ class HybridExplorationTest {
     assertThat(report.states()).isEqualTo(states);
   }
 
-  /** Three processes are enough: the middle one counts its neighbours' messages. */
+  /** The path aba, one round: the middle process counts its neighbours' messages. */
   @Search
   @Test
   void countingMessagesIsFoundAmongThree() {
     aMutationIsFound(Graph.PATH, "aba", 1, "agreement", Mutation.COUNT_MESSAGES, 2_316_702);
   }
 
-  /** Rules that no execution of these worlds needs: who speaks for all sees what all see. */
+  /**
+   * Two rounds of these worlds do not need the rule: a process that votes for all sees all votes.
+   */
   @Search
   @ParameterizedTest(name = "{2} {0} {1}")
   @CsvSource({

@@ -26,6 +26,7 @@ class LogExplorationTest {
   private static final Property SESSIONS = LogRivals.distinctSessions();
   private static final Property SEQUENCE = LogRivals.sameSequence();
 
+  /** Every execution is safe in which each of the two replicas opens a session. */
   @ParameterizedTest(name = "2x{0}, ring {1}, window {2}, {3} and {4} expiries, messages: {5}")
   @CsvSource({
     "1, 1, 1, 0, 0, false, 2934",
@@ -44,6 +45,7 @@ class LogExplorationTest {
     exhausts(log.explorer(SESSIONS).expiriesMax(1, expiries1).expiriesMax(2, expiries2), states);
   }
 
+  /** Every execution of these larger worlds is safe. */
   @Search
   @ParameterizedTest(name = "2x{0}, ring {1}, window {2}, {3} and {4} expiries, messages: {5}")
   @CsvSource({
@@ -62,7 +64,7 @@ class LogExplorationTest {
     isSafeInEveryExecution(memories, ring, window, expiries1, expiries2, messages, states);
   }
 
-  /** Process 2 follows at first, and leads from some time on. */
+  /** Safe in 2x1, ring 1, window 1, if process 2 follows at first and leads later. */
   @Search
   @Test
   void isSafeWhenTheLeaderChanges() {
@@ -74,7 +76,7 @@ class LogExplorationTest {
         59524);
   }
 
-  /** A process restarts at any step, without its state. */
+  /** Safe in 2x1 if a process restarts at any step, without its state. No timer expires. */
   @Search
   @ParameterizedTest(name = "ring {0}, window {1}, process {2} restarts")
   @CsvSource({"4, 2, 1, 11105", "4, 2, 2, 6793", "1, 1, 1, 17215", "1, 1, 2, 13269"})
@@ -86,13 +88,14 @@ class LogExplorationTest {
         states);
   }
 
-  /** The earlier run of process 1 goes on leading beside the new one. */
+  /** Safe in 2x1, ring 4, window 2, if the earlier run of process 1 goes on leading. */
   @Search
   @Test
   void isSafeBesideAnEarlierRun() {
     exhausts(replaced(), 91091);
   }
 
+  /** The same world without fencing: two sessions get the same number. */
   @Search
   @Test
   void anEarlierRunThatIsNotFencedIsFound() {
@@ -105,7 +108,10 @@ class LogExplorationTest {
         .replaces(1);
   }
 
-  /** The new run finds the promise of the previous one, and leads after another attempt. */
+  /**
+   * Safe in 2x1, ring 4, window 2, if only the restarted process opens sessions. Its new run finds
+   * the promise of the previous one, and leads after one expiry.
+   */
   @Search
   @ParameterizedTest(name = "process {0} restarts")
   @CsvSource({"1, 80397", "2, 62988"})
@@ -118,23 +124,27 @@ class LogExplorationTest {
         states);
   }
 
+  /** Safe in 2x1, ring 4, window 2, if each replica appends a command. */
   @Test
   void commandsAreAppliedOnceAndInOneOrder() {
     exhausts(LogRivals.of(1, 4, 2, LogRivals.appends(1, 1)).explorer(SEQUENCE), 4353);
   }
 
+  /** Reads at a new leader are linearizable in 2x1, ring 4, window 2. */
   @ParameterizedTest(name = "process {0} appends, {1} expiries of process 1")
   @CsvSource({"1, 0, 2140"})
   void readsAreLinearizable(int writer, int expiries, long states) {
     exhausts(reads(writer, null).expiriesMax(1, expiries), states);
   }
 
+  /** Reads at a former leader are linearizable in 2x1, ring 4, window 2. */
   @Search
   @Test
   void readsOfOneWhoLedAreLinearizable() {
     readsAreLinearizable(2, 1, 18106);
   }
 
+  /** These mutations give a stale read in 2x1, ring 4, window 2. */
   @ParameterizedTest(name = "{0}, process {1} appends")
   @CsvSource({"READ_BEFORE_ADOPTED, 1", "READ_WITHOUT_PROBE, 2"})
   void aStaleReadIsFound(LogMutation mutation, int writer) {
@@ -147,6 +157,7 @@ class LogExplorationTest {
         .explorer(LogRivals.readsAreLinearizable(), LogRivals.someRead());
   }
 
+  /** These mutations give two sessions one number, with ring 1 and window 1. */
   @ParameterizedTest(name = "{0} 2x{1}")
   @CsvSource({"READ_BEFORE_PERMISSION, 1", "DECIDE_ON_MINORITY, 2"})
   void aMutationIsFound(LogMutation mutation, int memories) {
@@ -154,7 +165,7 @@ class LogExplorationTest {
         LogRivals.of(memories, 1, 1, LogRivals.opens(1, 1)).broken(mutation).explorer(SESSIONS));
   }
 
-  /** One of two commands is acknowledged just as the term ends; in the next one it is found. */
+  /** 2x1, from a prefix: the next term finds a command that was just acknowledged. */
   @Search
   @Test
   void whatIsAppliedAgainIsFound() {
@@ -166,7 +177,7 @@ class LogExplorationTest {
             .after(LogRivals.schedule("p1 p1=m1:8")));
   }
 
-  /** With one memory: process 1 overwrites what process 2 has not learned. */
+  /** 2x1, from a prefix: process 1 overwrites what process 2 has not learned. */
   @Search
   @Test
   void whatIsOverwrittenIsMissed() {
@@ -178,7 +189,7 @@ class LogExplorationTest {
             .after(LogRivals.schedule("p1 p1=m1:8")));
   }
 
-  /** The log has moved to memory 2, and process 1 goes on at memory 1. */
+  /** 2x2, from a prefix: the log has moved to memory 2, process 1 stays at 1. */
   @Search
   @Test
   void whatIsLeftAtOldMembersIsMissed() {
@@ -193,8 +204,8 @@ class LogExplorationTest {
   }
 
   /**
-   * With three memories, after a beginning. The entry of one leader is at memory 1 only; the other
-   * one has decided at memories 2 and 3, or is about to. Then the first leads again.
+   * Found in 2x3, ring 1, window 1, from a prefix. The entry of one leader is at memory 1 only; the
+   * other one has decided at memories 2 and 3, or is about to. Then the first leads again.
    */
   @Search
   @ParameterizedTest(name = "{0}")
@@ -217,7 +228,10 @@ class LogExplorationTest {
             .after(LogRivals.schedule(beginning)));
   }
 
-  /** Two entries are decided, the first with memories 1 and 2, the second with 1 and 3. */
+  /**
+   * Found in 2x3, ring 4, from a prefix. Two entries are decided, the first with memories 1 and 2,
+   * the second with 1 and 3.
+   */
   @Search
   @ParameterizedTest(name = "{0}")
   @CsvSource({
@@ -243,6 +257,7 @@ class LogExplorationTest {
 
   private static final String SLOT = "p1=m3:1 ";
 
+  /** Found in 2x3, ring 2, window 1, from a prefix that leaves a gap at memory 3. */
   @Search
   @ParameterizedTest
   @EnumSource(names = {"HIDE_GAPS", "STOP_IN_GAPS"})
@@ -256,6 +271,7 @@ class LogExplorationTest {
     return LogRivals.of(3, 2, 1, LogRivals.opens(7, 1)).withLeads(Leads.ALWAYS, Leads.LATER);
   }
 
+  /** Safe in 2x3, ring 2, window 1, from the prefix that leaves a gap. */
   @Search
   @Test
   void whatLiesBehindAGapIsFound() {

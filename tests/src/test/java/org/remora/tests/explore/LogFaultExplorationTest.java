@@ -38,12 +38,14 @@ class LogFaultExplorationTest {
     return LogRivals.of(1, 4, 2, LogRivals.appendsAndThen(LogRivals.opens(1, 1)));
   }
 
+  /** 2x1, ring 4, window 2: a write outlives its term. */
   @Search
   @Test
   void whatAStragglerOverwritesIsMissed() {
     isFound(straggler(stragglers().broken(LogMutation.FORGET_STRAGGLERS)));
   }
 
+  /** The same world is safe with the rule kept. */
   @Search
   @Test
   void stragglersAreAwaited() {
@@ -63,11 +65,13 @@ class LogFaultExplorationTest {
     return LogRivals.of(1, 1, 1, LogRivals.appendsAndThen(LogRivals.appendsFrom(2, 3, 0)));
   }
 
+  /** 2x1, ring 1, window 1: the ring wraps around. */
   @Test
   void whatIsReusedTooSoonIsFound() {
     isFound(ring(smallRing().broken(LogMutation.REUSE_UNDECIDED)));
   }
 
+  /** The same world is safe with the rule kept. */
   @Test
   void theRingIsReusedInTime() {
     exhausts(ring(smallRing()), 5_832);
@@ -84,17 +88,19 @@ class LogFaultExplorationTest {
     return LogRivals.of(1, 4, 1, LogRivals.opens(2, 1));
   }
 
+  /** 2x1, ring 4, window 1: registers tear. */
   @Test
   void whatIsTornInPlaceIsMissed() {
     isFound(torn(tearing().broken(LogMutation.OVERWRITE_IN_PLACE)));
   }
 
+  /** The same world is safe with the rule kept. */
   @Test
   void whatIsWrittenBesideIsThereWhenItTears() {
     exhausts(torn(tearing()), 9_071);
   }
 
-  /** Process 2 misses what was overwritten, and gets a snapshot. */
+  /** 2x1, ring 1, window 1: process 2 misses entries, and gets a snapshot. */
   @Search
   @Test
   void sessionsMissingInASnapshotAreMissed() {
@@ -124,11 +130,13 @@ class LogFaultExplorationTest {
     return LogRivals.of(1, 4, 2, LogRivals.readsBefore());
   }
 
+  /** 2x1, ring 4, window 2: process 2 restarts before its read is answered. */
   @Test
   void anAnswerToTheOneBeforeIsTakenForOnesOwn() {
     isFound(restarted(reading().broken(LogMutation.NUMBER_READS_AGAIN)));
   }
 
+  /** The same world, with one expiry fewer, is safe with the rule kept. */
   @Search
   @Test
   @Nightly
@@ -159,6 +167,7 @@ class LogFaultExplorationTest {
         .after(LogRivals.schedule(beginning));
   }
 
+  /** 2x3, ring 2, window 1: memory 1 restarts empty after a decision. */
   @Search
   @Test
   void whatAMemoryHasLostIsMissed() {
@@ -166,6 +175,7 @@ class LogFaultExplorationTest {
     isFound(comesBack(log, DECIDED + "p2=m4:6"));
   }
 
+  /** The same world is safe with the rule kept. */
   @Search
   @Test
   @Nightly
@@ -173,12 +183,14 @@ class LogFaultExplorationTest {
     exhausts(comesBack(losing(1L, 1L, 1L), DECIDED), 10_183);
   }
 
+  /** 2x3, ring 2, window 1: memory 1 restarts empty before the first entry. */
   @Search
   @Test
   void aLogThatBeginsWithAMajorityBeginsTwice() {
     isFound(comesBack(losing().broken(LogMutation.BEGIN_WITHOUT_ALL), EMPTY));
   }
 
+  /** The same world is safe with the rule kept. */
   @Search
   @Test
   @Nightly
