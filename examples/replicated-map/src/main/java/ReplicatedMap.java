@@ -2,7 +2,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
@@ -36,11 +35,8 @@ record ReplicatedMap(Map<String, String> map) implements StateMachine {
 
   @Override
   public Value snapshot() {
-    List<Value> all = new ArrayList<>();
-    map.forEach((key, value) -> all.addAll(List.of(Value.of(key), Value.of(value))));
-    var writer = new ValueWriter(4 + all.stream().mapToInt(ValueWriter::sizeOf).sum());
-    writer.putInt(map.size());
-    all.forEach(writer::putValue);
+    var writer = new ValueWriter().putInt(map.size());
+    map.forEach((key, value) -> writer.putValue(Value.of(key)).putValue(Value.of(value)));
     return writer.toValue();
   }
 
