@@ -138,6 +138,7 @@ class SignedBroadcastTest {
             marked.indexOf("// TESTING: begin " + part) + 1,
             marked.indexOf("// TESTING: end " + part))
         .stream()
+        .filter(line -> !line.strip().equals("@Search")) // our tier is not part of the example
         .map(line -> line.startsWith("  ") && !part.equals("algorithm") ? line.substring(2) : line)
         .collect(Collectors.joining("\n", "```java\n", "\n```"))
         .replace("\n\n```", "\n```");
