@@ -376,6 +376,7 @@ public record ByzantineLog(
    * @deprecated Use {@link BrokenRule#join}.
    */
   @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // the library does not depend on Error Prone
   public ByzantineReplica join(ProcessContext process, StateMachine machine, BrokenRule broken) {
     return broken.join(this, process, machine);
   }

@@ -44,17 +44,19 @@ public final class History {
   /** A tree that holds only the empty history, whose hash is the log's identity. */
   public History(Value identity) {
     this.identity = identity;
-    restart(0, identity);
+    root = restart(0, identity);
+    decided = root;
   }
 
   /** Discards everything, and then holds only one decided history, without its entries. */
-  public void restart(long index, Value hash) {
+  public Node restart(long index, Value hash) {
     byHash.clear();
     undecided.clear();
     root = new Node(index, hash, null, Value.BOTTOM);
     root.settled = true;
     byHash.put(hash, root);
     decided = root;
+    return root;
   }
 
   /** Discards the entries up to an index, all of which are decided. */
