@@ -10,11 +10,6 @@
   <name>Remora checking</name>
   <description>Checks of Remora's own algorithms: random faulty executions, small worlds to explore, campaigns, measured bounds</description>
 
-  <properties>
-    <!-- Javadoc uses the class path, as the compiler does: org.remora.crash.log.testing is not exported. -->
-    <legacyMode>true</legacyMode>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>org.remora</groupId>
@@ -57,14 +52,10 @@
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
+        <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <archive>
-            <manifestEntries>
-              <!-- No descriptor: the testing kit, a dependency, has no module descriptor to require. -->
-              <Automatic-Module-Name>org.remora.checking</Automatic-Module-Name>
-            </manifestEntries>
-          </archive>
+          <!-- On the module path the explorer cannot inspect other modules' objects, so it would not recognize equal states. -->
+          <useModulePath>false</useModulePath>
         </configuration>
       </plugin>
       <plugin>

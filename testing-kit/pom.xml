@@ -41,14 +41,10 @@
   <build>
     <plugins>
       <plugin>
-        <artifactId>maven-jar-plugin</artifactId>
+        <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
-          <archive>
-            <manifestEntries>
-              <!-- No descriptor: jqwik has none to require. -->
-              <Automatic-Module-Name>org.remora.testing</Automatic-Module-Name>
-            </manifestEntries>
-          </archive>
+          <!-- On the module path JUnit's API would be separated from its engines, which are on the class path. -->
+          <useModulePath>false</useModulePath>
         </configuration>
       </plugin>
       <plugin>

@@ -1,5 +1,8 @@
 /** Consensus that tolerates crashes, of processes and of memories. */
-@SuppressWarnings("requires-automatic") // Micrometer is one, and only for those who bring it
+@SuppressWarnings({
+  "requires-automatic", // Micrometer is one, and only for those who bring it
+  "module" // org.remora.checking is compiled later
+})
 module org.remora.crash {
   requires transitive org.remora.memory;
   requires static transitive org.jspecify;
@@ -9,4 +12,6 @@ module org.remora.crash {
   exports org.remora.crash;
   exports org.remora.crash.adversary;
   exports org.remora.crash.log;
+  exports org.remora.crash.log.testing to
+      org.remora.checking;
 }

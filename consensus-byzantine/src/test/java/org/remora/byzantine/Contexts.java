@@ -7,6 +7,7 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /** Lets the tests of single layers build their context. */
+@SuppressWarnings("exports") // only tests of this module use it
 public final class Contexts {
   private Contexts() {}
 

@@ -12,6 +12,7 @@ import net.jqwik.api.lifecycle.PropertyLifecycleContext;
  * needs. It reports the result as the failure. Put the hook on a property or its class:
  * {@code @AddLifecycleHook(MinimalCounterexample.class)}.
  */
+@SuppressWarnings("exports") // users of this class require jqwik
 public final class MinimalCounterexample implements AroundPropertyHook {
   /** Called by jqwik. */
   public MinimalCounterexample() {}

@@ -23,6 +23,7 @@ import org.remora.sim.Fault;
  * <p>To run jqwik properties, put the engine {@code net.jqwik:jqwik} on the class path. JUnit tests
  * over seeds ({@link TrialTest}) do not use this class.
  */
+@SuppressWarnings("exports") // users of this class require jqwik
 public final class Plans {
   private Plans() {}
 

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(TrialExtension.class)
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
+@SuppressWarnings("exports") // users of this annotation require JUnit
 public @interface TrialTest {
   /** Number of seeds to run. */
   int runs() default 500;

@@ -1,0 +1,13 @@
+/**
+ * Property-based testing of algorithms in the simulator. A module that uses the kit with JUnit or
+ * jqwik requires them itself; the rest of the kit runs without them.
+ */
+module org.remora.testing {
+  requires transitive org.remora.memory;
+  requires transitive org.remora.sim;
+  requires static transitive org.jspecify;
+  requires static net.jqwik.api;
+  requires static org.junit.jupiter.api;
+
+  exports org.remora.testing;
+}
