@@ -21,10 +21,10 @@ import org.remora.memory.Value;
  * ProcessContext#earlierRuns} says whether a process has restarted:
  *
  * <ul>
- *   <li>{@code NONE}: this is the first run of the process, and it takes participant at once.
- *   <li>{@code SOME}: the process has restarted, and takes participant in no instance.
+ *   <li>{@code NONE}: this is the first run of the process, and it takes part at once.
+ *   <li>{@code SOME}: the process has restarted, and takes part in no instance.
  *   <li>{@code UNKNOWN}, the default when processes run in separate JVMs: the process first reads
- *       its own registers, which takes one round trip, and takes participant if they are empty. A
+ *       its own registers, which takes one round trip, and takes part if they are empty. A
  *       restarted process can therefore join new instances, but stays out of an instance in which
  *       it finds its own earlier writes. A process that decided before the restart always finds its
  *       writes. An undecided process can miss its first write in the instance, if that write
@@ -139,6 +139,7 @@ public enum ByzantineAlgorithm {
    * @deprecated Use {@link Mutation#join}.
    */
   @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // the library does not depend on Error Prone
   public ByzantineConsensus join(
       ProcessContext process, Omega omega, ByzantineInstance instance, Mutation mutation) {
     return mutation.join(this, process, omega, instance);
@@ -150,6 +151,7 @@ public enum ByzantineAlgorithm {
    * @deprecated Use {@link Deviation#join}.
    */
   @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // the library does not depend on Error Prone
   public ByzantineConsensus join(
       ProcessContext process, Omega omega, ByzantineInstance instance, Deviation deviation) {
     return deviation.join(this, process, omega, instance);
