@@ -20,25 +20,34 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.library.dependencies.SliceRule;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Checks the architecture: which module may use which others, and that algorithms have no threads,
- * clocks or random numbers of their own. It does not see {@code synchronized} blocks.
+ * Checks the architecture: which module may use which others, that packages are small and free of
+ * cycles, and that algorithms have no threads, clocks or random numbers of their own. It does not
+ * see {@code synchronized} blocks.
  */
 class ArchitectureTest {
 
@@ -96,26 +105,28 @@ class ArchitectureTest {
       this.mayUse = List.of(mayUse);
     }
 
+    /** The name of the module, and of its top package. */
+    String root() {
+      return "org.remora." + name().toLowerCase(Locale.ROOT);
+    }
+
     String packages() {
-      return packages(name().toLowerCase(Locale.ROOT));
+      return root() + "..";
     }
 
     static String packages(String room) {
       return "org.remora." + room + "..";
     }
 
+    /** Whether applications depend on this module. The others are programs and tests. */
+    boolean isLibrary() {
+      return !EnumSet.of(BENCH, SUBJECTS, APPS, TESTS).contains(this);
+    }
+
     /** Whether anything lives here yet. */
     boolean inhabited() {
-      if (!Files.isDirectory(sources)) {
-        return false;
-      }
-      try (Stream<Path> files = Files.walk(sources)) {
-        return files
-            .map(file -> file.getFileName().toString())
-            .anyMatch(name -> name.endsWith(".java") && !name.endsWith("-info.java"));
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+      return Files.isDirectory(sources)
+          && javaFiles(sources).stream().anyMatch(file -> !file.toString().endsWith("-info.java"));
     }
 
     static List<Room> inhabitedRooms() {
@@ -126,13 +137,38 @@ class ArchitectureTest {
   private static final JavaClasses HOUSE =
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
+          .withImportOption(location -> !location.contains("org/remora/tests/support/"))
           .importPackages("org.remora");
 
   private static final JavaClasses VIOLATIONS =
       new ClassFileImporter()
-          .withImportOption(new ImportOption.OnlyIncludeTests())
-          .importPackages("org.remora")
-          .that(resideInAPackage("..violation"));
+          .importPackages(
+              Arrays.stream(Room.values()).map(room -> room.root() + ".violation").toList());
+
+  private static final int FILES_MAX = 30;
+  private static final int LINES_MAX = 700;
+
+  /**
+   * The packages whose public types force a cycle: the package uses its unexported subpackages, and
+   * those use its public settings or interfaces. The compiler hides its other types from them.
+   */
+  private static final List<String> FACADES =
+      List.of(
+          "org.remora.byzantine",
+          "org.remora.checking",
+          "org.remora.crash",
+          "org.remora.crash.log",
+          "org.remora.socket",
+          "org.remora.testing",
+          "org.remora.topology");
+
+  private static final Pattern EXPORT =
+      Pattern.compile("^ *exports\\s+([\\w.]+)(?:\\s+to\\s+([^;]+))?;", Pattern.MULTILINE);
+
+  private static final Pattern PUBLIC_TYPE = Pattern.compile("^public ", Pattern.MULTILINE);
+
+  /** By exported package, the modules that may use it; an empty list stands for all. */
+  private static final Map<String, List<String>> EXPORTS = exports();
 
   private static final DescribedPredicate<JavaClass> ALGORITHM =
       resideInAnyPackage(Room.CRASH.packages(), Room.BYZANTINE.packages())
@@ -153,6 +189,102 @@ class ArchitectureTest {
             resideInAPackage("org.remora..")
                 .and(DescribedPredicate.not(resideInAnyPackage(allowed))))
         .as(room + " uses nothing of ours but " + room.mayUse);
+  }
+
+  private static Map<String, List<String>> exports() {
+    Map<String, List<String>> exports = new TreeMap<>();
+    for (Room room : Room.values()) {
+      if (hasDescriptor(room.sources)) {
+        Matcher export = EXPORT.matcher(read(room.sources.resolve("module-info.java")));
+        while (export.find()) {
+          String to = export.group(2);
+          exports.put(export.group(1), to == null ? List.of() : List.of(to.split(",\\s*", -1)));
+        }
+      }
+    }
+    return exports;
+  }
+
+  /** The class path ignores module descriptors, and the command runs on it. */
+  static ArchRule onlyExportsAreUsed(Room room) {
+    List<String> withDescriptor =
+        Arrays.stream(Room.values())
+            .filter(other -> other != room && hasDescriptor(other.sources))
+            .map(Room::packages)
+            .toList();
+    DescribedPredicate<JavaClass> hidden =
+        DescribedPredicate.describe(
+            "are not exported to " + room.root(),
+            type -> {
+              List<String> to = EXPORTS.get(type.getPackageName());
+              return to == null || !(to.isEmpty() || to.contains(room.root()));
+            });
+    return noClasses()
+        .that()
+        .resideInAPackage(room.packages())
+        .should()
+        .dependOnClassesThat(hidden.and(resideInAnyPackage(withDescriptor.toArray(String[]::new))));
+  }
+
+  /** No cycle of packages, apart from the uses of its own parts by each of these facades. */
+  static ArchRule noCycles(List<String> facades) {
+    SliceRule rule = slices().matching("org.remora.(**)").should().beFreeOfCycles();
+    for (String facade : facades) {
+      rule =
+          rule.ignoreDependency(
+              resideInAPackage(facade),
+              DescribedPredicate.describe(
+                  "a part of " + facade, type -> isPart(type.getPackageName(), facade)));
+    }
+    return rule;
+  }
+
+  /** Whether a package is below another, and neither it nor one between them is exported. */
+  private static boolean isPart(String name, String facade) {
+    return name.equals(facade)
+        || (name.startsWith(facade + ".")
+            && !EXPORTS.containsKey(name)
+            && isPart(name.substring(0, name.lastIndexOf('.')), facade));
+  }
+
+  private static boolean hasDescriptor(Path sources) {
+    return Files.exists(sources.resolve("module-info.java"));
+  }
+
+  /** The packages with too many files, unless their public types and package-info are too many. */
+  private static List<Path> largePackages(Path sources) {
+    Map<Path, List<Path>> packages =
+        javaFiles(sources).stream().collect(Collectors.groupingBy(Path::getParent));
+    packages
+        .values()
+        .removeIf(files -> files.size() <= FILES_MAX || publicTypes(files) >= FILES_MAX);
+    return List.copyOf(packages.keySet());
+  }
+
+  private static long publicTypes(List<Path> files) {
+    return files.stream().filter(file -> PUBLIC_TYPE.matcher(read(file)).find()).count();
+  }
+
+  private static List<Path> longFiles(Path sources) {
+    return javaFiles(sources).stream()
+        .filter(file -> read(file).lines().count() > LINES_MAX)
+        .toList();
+  }
+
+  private static List<Path> javaFiles(Path sources) {
+    try (Stream<Path> files = Files.walk(sources)) {
+      return files.filter(file -> file.toString().endsWith(".java")).toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static String read(Path file) {
+    try {
+      return Files.readString(file);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Types that bring a thread, a lock, a clock, chance or the outside world. */
@@ -291,12 +423,33 @@ class ArchitectureTest {
   }
 
   @Test
-  void thePackagesOfTheCommandHaveNoCycles() {
-    slices()
-        .matching("org.remora.(**)")
-        .should()
-        .beFreeOfCycles()
-        .check(HOUSE.that(resideInAPackage(Room.APPS.packages())));
+  void packagesHaveNoCycles() {
+    noCycles(FACADES).check(HOUSE);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Room.class)
+  void aRoomUsesOnlyWhatOthersExport(Room room) {
+    onlyExportsAreUsed(room).check(HOUSE);
+  }
+
+  @Test
+  void everyLibraryHasAModuleDescriptor() {
+    assertThat(Room.values())
+        .filteredOn(room -> room.isLibrary() && !hasDescriptor(room.sources))
+        .isEmpty();
+  }
+
+  @Test
+  void noPackageHasTooManyFiles() {
+    assertThat(Stream.of(Room.values()).flatMap(room -> largePackages(room.sources).stream()))
+        .isEmpty();
+  }
+
+  @Test
+  void noFileHasTooManyLines() {
+    assertThat(Stream.of(Room.values()).flatMap(room -> longFiles(room.sources).stream()))
+        .isEmpty();
   }
 
   @Test
@@ -318,6 +471,51 @@ class ArchitectureTest {
       names = {"CRASH", "TOPOLOGY", "SOCKET"})
   void aWrongArrowIsFound(Room room) {
     assertThat(violations(arrows(room))).hasSize(1).allMatch(found -> found.contains("WrongArrow"));
+  }
+
+  @Test
+  void aCycleIsFoundUnlessAFacadeForcesIt() {
+    String parent = "org.remora.sim.violation";
+    assertThat(violations(noCycles(List.of()))).anyMatch(found -> found.contains("Facade"));
+    // The cycle between the two parts remains.
+    assertThat(violations(noCycles(List.of(parent))))
+        .singleElement()
+        .asString()
+        .contains("Left", "Right")
+        .doesNotContain("Facade");
+    assertThat(isPart("org.remora.sim.explore.table", "org.remora.sim")).isFalse();
+  }
+
+  @Test
+  void theUseOfAHiddenPackageIsFound() {
+    assertThat(violations(onlyExportsAreUsed(Room.TESTING)))
+        .hasSize(2)
+        .allMatch(found -> found.contains("Trespasser.use"));
+  }
+
+  @Test
+  void aMissingDescriptorIsFound() {
+    assertThat(hasDescriptor(Room.APPS.sources)).isFalse();
+  }
+
+  @Test
+  void aLargePackageIsFoundUnlessItsPublicTypesForceIt(@TempDir Path sources) throws IOException {
+    Files.writeString(sources.resolve("package-info.java"), "");
+    for (int i = 1; i < FILES_MAX; i++) {
+      Files.writeString(sources.resolve(i + ".java"), "public class Some {}");
+    }
+    assertThat(largePackages(sources)).isEmpty();
+    Path last = Files.writeString(sources.resolve("Last.java"), "class Last {\n  public int i;\n}");
+    assertThat(largePackages(sources)).containsExactly(sources);
+    Files.writeString(last, "public class Last {}");
+    assertThat(largePackages(sources)).isEmpty();
+  }
+
+  @Test
+  void aLongFileIsFound(@TempDir Path sources) throws IOException {
+    Files.writeString(sources.resolve("Fits.java"), "\n".repeat(LINES_MAX));
+    Path tooLong = Files.writeString(sources.resolve("TooLong.java"), "\n".repeat(LINES_MAX + 1));
+    assertThat(longFiles(sources)).containsExactly(tooLong);
   }
 
   @ParameterizedTest
