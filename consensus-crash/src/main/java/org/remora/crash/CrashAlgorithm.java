@@ -3,6 +3,13 @@ package org.remora.crash;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.remora.crash.paxos.AlgorithmType;
+import org.remora.crash.paxos.AlignedPaxos;
+import org.remora.crash.paxos.DiskPaxos;
+import org.remora.crash.paxos.Paxos;
+import org.remora.crash.paxos.PaxosRules;
+import org.remora.crash.paxos.ProtectedMemoryPaxos;
+import org.remora.crash.paxos.SingleDecree;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Machine;
 import org.remora.memory.Names;
@@ -110,12 +117,19 @@ public enum CrashAlgorithm {
    * and every process must take part with an equal {@code instance}.
    */
   public Consensus join(ProcessContext process, Omega omega, Instance instance) {
-    return join(process, omega, instance, PaxosRules.KEPT);
+    return joinUnder(PaxosRules.KEPT, process, omega, instance);
   }
 
-  /** As {@link #join}, with one safety rule broken. */
+  /**
+   * As {@link #join}, with one safety rule broken.
+   *
+   * @deprecated a broken rule is for tests only; use {@link Mutation#join(CrashAlgorithm,
+   *     ProcessContext, Omega, Instance)}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester") // the annotation that it suggests is no dependency
   public Consensus join(ProcessContext process, Omega omega, Instance instance, Mutation mutation) {
-    return join(process, omega, instance, mutation.paxosRules());
+    return mutation.join(this, process, omega, instance);
   }
 
   /**
@@ -133,7 +147,7 @@ public enum CrashAlgorithm {
     return parts;
   }
 
-  private Consensus join(ProcessContext process, Omega omega, Instance instance, PaxosRules rules) {
+  Consensus joinUnder(PaxosRules rules, ProcessContext process, Omega omega, Instance instance) {
     SingleDecree part = type.maker().create(process, omega, instance, rules);
     part.start();
     return part;

@@ -9,6 +9,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.Omega;
+import org.remora.crash.log.format.Entry;
+import org.remora.crash.log.format.Layout;
 import org.remora.memory.Archive;
 import org.remora.memory.Node;
 import org.remora.memory.OwnSlot;
@@ -97,7 +99,11 @@ public final class ReplicaStarter {
    * ring and window. Such a record normally means the default limits. Use this only for a log with
    * other limits that was begun by a build that did not record them. The limits of log n then take
    * a region id of log n + 2,048.
+   *
+   * @deprecated {@link #start} records the limits of every new log by itself, so call it without
+   *     this option. Only the logs described above still need it
    */
+  @Deprecated
   public ReplicaStarter addSessionLimits() {
     addsSessionLimits = true;
     return this;
@@ -111,7 +117,7 @@ public final class ReplicaStarter {
    */
   public Replica start() {
     int processes = node.processes();
-    int first = settings.processesOf(processes);
+    int first = Layout.processesOf(settings, processes);
     List<Region> regions = new ArrayList<>();
     if (omega == null) {
       regions.add(HeartbeatOmega.region(first));
@@ -175,7 +181,7 @@ public final class ReplicaStarter {
     }
     int registers =
         Integer.parseInt(shape.group(1))
-            - OwnSlot.REGISTERS * settings.processesOf(node.processes());
+            - OwnSlot.REGISTERS * Layout.processesOf(settings, node.processes());
     int entryBytes = Integer.parseInt(shape.group(2)) - Entry.HEADER_BYTES;
     return registers % 4 != 0
         ? ". The log began with a different number of replicas: in the group file, "

@@ -2,36 +2,39 @@ package org.remora.crash.log;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.Omega;
 import org.remora.crash.ScriptedOmega;
 import org.remora.crash.log.testing.Journal;
+import org.remora.memory.Archive;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 import org.remora.sim.SimWorld;
 
 /** A replicated log in a simulated world, for executions that a test controls step by step. */
-final class LogWorld {
-  static final long DELAY = Clock.DELAY_NANOS;
+public final class LogWorld {
+  public static final long DELAY = Clock.DELAY_NANOS;
 
-  final SimWorld world;
-  final Journal journal = new Journal();
-  final List<Journal.Recorder> machines = new ArrayList<>();
-  final List<Replica> replicas = new ArrayList<>();
-  int restored;
+  public final SimWorld world;
+  public final Journal journal = new Journal();
+  public final List<Journal.Recorder> machines = new ArrayList<>();
+  public final List<Replica> replicas = new ArrayList<>();
+  public int restored;
   private final LogSettings settings;
   private final Omegas omegas;
   private final @Nullable Configuration members;
   private final @Nullable LogMutation mutation;
 
   /** Creates the Ω of a process. */
-  interface Omegas {
+  public interface Omegas {
     Omega at(SimWorld world, int process);
   }
 
   /** Ω names process 1 until, at process p, it names p from {@code takesOver[p - 1]} on. */
-  static Omegas scripted(double... takesOver) {
+  public static Omegas scripted(double... takesOver) {
     return (world, process) -> {
       double delays = takesOver[process - 1];
       return ScriptedOmega.start(
@@ -43,7 +46,7 @@ final class LogWorld {
     };
   }
 
-  LogWorld(
+  public LogWorld(
       SimWorld.Settings world,
       LogSettings settings,
       Omegas omegas,
@@ -91,12 +94,12 @@ final class LogWorld {
         members == null ? ReplicatedLog.everybody(world.processes(), world.memories()) : members;
     return mutation == null
         ? ReplicatedLog.join(world.process(process), omega, machine, settings, begin, listener)
-        : ReplicatedLog.join(
-            world.process(process), omega, machine, settings, begin, listener, mutation);
+        : mutation.join(
+            world.process(process), omega, machine, settings, begin, listener, Archive.NONE);
   }
 
   /** Settings whose waits are long, so that nothing happens but what the test does. */
-  static LogSettings quiet(int ring, int window) {
+  public static LogSettings quiet(int ring, int window) {
     return LogSettings.of(1)
         .withRing(ring, window)
         .withEntryBytes(64)
@@ -112,34 +115,57 @@ final class LogWorld {
                 5 * DELAY));
   }
 
-  CompletableFuture<Value> append(int process, long number) {
+  public CompletableFuture<Value> append(int process, long number) {
     Value command = Value.ofWord(number);
     journal.append(command);
     return replicas.get(process - 1).append(command);
   }
 
   /** Appends, and runs until that is answered. */
-  Value appendNow(int process, long number) {
+  public Value appendNow(int process, long number) {
     return await(append(process, number));
   }
 
-  <T> T await(CompletableFuture<T> future) {
-    SimWorld.End end = world.run(future::isDone, 2_000_000);
+  /** Runs the world, and checks the invariants after each event unless a rule is broken. */
+  SimWorld.End run(BooleanSupplier done, long eventsMax) {
+    return world.run(
+        () -> {
+          if (mutation == null) {
+            checkInvariants();
+          }
+          return done.getAsBoolean();
+        },
+        eventsMax);
+  }
+
+  /** Throws an {@link AssertionError} if a replica violates an invariant. */
+  void checkInvariants() {
+    for (Replica replica : replicas) {
+      Optional<String> violated = replica.violatedInvariant();
+      if (violated.isPresent()) {
+        throw new AssertionError(
+            "replica " + replica.process() + " violates an invariant: " + violated.get());
+      }
+    }
+  }
+
+  public <T> T await(CompletableFuture<T> future) {
+    SimWorld.End end = run(future::isDone, 2_000_000);
     if (end != SimWorld.End.DONE) {
       throw new AssertionError("no answer: " + end);
     }
     return future.join();
   }
 
-  void runTo(double delays) {
+  public void runTo(double delays) {
     long until = (long) (delays * DELAY);
     world.process(1).clock().after(until - world.now(), () -> {}); // an event at that time
-    world.run(() -> world.now() >= until, 10_000_000);
+    run(() -> world.now() >= until, 10_000_000);
   }
 
-  void runUntilAllApplied(int commands) {
+  public void runUntilAllApplied(int commands) {
     SimWorld.End end =
-        world.run(
+        run(
             () ->
                 world.alive().stream().allMatch(p -> machines.get(p - 1).size() >= commands)
                     || !journal.violations().isEmpty(),
