@@ -355,6 +355,7 @@
               <!-- For the command that repeats a failed test. -->
               <build.root>${maven.multiModuleProjectDirectory}</build.root>
               <build.profile>${test.profile}</build.profile>
+              <build.sizes>${test.sizes}</build.sizes>
             </systemPropertyVariables>
             <!-- The last resort, for what the time-outs of single tests do not reach (jqwik properties). -->
             <forkedProcessTimeoutInSeconds>3000</forkedProcessTimeoutInSeconds>

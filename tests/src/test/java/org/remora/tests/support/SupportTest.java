@@ -112,6 +112,8 @@ class SupportTest {
     build.setProperty("build.profile", "search");
     build.setProperty("remora.test.seed", "7");
     build.setProperty("remora.campaign.kills", "6");
+    build.setProperty("remora.campaign.rounds", "5");
+    build.setProperty("build.sizes", "-Dremora.campaign.kills=60 -Dremora.campaign.rounds=5");
 
     assertThat(RepeatCommand.command(MethodSource.from("a.B$C", "d"), false, build))
         .contains(

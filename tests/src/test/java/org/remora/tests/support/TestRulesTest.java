@@ -29,7 +29,7 @@ class TestRulesTest {
               "|",
               "new\\s+(?:java\\.util\\.)?(?:Splittable)?Random\\(\\s*\\)",
               "SecureRandom\\(\\)\\s*\\.next(?!Bytes)",
-              "ThreadLocalRandom|Math(?:\\.|::)random|randomUUID|RandomGenerator\\.(?:of|getDefault)",
+              "ThreadLocalRandom|Math(?:\\.|::)random|randomUUID\\(|RandomGenerator\\.(?:of|getDefault)",
               "shuffle\\(\\w+\\)",
               "(?:[sS]eed\\w*|SEED\\w*)\\s*[=(][^;{]*" + CLOCK,
               "Random\\([^;{]*" + CLOCK));
@@ -42,7 +42,7 @@ class TestRulesTest {
 
   /** Files that show mistakes on purpose. */
   private static final Pattern EXAMPLES =
-      Pattern.compile(".*/(?:TestRulesTest|violation/Impure|testing/Failing)\\.java");
+      Pattern.compile(".*/(?:TestRulesTest|violation/Impure)\\.java");
 
   private static final String TEST_SOURCES = ".*(?:/src/test/java|/tests/src/main)/.*\\.java";
 
@@ -57,12 +57,19 @@ class TestRulesTest {
     assertThat(findings(builds + "|" + TEST_SOURCES, SECOND_ATTEMPT)).isEmpty();
   }
 
+  /**
+   * Surefire finds only classes whose names end in "Test". Such a class may extend or run others.
+   */
   @Test
-  void everyClassWithTestsHasANameThatSurefireFinds() throws IOException {
+  void everyClassWithTestsIsFound() throws IOException {
+    StringBuilder found = new StringBuilder();
+    for (Path file : files(".*/src/test/java/.*Test\\.java")) {
+      found.append(Files.readString(file));
+    }
     for (Path file : files(".*/src/test/java/.*(?<!Test)\\.java")) {
-      String text = Files.readString(file);
-      if (HAS_TESTS.matcher(text).find()) {
-        assertThat(text).as("%s", file).containsPattern("(?m)^(public )?(abstract|interface) ");
+      String name = file.getFileName().toString().replace(".java", "");
+      if (HAS_TESTS.matcher(Files.readString(file)).find()) {
+        assertThat(found.indexOf(name)).as("a test that uses %s", file).isNotNegative();
       }
     }
   }

@@ -8,6 +8,7 @@ import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
@@ -96,14 +97,18 @@ public final class RepeatCommand implements TestExecutionListener {
                 options));
   }
 
-  /** The properties of the tests, the seed always among them. */
+  /**
+   * The properties of the tests, the seed always among them, but not those that the profile sets.
+   */
   private static String options(Properties properties) {
     Set<String> names = new HashSet<>(properties.stringPropertyNames());
     names.add(Seeds.PROPERTY);
+    List<String> ofProfile = List.of(properties.getProperty("build.sizes", "").split(" ", -1));
     return names.stream()
         .filter(name -> name.matches("remora\\.(test|campaign|soft-roce)\\..*"))
         .sorted()
         .map(name -> "-D" + name + "=" + properties.getProperty(name, Long.toString(Seeds.SEED)))
+        .filter(option -> !ofProfile.contains(option))
         .collect(joining(" "));
   }
 }
