@@ -595,7 +595,8 @@
                 <id>default-testCompile</id>
                 <configuration>
                   <compilerArgs combine.children="append">
-                    <arg>-Xlint:all,-processing${lint.newer}</arg>
+                    <!-- Tests are compiled into the packages of their module, but they are no part of its API. -->
+                    <arg>-Xlint:all,-processing,-exports,-missing-explicit-ctor${lint.newer}</arg>
                     <arg>-Werror</arg>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>

@@ -53,8 +53,8 @@ final class TcpChannelTest {
       for (Path descriptor : all) {
         try {
           open.add(descriptor.getFileName() + " " + Files.readSymbolicLink(descriptor));
-        } catch (NoSuchFileException closedMeanwhile) {
-          continue;
+        } catch (NoSuchFileException e) {
+          // It was closed after the listing, so it is not left over.
         }
       }
     }

@@ -50,7 +50,6 @@ public final class EpochTimer {
   private final Clock clock;
   private final ActiveSets sets;
   private final Status status;
-  private final History history;
   private final LongSupplier oldestRequest;
   private final Listener listener;
   private final Goal decided;
@@ -87,7 +86,6 @@ public final class EpochTimer {
     clock = context.clock();
     sets = context.sets();
     status = context.status();
-    this.history = history;
     this.oldestRequest = oldestRequest;
     this.listener = listener;
     decided = new Goal(() -> history.decided().index);
