@@ -268,9 +268,9 @@ public final class HybridInstance {
                 refused,
                 () ->
                     failed.accept(
-                        "the processes that share a memory did not agree within the attempt limit of"
-                            + " randomised consensus; use ConsensusObjects.COMPARE_AND_SWAP, which"
-                            + " has no such limit"));
+                        "the processes that share a memory did not agree within the attempt limit"
+                            + " of randomised consensus; use ConsensusObjects.COMPARE_AND_SWAP,"
+                            + " which has no such limit"));
       };
     }
   }

@@ -97,14 +97,14 @@ public sealed interface LogMessage {
   record ReadFrom(long id, long index) implements LogMessage {}
 
   /** Which commands have failed at the sender; see {@code DivergenceDetector}. */
-  record Failed(List<DigestChange> changes) implements LogMessage {}
-
-  /**
-   * A replica's digest of failed commands before and after a command.
-   *
-   * @param position of the command: the index of its entry, and its place there
-   */
-  record DigestChange(long position, long before, long after) {}
+  record Failed(List<Failed.Change> changes) implements LogMessage {
+    /**
+     * A replica's digest of failed commands before and after a command.
+     *
+     * @param position of the command: the index of its entry, and its place there
+     */
+    public record Change(long position, long before, long after) {}
+  }
 
   /** The sender has no snapshot for a replica that is behind, for this reason. */
   record Refused(String why) implements LogMessage {}
@@ -271,9 +271,9 @@ public sealed interface LogMessage {
   }
 
   private static Failed takeFailed(ValueReader reader) {
-    List<DigestChange> changes = new ArrayList<>();
+    List<Failed.Change> changes = new ArrayList<>();
     for (int left = reader.takeInt(); left > 0; left--) {
-      changes.add(new DigestChange(reader.takeLong(), reader.takeLong(), reader.takeLong()));
+      changes.add(new Failed.Change(reader.takeLong(), reader.takeLong(), reader.takeLong()));
     }
     return new Failed(changes);
   }

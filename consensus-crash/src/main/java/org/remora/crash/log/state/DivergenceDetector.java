@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
-import org.remora.crash.log.format.LogMessage.DigestChange;
+import org.remora.crash.log.format.LogMessage.Failed.Change;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
@@ -58,7 +58,7 @@ final class DivergenceDetector {
   private long total;
 
   /** Changes that others have reported, by position, for entries not applied here yet. */
-  private final NavigableMap<Long, Map<Integer, DigestChange>> ahead = new TreeMap<>();
+  private final NavigableMap<Long, Map<Integer, Change>> ahead = new TreeMap<>();
 
   /** The last change that was reported to the others. */
   private long told;
@@ -77,7 +77,7 @@ final class DivergenceDetector {
     return changes;
   }
 
-  private static long index(DigestChange change) {
+  private static long index(Change change) {
     return change.position() >> PLACE_BITS;
   }
 
@@ -119,11 +119,11 @@ final class DivergenceDetector {
     if (tellsLater || changes.lastKey() <= told) {
       return;
     }
-    List<DigestChange> news = new ArrayList<>();
+    List<Change> news = new ArrayList<>();
     long before = changes.firstEntry().getValue();
     for (Map.Entry<Long, Long> change : changes.entrySet()) {
       if (change.getKey() > told && change.getValue() != before) {
-        news.add(new DigestChange(change.getKey(), before, change.getValue()));
+        news.add(new Change(change.getKey(), before, change.getValue()));
       }
       before = change.getValue();
     }
@@ -140,7 +140,7 @@ final class DivergenceDetector {
 
   /** Another replica reports its total. */
   void received(int from, LogMessage.Failed message) {
-    for (DigestChange theirs : message.changes()) {
+    for (Change theirs : message.changes()) {
       if (index(theirs) <= core.decided()) {
         compare(from, theirs);
       } else if (ahead.size() < CHANGES_MAX) {
@@ -149,14 +149,14 @@ final class DivergenceDetector {
     }
   }
 
-  private void compare(int from, DigestChange theirs) {
+  private void compare(int from, Change theirs) {
     Map.Entry<Long, Long> before = changes.lowerEntry(theirs.position());
     if (core.isClosed() || before == null || before.getValue() != theirs.before()) {
       return;
     }
     long after = changes.floorEntry(theirs.position()).getValue();
     if (after < theirs.after()) {
-      DigestChange mine = new DigestChange(theirs.position(), theirs.before(), after);
+      Change mine = new Change(theirs.position(), theirs.before(), after);
       core.send(from, new LogMessage.Failed(List.of(mine))); // that one stops
     } else if (after > theirs.after() && core.rules().leavesIfAlone()) {
       forgetStoredState.run();
