@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
  * search ends, and votes only if no such sign was found.
  */
 public final class RightToVote {
-  private static final Logger LOG = LoggerFactory.getLogger(RightToVote.class);
+  /** Operators may filter by this name, so it does not follow the package. */
+  private static final Logger LOG = LoggerFactory.getLogger("org.remora.crash.RightToVote");
 
   private final int process;
   private final int instance;

@@ -76,7 +76,8 @@ final class RestartCheck {
   /** Longer than a process may need before it sends its first message. */
   static final long WAIT_NANOS = Run.SETTLING_NANOS + 1_000_000_000;
 
-  private static final Logger LOG = LoggerFactory.getLogger(RestartCheck.class);
+  /** Operators may filter by this name, so it does not follow the package. */
+  private static final Logger LOG = LoggerFactory.getLogger("org.remora.crash.RestartCheck");
 
   /** One crashed process would otherwise cause a warning in every instance. For logging only. */
   private static boolean warnedOfUnreachable;

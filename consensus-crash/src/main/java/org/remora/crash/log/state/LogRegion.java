@@ -116,11 +116,12 @@ public final class LogRegion {
       return;
     }
     shape = next;
-    layout = layoutOf(next);
-    settings = next.in(settings);
+    Layout successor = layoutOf(next);
     // The process that asked for the change may have reached only a majority of the memories. The
     // region must be there before this process sends anything to it.
-    var unused = define(layout.region);
+    var unused = define(successor.region);
+    layout = successor;
+    settings = next.in(settings);
     moved.accept(settings);
   }
 

@@ -128,8 +128,7 @@ final class SessionTracker {
       answeredAt = process.clock().now();
     }
     // Add a command even while a batch is in flight, but not while the log does not answer: the
-    // commands
-    // would pile up.
+    // commands would pile up.
     if (!clients.state().sessions().isEmpty() && clients.batches().silentNanos() < 2 * roundNanos) {
       // This command is empty. Its answer shows that the log works.
       clients.batches().add(new Command.Heard(List.of()), answer -> watch());
