@@ -46,7 +46,6 @@ public final class ReplicatedApplication {
 
   private final Config config;
   private final Clock clock;
-
   private final Proofs proofs;
   private final RequestExecutor executor;
 
@@ -267,7 +266,6 @@ public final class ReplicatedApplication {
 
   /** Applies the next batch, and answers its clients. */
   public void apply(Value batch) {
-
     history = History.hash(history, batch);
     executor.apply(applied() + 1, batch);
   }
@@ -385,7 +383,6 @@ public final class ReplicatedApplication {
     }
     Snapshot snapshot = Snapshot.of(decoded, chunks);
     executor.restore(snapshot);
-
     history = decoded.history();
     snapshots.put(applied(), snapshot);
     answerSettled();

@@ -89,7 +89,7 @@ public final class HistoryFetcher {
   }
 
   /**
-   * As {@link #hold(Point, ProcessSet, Consumer)}, for a history that should continue one that is
+   * As {@link #hold(LogHead, ProcessSet, Consumer)}, for a history that should continue one that is
    * held and ends at index {@code after}. Fetches no entries before that index. {@code held} gets
    * null if they are missing: then the history continues another one.
    */

@@ -35,7 +35,7 @@ public record LogHead(long epoch, long index, Value hash) {
    */
   static LogHead decode(Value bytes) {
     if (bytes.length() != BYTES) {
-      throw new MalformedValueException("an encoded point must have " + BYTES + " bytes");
+      throw new MalformedValueException("an encoded head must have " + BYTES + " bytes");
     }
     ValueReader reader = new ValueReader(bytes);
     return new LogHead(
