@@ -22,6 +22,7 @@ import org.remora.crash.log.leader.QuorumMonitor;
 import org.remora.crash.log.leader.StatusProbe;
 import org.remora.crash.log.recovery.LossSurvey;
 import org.remora.crash.log.recovery.QuorumLossRecovery;
+import org.remora.crash.log.state.LogRegion;
 import org.remora.crash.log.state.ReplicatedState;
 import org.remora.crash.log.state.Sessions;
 import org.remora.crash.log.state.UserMachine;
@@ -57,6 +58,7 @@ final class LogCore
   private final ProcessContext process;
   private final LogRules rules;
   private final ReplicaListener listener;
+  private final LogRegion region;
   private final Messenger messenger;
   private final Memories memories;
   final ReplicatedState state;
@@ -94,16 +96,15 @@ final class LogCore
     state =
         new ReplicatedState(
             this, this, machine, settings, configuration, archive, CommandFailedException::new);
+    region = state.region();
     messenger = new Messenger(process, settings);
     memories = new Memories(this);
     leadership = new Leadership(this, this, omega, state, memories);
     requests = new Requests(this, this, state, leadership);
     catchUp = new CatchUp(this, this, state, leadership, memories);
     recovery =
-        new QuorumLossRecovery(
-            this, state.region(), leadership, catchUp, memories, requests.appends());
-    resizing =
-        new Resizing(this, requests, state.region(), messenger, memories, requests.appends());
+        new QuorumLossRecovery(this, region, leadership, catchUp, memories, requests.appends());
+    resizing = new Resizing(this, requests, region, messenger, memories, requests.appends());
     statusProbe = new StatusProbe(this, leadership, this::status, memories);
     lossSurvey = new LossSurvey(this, requests, memories, recovery);
   }
@@ -197,12 +198,12 @@ final class LogCore
 
   @Override
   public LogSettings settings() {
-    return state.region().settings();
+    return region.settings();
   }
 
   @Override
   public Layout layout() {
-    return state.region().layout();
+    return region.layout();
   }
 
   @Override
