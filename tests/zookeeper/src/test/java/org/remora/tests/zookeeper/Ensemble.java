@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +14,6 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.remora.tests.support.Ports;
 
 /**
  * Three servers of ZooKeeper or of the coordination service, each in a process. Both systems get
@@ -34,8 +34,13 @@ final class Ensemble implements AutoCloseable {
 
   private Ensemble(Path folder) throws IOException {
     this.folder = Files.createDirectories(folder);
+    List<ServerSocket> held = new ArrayList<>();
     for (int i = 0; i < 3 * SERVERS; i++) {
-      ports[i / 3][i % 3] = Ports.reserve();
+      held.add(new ServerSocket(0, 1, LOOPBACK));
+      ports[i / 3][i % 3] = held.get(i).getLocalPort();
+    }
+    for (ServerSocket socket : held) {
+      socket.close();
     }
   }
 
