@@ -20,8 +20,14 @@ JAAS = 'Server { org.apache.zookeeper.server.auth.DigestLoginModule required use
 
 
 def free_ports(count):
-    with contextlib.ExitStack() as held:
-        return [held.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(count)]
+    """Ports below the range that the system assigns, so no connection takes one while its server is stopped."""
+    ports = []
+    for port in range(19_000, 20_000):
+        with contextlib.suppress(OSError), socket.create_server(("127.0.0.1", port)):  # OSError: it is taken
+            ports.append(port)
+        if len(ports) == count:
+            return ports
+    raise RuntimeError(f"fewer than {count} free ports between 19000 and 20000")
 
 
 class Server:
@@ -82,3 +88,9 @@ def pytest_configure(config):
     kazoo.testing.harness.get_global_cluster = lambda: group
     config.add_cleanup(lambda: shutil.rmtree(folder))
     config.add_cleanup(group.stop)
+
+
+def pytest_terminal_summary(terminalreporter):
+    for report in terminalreporter.getreports("failed") + terminalreporter.getreports("error"):
+        names = " and ".join(report.nodeid.split("::")[1:])
+        terminalreporter.write_line(f"A test failed. To repeat it alone:\n  tests/zookeeper/kazoo -k '{names}'")
