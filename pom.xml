@@ -58,7 +58,7 @@
     <!-- Every random choice in a test follows from it. -->
     <remora.test.seed>1</remora.test.seed>
     <!-- The short form of the long tests. The profile "campaign" leaves the numbers to the tests. -->
-    <test.sizes>-Dremora.campaign.schedules=300 -Dremora.campaign.kills=6 -Dremora.campaign.rounds=5 -Dremora.campaign.entries=500000</test.sizes>
+    <test.sizes>-Dremora.campaign.schedules=100 -Dremora.campaign.kills=6 -Dremora.campaign.rounds=5 -Dremora.campaign.entries=500000</test.sizes>
     <!-- As touch(1) takes it, but for a dot, and short enough to be the beginning of a seed. -->
     <maven.build.timestamp.format>yyMMddHHmmss</maven.build.timestamp.format>
     <skipTests>false</skipTests>

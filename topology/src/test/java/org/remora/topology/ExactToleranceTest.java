@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.topology.build.PolarityGraph;
 import org.remora.topology.build.SmallGraphs;
@@ -63,6 +64,7 @@ class ExactToleranceTest {
     assertThat(result.lower()).isEqualTo(tolerance);
   }
 
+  @Nightly
   @Search
   @ParameterizedTest
   @CsvSource({"polarity7, 57, 8, 52", "hypercube6, 64, 6, 51"})

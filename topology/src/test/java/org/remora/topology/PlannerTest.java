@@ -12,6 +12,7 @@ import org.jgrapht.graph.DefaultEdge;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.topology.bounds.SeedCertificate;
 import org.remora.topology.build.Layers;
@@ -44,6 +45,7 @@ class PlannerTest {
     assertSound(plan);
   }
 
+  @Nightly
   @Search
   @Test
   void reachesTheFigureOfAPolarityGraph() {

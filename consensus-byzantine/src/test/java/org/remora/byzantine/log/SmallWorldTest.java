@@ -6,6 +6,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.byzantine.log.SmallWorld.Result;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 
 /**
@@ -36,6 +37,7 @@ class SmallWorldTest {
         .isEqualTo(new Result(false, false, states, decided));
   }
 
+  @Nightly
   @Search
   @ParameterizedTest(name = "liar {0}, {1} steps")
   @CsvSource({"0, 14, 422884, 1", "1, 24, 1535341, 3", "2, 22, 1594861, 2", "3, 26, 1515645, 2"})

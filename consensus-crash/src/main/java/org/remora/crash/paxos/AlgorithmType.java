@@ -25,11 +25,13 @@ import org.remora.memory.Region;
 public record AlgorithmType(Bounds bounds, Layout layout, Maker maker, List<Mutation> mutations) {
   /** The region for an instance. */
   public interface Layout {
+    /** Returns the region at each memory; empty for an algorithm without memories. */
     Optional<Region> region(Instance instance, int processes);
   }
 
   /** A constructor of the algorithm. */
   public interface Maker {
+    /** Creates the part of one process, which follows these safety rules. */
     SingleDecree create(ProcessContext process, Omega omega, Instance instance, PaxosRules rules);
   }
 }

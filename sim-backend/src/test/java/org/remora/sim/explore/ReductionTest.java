@@ -27,6 +27,7 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.sim.explore.event.InFlight;
+import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 
 /**
@@ -201,6 +202,7 @@ class ReductionTest {
     losesNothing(one, other);
   }
 
+  @Nightly
   @Search
   @Test
   void losesNothingThatAMajorityMayFindIfBothWriteAndLook() {

@@ -20,6 +20,7 @@ import org.remora.checking.Execution;
 import org.remora.checking.Given;
 import org.remora.checking.Hunt;
 import org.remora.testing.Plan;
+import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
@@ -42,6 +43,7 @@ class AgreementCampaignTest extends AgreementProperties {
   }
 
   /** Worlds in which the fast path is never half taken would make composition vacuous. */
+  @Nightly
   @Test
   void everyCaseOfTheCompositionIsReached() {
     Set<String> cases =
