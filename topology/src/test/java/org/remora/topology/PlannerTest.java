@@ -52,6 +52,7 @@ class PlannerTest {
     reachesTheFiguresToBeat(57, 8, 52);
   }
 
+  @Search
   @Test
   void planIsSoundForEverySmallSizeAndDegree() {
     for (int n = 3; n <= 12; n++) {
@@ -248,6 +249,7 @@ class PlannerTest {
     assertSound(back);
   }
 
+  @Search
   @Test
   void otherPlansAreRewired() {
     Plan before = Planner.plan(request(183, 14, 15));

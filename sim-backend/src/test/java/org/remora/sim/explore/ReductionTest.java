@@ -279,6 +279,7 @@ class ReductionTest {
   }
 
   /** The argument of {@link World} that crashes add nothing. */
+  @Search
   @Test
   void crashesAddNoDecision() {
     for (long seed = 1; seed <= WORLDS / 2; seed++) {
