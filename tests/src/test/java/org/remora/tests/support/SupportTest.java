@@ -1,5 +1,6 @@
 package org.remora.tests.support;
 
+import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
@@ -12,15 +13,22 @@ import java.net.ServerSocket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
+import java.util.ServiceLoader;
+import java.util.Set;
+import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.platform.engine.DiscoverySelector;
+import org.junit.platform.engine.TestDescriptor;
+import org.junit.platform.engine.TestTag;
+import org.junit.platform.engine.UniqueId;
 import org.junit.platform.engine.support.descriptor.ClassSource;
+import org.junit.platform.engine.support.descriptor.EngineDescriptor;
 import org.junit.platform.engine.support.descriptor.MethodSource;
+import org.junit.platform.launcher.PostDiscoveryFilter;
 import org.junit.platform.launcher.TagFilter;
 import org.junit.platform.launcher.TestPlan;
 import org.junit.platform.launcher.core.LauncherFactory;
@@ -36,18 +44,6 @@ class SupportTest {
     @Nightly
     @Test
     void one() {}
-
-    @Search
-    @Test
-    void two() {}
-
-    @SoftRoce
-    @Test
-    void twoByAnotherName() {}
-
-    @Tag("serach")
-    @Test
-    void misspelt() {}
   }
 
   static class Longs {
@@ -81,11 +77,20 @@ class SupportTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"two", "twoByAnotherName", "misspelt"})
-  void aTestInTwoTiersOrInNoneFailsEveryTier(String method) {
-    assertThatThrownBy(() -> discover(selectMethod(Tiers.class, method), "none()"))
-        .hasStackTraceContaining("[method:" + method + "()] has the tags")
-        .hasStackTraceContaining("exactly one tier");
+  @ValueSource(strings = {"integration search", "search outside soft-roce", "serach", "nightly"})
+  void aTestInTwoTiersOrInNoneFailsTheRun(String tags) {
+    TestDescriptor test =
+        new EngineDescriptor(UniqueId.forEngine("org.remora.Example"), "example") {
+          @Override
+          public Set<TestTag> getTags() {
+            return Stream.of(tags.split(" ")).map(TestTag::create).collect(toSet());
+          }
+        };
+    assertThatThrownBy(
+            () ->
+                ServiceLoader.load(PostDiscoveryFilter.class).forEach(filter -> filter.apply(test)))
+        .hasMessageContaining("org.remora.Example")
+        .hasMessageContaining("exactly one tier");
   }
 
   private static List<Long> generatedBy(Class<?> properties) {
