@@ -3,7 +3,6 @@ package org.remora.socket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -14,8 +13,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
@@ -29,51 +26,7 @@ import org.remora.tests.support.Integration;
 
 /** Tests processes whose connections break, and memories that restart without their contents. */
 @Integration
-final class SocketProcessTest {
-  private static final PreSharedKeys KEYS = MemoryHostTest.KEYS;
-  private static final Endpoint ANYWHERE = Endpoint.tcp("127.0.0.1", 0);
-  private static final Region SLOTS =
-      Region.of(0, "slots", 64, 1_024, Permission.open(3), LegalChange.NEVER);
-
-  private final List<AutoCloseable> opened = new ArrayList<>();
-
-  @AfterEach
-  void closeAll() throws Exception {
-    for (int i = opened.size() - 1; i >= 0; i--) {
-      opened.get(i).close();
-    }
-  }
-
-  private <T extends AutoCloseable> T open(T resource) {
-    opened.add(resource);
-    return resource;
-  }
-
-  private MemoryHost host() throws IOException {
-    return open(MemoryHost.of(1, ANYWHERE, KEYS).start());
-  }
-
-  private SocketProcess process(Endpoint memory) throws IOException {
-    return open(
-        SocketProcess.of(1, new SocketProcess.Group(List.of(ANYWHERE), List.of(memory)), KEYS)
-            .start());
-  }
-
-  private static void await(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("still awaiting " + what).isLessThan(deadline);
-      LockSupport.parkNanos(50_000);
-    }
-  }
-
-  /**
-   * Long enough for what would wrongly happen on an idle machine; too short proves nothing less.
-   */
-  private static void aWhile() {
-    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(30));
-  }
-
+final class SocketProcessTest extends SocketScene {
   private static CompletableFuture<Outcome> write(
       SocketProcess process, int register, Value value) {
     CompletableFuture<Outcome> ended = new CompletableFuture<>();
@@ -616,152 +569,6 @@ final class SocketProcessTest {
                   ended.incrementAndGet();
                   hammer(memory, ended);
                 }));
-  }
-
-  @Test
-  void linksLoseNothingAndRepeatNothingOverBrokenConnections() throws Exception {
-    Endpoint second = freePort();
-    Proxy proxy = open(new Proxy(second, 1));
-    SocketProcess sender =
-        open(
-            SocketProcess.of(
-                    1,
-                    new SocketProcess.Group(List.of(ANYWHERE, proxy.endpoint()), List.of()),
-                    KEYS)
-                .start());
-    SocketProcess receiver =
-        open(
-            SocketProcess.of(
-                    2, new SocketProcess.Group(List.of(sender.endpoint(), second), List.of()), KEYS)
-                .start());
-    int messages = 20_000;
-    ConcurrentLinkedQueue<Long> received = new ConcurrentLinkedQueue<>();
-    receiver.execute(
-        () ->
-            receiver
-                .links(3, Value::toString)
-                .onReceive(
-                    (from, message) -> {
-                      assertThat(from).isEqualTo(1);
-                      received.add(message.word());
-                    }));
-    Thread feeder =
-        new Thread(
-            () -> {
-              for (int i = 0; i < messages; i++) {
-                long number = i;
-                sender.execute(
-                    () -> sender.links(3, Value::toString).send(2, Value.ofWord(number)));
-                if (i % 1_000 == 0) {
-                  LockSupport.parkNanos(1_000_000);
-                }
-              }
-            });
-    feeder.start();
-    for (int cut = 0; cut < 20; cut++) {
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
-      proxy.cut();
-    }
-    feeder.join();
-    await("the messages", () -> received.size() >= messages);
-    aWhile();
-    List<Long> expected = new ArrayList<>();
-    for (long i = 0; i < messages; i++) {
-      expected.add(i);
-    }
-    assertThat(new ArrayList<>(received)).isEqualTo(expected);
-  }
-
-  /** Once, when its connection has ended. */
-  @Test
-  void itIsToldThatAProcessMayHaveCrashed() throws Exception {
-    Endpoint second = freePort();
-    SocketProcess crashing =
-        open(
-            SocketProcess.of(1, new SocketProcess.Group(List.of(ANYWHERE, second), List.of()), KEYS)
-                .start());
-    SocketProcess other =
-        open(
-            SocketProcess.of(
-                    2,
-                    new SocketProcess.Group(List.of(crashing.endpoint(), second), List.of()),
-                    KEYS)
-                .start());
-    ConcurrentLinkedQueue<Integer> broken = new ConcurrentLinkedQueue<>();
-    AtomicInteger received = new AtomicInteger();
-    other.execute(
-        () -> {
-          other.links(1, Value::toString).onBreak(broken::add);
-          other.links(1, Value::toString).onReceive((from, message) -> received.incrementAndGet());
-        });
-    crashing.execute(() -> crashing.links(1, Value::toString).send(2, Value.EMPTY));
-    await("a message", () -> received.get() == 1);
-    assertThat(broken).isEmpty();
-    crashing.close();
-    await("the news", () -> !broken.isEmpty());
-    assertThat(broken).containsExactly(1);
-  }
-
-  /** However many channels a flooder names: what waits for a receiver is bounded over all. */
-  @Test
-  void whatNobodyReceivesIsBoundedOverAllChannels() throws Exception {
-    Endpoint second = freePort();
-    SocketProcess flooder =
-        open(
-            SocketProcess.of(1, new SocketProcess.Group(List.of(ANYWHERE, second), List.of()), KEYS)
-                .start());
-    SocketProcess receiver =
-        open(
-            SocketProcess.of(
-                    2,
-                    new SocketProcess.Group(List.of(flooder.endpoint(), second), List.of()),
-                    KEYS)
-                .linkBytesMax(100_000)
-                .start());
-    AtomicInteger last = new AtomicInteger();
-    receiver.execute(
-        () ->
-            receiver
-                .links(1, Value::toString)
-                .onReceive((from, message) -> last.incrementAndGet()));
-    flooder.execute(
-        () -> {
-          for (int channel = 10; channel < 1_010; channel++) {
-            flooder.links(channel, Value::toString).send(2, Value.of(new byte[1_000]));
-          }
-          flooder.links(1, Value::toString).send(2, Value.EMPTY);
-        });
-    await("the last", () -> last.get() == 1);
-    AtomicInteger kept = new AtomicInteger();
-    receiver.execute(
-        () -> {
-          for (int channel = 10; channel < 1_010; channel++) {
-            receiver
-                .links(channel, Value::toString)
-                .onReceive((from, message) -> kept.incrementAndGet());
-          }
-          receiver.links(1, Value::toString).send(2, Value.EMPTY);
-        });
-    await("what is behind them", () -> last.get() == 2);
-    assertThat(kept.get()).isBetween(50, 100);
-    // There is room again.
-    AtomicInteger late = new AtomicInteger();
-    flooder.execute(() -> flooder.links(5, Value::toString).send(2, Value.EMPTY));
-    flooder.execute(() -> flooder.links(1, Value::toString).send(2, Value.EMPTY));
-    await("what is behind it", () -> last.get() == 3);
-    receiver.execute(
-        () ->
-            receiver
-                .links(5, Value::toString)
-                .onReceive((from, message) -> late.incrementAndGet()));
-    await("the late one", () -> late.get() == 1);
-  }
-
-  private static Endpoint freePort() throws IOException {
-    try (java.net.ServerSocket probe =
-        new java.net.ServerSocket(0, 1, java.net.InetAddress.getLoopbackAddress())) {
-      return Endpoint.tcp("127.0.0.1", probe.getLocalPort());
-    }
   }
 
   @Test

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
@@ -534,54 +533,6 @@ class LogSnapshotTest {
     append(third, 1_002, 1_002);
     assertThat(restored).isEqualTo(2);
     assertThat(journal.violations()).isEmpty();
-  }
-
-  /** A state of the same part again and again, so that its size takes no memory. */
-  private static final class Repeating implements StateMachine {
-    static final Value PART = pattern();
-    private int parts;
-
-    Repeating(int parts) {
-      this.parts = parts;
-    }
-
-    private static Value pattern() {
-      byte[] bytes = new byte[1 << 22];
-      new Random(1).nextBytes(bytes);
-      return Value.of(bytes);
-    }
-
-    @Override
-    public Value apply(long index, Value command) {
-      return command;
-    }
-
-    @Override
-    public Value query(Value question) {
-      return question;
-    }
-
-    @Override
-    public Value snapshot() {
-      throw new IllegalStateException("too large for one value");
-    }
-
-    @Override
-    public void restore(Value snapshot) {
-      throw new IllegalStateException("too large for one value");
-    }
-
-    @Override
-    public Iterator<Value> capture() {
-      return Collections.nCopies(parts, PART).iterator();
-    }
-
-    @Override
-    public void restore(Iterator<Value> all) {
-      for (parts = 0; all.hasNext(); parts++) {
-        assertThat(all.next()).isSameAs(PART);
-      }
-    }
   }
 
   /** A disk that has room for one copy of each part. */
