@@ -2,17 +2,21 @@
 
 import contextlib
 import os
+import random
 import secrets
 import shutil
 import socket
 import subprocess
 import tempfile
+import types
 from pathlib import Path
 
+import kazoo.protocol.connection
 import kazoo.testing.harness
 from kazoo.client import KazooClient
 
 NUMBERS = (1, 2, 3)
+SEED = os.environ.get("REMORA_TEST_SEED", "1")
 
 # The users that kazoo's tests expect. The password of "super" is "test".
 SUPER = "super:D/InIHSb7yEEbrWz8b9l71RjZJU="
@@ -90,7 +94,22 @@ def pytest_configure(config):
     config.add_cleanup(group.stop)
 
 
+def pytest_runtest_setup(item):
+    """Lets all clients of a test try the servers in one order, which follows from the seed and the test's name.
+
+    Tests such as test_lock_ephemeral write with one client and read with another, without a sync. At another server
+    that read may be stale, as ZooKeeper's protocol allows.
+    """
+    seed = f"{SEED} {item.nodeid.partition('::')[2]}"
+
+    def shuffle(servers):
+        servers.sort()
+        random.Random(seed).shuffle(servers)
+
+    kazoo.protocol.connection.random = types.SimpleNamespace(shuffle=shuffle, randint=random.Random(seed).randint)
+
+
 def pytest_terminal_summary(terminalreporter):
     for report in terminalreporter.getreports("failed") + terminalreporter.getreports("error"):
         names = " and ".join(report.nodeid.split("::")[1:])
-        terminalreporter.write_line(f"A test failed. To repeat it alone:\n  tests/zookeeper/kazoo -k '{names}'")
+        terminalreporter.write_line(f"A test failed. To repeat it alone:\n  REMORA_TEST_SEED={SEED} tests/zookeeper/kazoo -k '{names}'")
