@@ -39,6 +39,16 @@ public class ForwardingMemory implements Memory {
   }
 
   @Override
+  public long connection() {
+    return memory.connection();
+  }
+
+  @Override
+  public void retire(Region region) {
+    memory.retire(region);
+  }
+
+  @Override
   public boolean isDurable() {
     return memory.isDurable();
   }

@@ -80,6 +80,16 @@ public final class FramedMemory implements Memory {
   }
 
   @Override
+  public long connection() {
+    return memory.connection();
+  }
+
+  @Override
+  public void retire(Region region) {
+    memory.retire(framedOnce(region));
+  }
+
+  @Override
   public boolean isDurable() {
     return memory.isDurable();
   }

@@ -60,6 +60,25 @@ public interface Memory {
     return false;
   }
 
+  /**
+   * A number that changes whenever this process has connected to the memory anew, before any answer
+   * of the new connection. A host can restart from an older copy of its contents only between two
+   * connections, so a caller that checks for this has to check only then. Always 0 on backends
+   * whose memories never restart with contents, and never 0 on the others.
+   */
+  default long connection() {
+    return 0;
+  }
+
+  /**
+   * Reports that this incarnation lacks writes to {@code region} that it had acknowledged. The host
+   * keeps its contents, but begins a new incarnation, so that no process relies on the old one any
+   * more ({@link #successor}). The call has no answer. It has no effect if the connection breaks,
+   * if the host keeps nothing on disk or runs an earlier release, or if this process may neither
+   * acquire the region's write permission nor define regions.
+   */
+  default void retire(Region region) {}
+
   /** Reads one register, atomically. */
   void read(Region region, int register, ReadCompletion completion);
 

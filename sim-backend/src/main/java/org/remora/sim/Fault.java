@@ -19,6 +19,9 @@ import org.remora.memory.ProcessSet;
  *   <li>{@code reborn:m1@4000:1.2}: a new, empty instance replaces memory 1 at time 4000. Processes
  *       1 and 2 (the list {@code 1.2}) do not notice: they still reach the old instance and its
  *       contents.
+ *   <li>{@code back:m1@4000:2500}: memory 1 restarts at time 4000 with its contents of time 2500.
+ *   <li>{@code foreign:m1@4000}: memory 1 restarts at time 4000 with another group's journal.
+ *   <li>{@code disk:p1:older-copy}: the disk of process 1 lies at each restart ({@link DiskLie}).
  *   <li>{@code slow:m1+900:0-5000}, {@code slow:p1>p2+900:0-5000}: a memory or a link is 900 ns
  *       slower from time 0 to 5000.
  *   <li>{@code cut:1.2:0-5000}: a partition separates processes 1 and 2 from the others.
@@ -29,6 +32,13 @@ public sealed interface Fault {
   /** The text form: one word. */
   default String text() {
     return FaultText.of(this);
+  }
+
+  /** Whether a memory restarts in this fault. Then all memories have incarnation numbers. */
+  default boolean restartsMemory() {
+    return this instanceof MemoryRebirth
+        || this instanceof MemoryRollback
+        || this instanceof ForeignMemory;
   }
 
   /**
@@ -137,6 +147,53 @@ public sealed interface Fault {
       notNegative(nanos);
     }
   }
+
+  /**
+   * A memory restarts as the same incarnation, with its contents and permissions of an earlier
+   * time. So it behaves after a restore from an older copy, or if its disk has lost or torn the
+   * last writes. If both times are equal, nothing is lost. The fault has no effect if the memory
+   * crashes or gets a new incarnation in between.
+   *
+   * <p>A host refuses a journal with a flipped bit, or that of another memory. These faults
+   * therefore are a {@link MemoryCrash}, or a {@link MemoryRebirth} once the file is moved away.
+   *
+   * @param memory the memory
+   * @param nanos the time of the restart
+   * @param copyNanos the time of the contents, at most {@code nanos}
+   */
+  record MemoryRollback(int memory, long nanos, long copyNanos) implements Fault {
+    /** Checks the numbers. */
+    public MemoryRollback {
+      notNegative(copyNanos);
+      if (copyNanos > nanos) {
+        throw new IllegalArgumentException(
+            "a memory cannot restart at time " + nanos + " from a copy of time " + copyNanos);
+      }
+    }
+  }
+
+  /**
+   * A memory restarts with the journal of {@linkplain SimDisks#otherGroup another group's} memory,
+   * and so as another incarnation.
+   *
+   * @param memory the memory
+   * @param nanos the time of the restart
+   */
+  record ForeignMemory(int memory, long nanos) implements Fault {
+    /** Checks the numbers. */
+    public ForeignMemory {
+      notNegative(nanos);
+    }
+  }
+
+  /**
+   * The disk of a process lies at each restart of that process. Programs get such disks from {@link
+   * SimDisks#open}.
+   *
+   * @param process the process
+   * @param lie how the disk lies
+   */
+  record LyingDisk(int process, DiskLie lie) implements Fault {}
 
   /**
    * Messages that are sent on one link during a period arrive later.

@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.remora.memory.Names;
 import org.remora.memory.ProcessSet;
 
 /** Converts the simulator's faults to and from their text form. */
@@ -29,6 +30,15 @@ final class FaultText {
     }
     if (fault instanceof Fault.MemoryRebirth rebirth) {
       return "reborn:m" + rebirth.memory() + "@" + rebirth.nanos() + ":" + set(rebirth.unaware());
+    }
+    if (fault instanceof Fault.MemoryRollback back) {
+      return "back:m" + back.memory() + "@" + back.nanos() + ":" + back.copyNanos();
+    }
+    if (fault instanceof Fault.ForeignMemory foreign) {
+      return "foreign:m" + foreign.memory() + "@" + foreign.nanos();
+    }
+    if (fault instanceof Fault.LyingDisk disk) {
+      return "disk:p" + disk.process() + ":" + Names.of(disk.lie());
     }
     if (fault instanceof Fault.SlowMemory slow) {
       return "slow:m" + slow.memory() + period(slow.nanos(), slow.since(), slow.until());
@@ -84,6 +94,20 @@ final class FaultText {
       long[] numbers = numbers("reborn:m" + SMALL + "@" + NUMBER + ":[\\d.]*", text);
       ProcessSet unaware = parseSet(text.split(":", -1)[2]);
       return new Fault.MemoryRebirth((int) numbers[0], numbers[1], unaware);
+    }
+    if (text.startsWith("back:")) {
+      long[] numbers = numbers("back:m" + SMALL + "@" + NUMBER + ":" + NUMBER, text);
+      return new Fault.MemoryRollback((int) numbers[0], numbers[1], numbers[2]);
+    }
+    if (text.startsWith("foreign:")) {
+      long[] numbers = numbers("foreign:m" + SMALL + "@" + NUMBER, text);
+      return new Fault.ForeignMemory((int) numbers[0], numbers[1]);
+    }
+    if (text.startsWith("disk:")) {
+      String lies = String.join("|", Names.all(DiskLie.class));
+      long[] numbers = numbers("disk:p" + SMALL + ":(?:" + lies + ")", text);
+      return new Fault.LyingDisk(
+          (int) numbers[0], Names.constant(DiskLie.class, text.split(":", -1)[2]));
     }
     if (text.startsWith("slow:m")) {
       long[] numbers = numbers("slow:m" + SMALL + PERIOD, text);

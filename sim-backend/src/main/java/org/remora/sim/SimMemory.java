@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
+import org.remora.memory.Value;
 
 /**
  * A simulated memory. When the memory restarts and loses its contents, a new object of this class
@@ -19,7 +20,20 @@ final class SimMemory {
   /** The number of this incarnation, from 1; 0 in a world whose memories never restart. */
   final long incarnation;
 
-  final RegionTable table;
+  RegionTable table;
+
+  /** How often the memory has restarted as this incarnation. */
+  long restarts;
+
+  /** The rollbacks of this incarnation that have undone writes. */
+  final List<SimDisks.Rollback> rollbacks = new ArrayList<>();
+
+  private long writes;
+  private @Nullable SimProcess lastWriter;
+
+  /** The contents after so many writes. */
+  record Copy(RegionTable table, long writes) {}
+
   boolean crashed;
 
   /** The next incarnation; null if this is the newest. */
@@ -76,9 +90,72 @@ final class SimMemory {
     if (unaware.isEmpty()) {
       crash();
     }
-    SimMemory reborn = new SimMemory(world, number, incarnation + 1);
-    regions.forEach(reborn::define);
+    succeed(incarnation + 1, new RegionTable());
+  }
+
+  /** Begins the next incarnation with the present contents; see {@code Memory.retire}. */
+  void retire() {
+    crash();
+    succeed(incarnation + 1, table);
+  }
+
+  /** Restarts the memory with the journal of its namesake in another world; null for none. */
+  void replaceBy(@Nullable SimWorld other) {
+    crashed = true;
+    SimMemory source = other == null ? null : other.memory(number);
+    succeed(
+        Math.max(incarnation + 1, source == null ? 0 : source.incarnation),
+        source == null ? new RegionTable() : source.table);
+  }
+
+  private void succeed(long as, RegionTable contents) {
+    SimMemory reborn = new SimMemory(world, number, as);
+    reborn.regions.addAll(regions);
+    reborn.table = copyOf(contents);
     next = reborn;
+  }
+
+  /** Notes a write that has taken effect. */
+  void written(SimProcess by) {
+    writes++;
+    lastWriter = by;
+    for (int i = 0; i < rollbacks.size(); i++) {
+      rollbacks.get(i).written(by, world.now());
+    }
+  }
+
+  Copy copy() {
+    return new Copy(copyOf(table), writes);
+  }
+
+  /** Restarts from a copy. Returns the run that made the last undone write; null if none is. */
+  @Nullable SimProcess restore(Copy copy) {
+    table = copyOf(copy.table);
+    restarts++;
+    return writes == copy.writes ? null : lastWriter;
+  }
+
+  /** A table with this memory's regions, and with the contents that the source has for them. */
+  private RegionTable copyOf(RegionTable source) {
+    RegionTable copy = new RegionTable(world.settings().enforcement);
+    for (Region region : regions) {
+      copy.define(region);
+      int id = region.id();
+      if (!source.has(id, 0)) {
+        continue;
+      }
+      copy.restore(id, source.permission(id));
+      for (int p = 1; p <= world.processes(); p++) {
+        copy.wish(p, id, source.wished(p, id));
+      }
+      for (int i = 0; i < region.registers() && source.has(id, i); i++) {
+        Value value = source.peek(id, i);
+        if (!value.isBottom()) {
+          copy.restore(id, i, value);
+        }
+      }
+    }
+    return copy;
   }
 
   void crashAfter(long effects) {

@@ -51,6 +51,24 @@ final class SimMemoryClient implements Memory {
   }
 
   @Override
+  public long connection() {
+    return world.disks().mayGoBack ? 1 + memory.restarts : 0;
+  }
+
+  @Override
+  public void retire(Region region) {
+    if (process.submits()) {
+      world.after(
+          world.memoryArrival(memory.number) - world.now(),
+          () -> {
+            if (!isSilent() && !isFenced() && memory.next == null) {
+              memory.retire();
+            }
+          });
+    }
+  }
+
+  @Override
   public void read(Region region, int register, ReadCompletion completion) {
     if (process.gate.admitsRead(region, register, 1, completion)) {
       new Read(region, register, completion).submit();
@@ -349,6 +367,7 @@ final class SimMemoryClient implements Memory {
       Outcome done = memory.table.write(process.self(), epoch, region.id(), register, value);
       if (done == Outcome.ACK) {
         world.audience.wrote(process.self(), memory, region, register);
+        memory.written(process);
       }
       return done;
     }

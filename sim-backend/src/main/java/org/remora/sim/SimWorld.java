@@ -30,6 +30,7 @@ public final class SimWorld implements Machine {
   final Audience audience;
   @Nullable Traffic traffic;
 
+  private final SimDisks disks = new SimDisks(this);
   private final Settings settings;
   private final SplittableRandom random;
   private final Schedule schedule;
@@ -68,7 +69,7 @@ public final class SimWorld implements Machine {
                         || f instanceof Fault.ProcessCrashAfter);
     oneEventPerBroadcast = settings.latency.isConstant() && !settings.reorders() && !copiesDiffer;
     for (int memory = 1; memory <= settings.memories; memory++) {
-      memories.add(new SimMemory(this, memory, settings.comeBack() ? 1 : 0));
+      memories.add(new SimMemory(this, memory, settings.firstIncarnation()));
     }
     for (int process = 1; process <= settings.processes; process++) {
       processes.add(new SimProcess(this, process, random.split(), null));
@@ -146,6 +147,11 @@ public final class SimWorld implements Machine {
   /** The current epoch of a fenced region at a memory, for checkers. */
   public long epoch(int memory, Region region) {
     return memory(memory).table.epoch(region.id());
+  }
+
+  /** The disks of the processes and memories. */
+  public SimDisks disks() {
+    return disks;
   }
 
   /** The costs of all processes so far. */
@@ -275,8 +281,11 @@ public final class SimWorld implements Machine {
         return each;
       }
     }
-    throw new IllegalArgumentException(
-        "memory " + number + " never had an instance with the incarnation number " + incarnation);
+    // Another group's files may name an incarnation that never ran here. It counts as lost.
+    SimMemory lost = new SimMemory(this, number, incarnation);
+    lost.crashed = true;
+    lost.next = memory(number);
+    return lost;
   }
 
   long nextId() {
@@ -441,6 +450,8 @@ public final class SimWorld implements Machine {
       memory(slow.memory());
     } else if (fault instanceof Fault.Partition partition) {
       partition.side().stream().forEach(this::process);
+    } else {
+      disks.arm(fault);
     }
   }
 
@@ -486,6 +497,7 @@ public final class SimWorld implements Machine {
     List<Fault> faults = List.of();
     List<Fault> delayingFaults = List.of();
     int brokenPerMille;
+    long firstIncarnation;
     boolean hasRestarts;
     boolean fenced = true;
     Tearing tearing = Tearing.NONE;
@@ -546,9 +558,15 @@ public final class SimWorld implements Machine {
       return this;
     }
 
-    /** Whether some memory restarts. Then all memories have incarnation numbers. */
-    boolean comeBack() {
-      return faults.stream().anyMatch(Fault.MemoryRebirth.class::isInstance);
+    /** The first incarnation number of each memory; by default 1, or 0 if no memory restarts. */
+    public Settings firstIncarnation(long number) {
+      firstIncarnation = number;
+      return this;
+    }
+
+    long firstIncarnation() {
+      boolean restarts = faults.stream().anyMatch(Fault::restartsMemory);
+      return firstIncarnation == 0 && restarts ? 1 : firstIncarnation;
     }
 
     /** Whether events happen in another order than that of time. */

@@ -5,6 +5,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 
@@ -21,6 +22,9 @@ public class SlowArchive implements Archive {
   private long written;
   private long last;
   private int slowness;
+
+  /** The contents before the last snapshot, for {@link #older}; null if there was none. */
+  private @Nullable SlowArchive beforeSnapshot;
 
   /**
    * An empty disk.
@@ -40,7 +44,33 @@ public class SlowArchive implements Archive {
     found.records.putAll(records.headMap(written, true));
     found.written = written;
     found.last = written;
+    found.beforeSnapshot = beforeSnapshot;
     return found;
+  }
+
+  /** Removes the last records, as far as there are any, and returns this disk. */
+  SlowArchive withoutLast(int count) {
+    last = Math.max(snapshotAt, written - count);
+    written = last;
+    records.tailMap(last, false).clear();
+    return this;
+  }
+
+  /** Removes a random record or the snapshot, with everything after it, and returns this disk. */
+  SlowArchive damaged() {
+    if (snapshotAt > 0 && (records.isEmpty() || below.applyAsInt(2) == 0)) {
+      forget();
+    }
+    return withoutLast(1 + below.applyAsInt(Math.max(1, records.size())));
+  }
+
+  /** This disk as it was at a random earlier moment. */
+  SlowArchive older() {
+    SlowArchive then = this;
+    while (then.beforeSnapshot != null && below.applyAsInt(2) == 0) {
+      then = then.beforeSnapshot;
+    }
+    return then.afterCrash(below).withoutLast(below.applyAsInt(then.records.size() + 1));
   }
 
   @Override
@@ -84,6 +114,7 @@ public class SlowArchive implements Archive {
   public void snapshot(long number, Iterator<Value> parts) {
     List<Value> all = new ArrayList<>();
     parts.forEachRemaining(all::add);
+    beforeSnapshot = afterCrash(bound -> 0);
     snapshotAt = number;
     snapshot = all;
     records.headMap(number, true).clear();

@@ -136,6 +136,18 @@ final class Removal {
           ? null
           : new Fault.MemoryRebirth(m, rebirth.nanos(), left(rebirth.unaware(), process));
     }
+    if (fault instanceof Fault.MemoryRollback back) {
+      int m = memory.applyAsInt(back.memory());
+      return m == 0 ? null : new Fault.MemoryRollback(m, back.nanos(), back.copyNanos());
+    }
+    if (fault instanceof Fault.ForeignMemory foreign) {
+      int m = memory.applyAsInt(foreign.memory());
+      return m == 0 ? null : new Fault.ForeignMemory(m, foreign.nanos());
+    }
+    if (fault instanceof Fault.LyingDisk disk) {
+      int p = process.applyAsInt(disk.process());
+      return p == 0 ? null : new Fault.LyingDisk(p, disk.lie());
+    }
     if (fault instanceof Fault.SlowMemory slow) {
       int m = memory.applyAsInt(slow.memory());
       return m == 0 ? null : new Fault.SlowMemory(m, slow.since(), slow.until(), slow.nanos());

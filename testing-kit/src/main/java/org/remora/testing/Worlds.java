@@ -464,7 +464,7 @@ public final class Worlds {
   static boolean isOfMemory(Fault fault) {
     return fault instanceof Fault.MemoryCrash
         || fault instanceof Fault.MemoryCrashAfter
-        || fault instanceof Fault.MemoryRebirth;
+        || fault.restartsMemory();
   }
 
   /**
