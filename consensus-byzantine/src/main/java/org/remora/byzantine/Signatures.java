@@ -86,6 +86,33 @@ public final class Signatures {
     return known;
   }
 
+  /**
+   * Whether {@code signature} is a valid signature over the statement by the owner of a public key,
+   * who need not be a process of the group. Any input is safe.
+   */
+  public boolean verifyWith(
+      Value publicKey,
+      Statement.Kind kind,
+      int subject,
+      long round,
+      Value content,
+      Value signature) {
+    if (signature.length() > Certificate.SIGNATURE_BYTES_MAX) {
+      return false;
+    }
+    Value statement = statement(kind, subject, round, content);
+    // No kind of statement has the code 0, so this differs from every key that verify() caches.
+    Value key =
+        new ValueWriter()
+            .putInt(0)
+            .putByte(0)
+            .putValue(publicKey)
+            .putValue(statement)
+            .putValue(signature)
+            .toValue();
+    return checked.computeIfAbsent(key, any -> signer.verifyWith(publicKey, statement, signature));
+  }
+
   private static boolean isShort(Value content) {
     return content.length() <= SHORT_BYTES;
   }

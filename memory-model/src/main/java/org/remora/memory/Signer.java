@@ -24,4 +24,27 @@ public interface Signer {
   default Value group() {
     return Value.EMPTY;
   }
+
+  /**
+   * The public key of this signer, of at most 32 bytes. The default is empty, for signers that
+   * verify by process only. Only a Byzantine log whose clients change needs public keys. A signer
+   * that wraps another one must forward this method, {@link #key(int)} and {@link #verifyWith}.
+   */
+  default Value key() {
+    return Value.EMPTY;
+  }
+
+  /** The public key of a process; empty if it is unknown, which is the default. */
+  default Value key(int process) {
+    return Value.EMPTY;
+  }
+
+  /**
+   * Whether {@code signature} is one over {@code message} by the owner of a public {@link #key()},
+   * who need not be a process of the group. Any input is safe, and all processes get the same
+   * result. The default accepts nothing.
+   */
+  default boolean verifyWith(Value key, Value message, Value signature) {
+    return false;
+  }
 }

@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.CostCounter;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
 
 /**
  * Signs messages in a simulation, with a keyed hash as the signature. Only the simulator holds the
@@ -39,6 +41,23 @@ final class IdealSigner implements Signer {
   public boolean verify(int process, Value message, Value signature) {
     costs.verification();
     return MessageDigest.isEqual(hash(process, message), signature.toBytes());
+  }
+
+  @Override
+  public Value key() {
+    return key(self);
+  }
+
+  /** The public key of a process is its number. */
+  @Override
+  public Value key(int process) {
+    return new ValueWriter(Integer.BYTES).putInt(process).toValue();
+  }
+
+  @Override
+  public boolean verifyWith(Value key, Value message, Value signature) {
+    return key.length() == Integer.BYTES
+        && verify(new ValueReader(key).takeInt(), message, signature);
   }
 
   private byte[] hash(int process, Value message) {

@@ -2,6 +2,7 @@ package org.remora.byzantine.keys;
 
 import java.util.Arrays;
 import java.util.Base64;
+import org.remora.memory.Value;
 
 /** The key that verifies a process's signatures. Immutable. */
 public final class PublicKey {
@@ -26,6 +27,16 @@ public final class PublicKey {
   /** A copy of the key's bytes. */
   public byte[] toBytes() {
     return bytes.clone();
+  }
+
+  /** The key's bytes, as {@link org.remora.memory.Signer#key()} returns them. */
+  public Value toValue() {
+    return Value.of(bytes);
+  }
+
+  /** Whether the key is a curve point of prime order, as every honestly generated key is. */
+  public boolean isOfPrimeOrder() {
+    return BouncyCastleEd25519.isOfPrimeOrder(bytes);
   }
 
   byte[] bytes() {

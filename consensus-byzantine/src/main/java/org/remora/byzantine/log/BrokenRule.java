@@ -179,6 +179,78 @@ public enum BrokenRule {
           return false;
         }
       }),
+  /** A request counts as proven only if this replica's table of clients has its key. */
+  PROVE_BY_THE_TABLE(
+      new ByzantineLogRules() {
+        @Override
+        public boolean provesWithoutTheTable() {
+          return false;
+        }
+      }),
+  /** A request takes effect whichever key has signed it. */
+  APPLY_FOR_STRANGERS(
+      new ByzantineLogRules() {
+        @Override
+        public boolean skipsStrangers() {
+          return false;
+        }
+      }),
+  /** A replica checks the key of a question only on arrival, when it may be behind. */
+  READ_FOR_STRANGERS(
+      new ByzantineLogRules() {
+        @Override
+        public boolean readsForClientsOnly() {
+          return false;
+        }
+      }),
+  /** A replica keeps waiting for the requests of a key that was removed. */
+  WAIT_FOR_THE_REMOVED(
+      new ByzantineLogRules() {
+        @Override
+        public boolean dropsTheRemoved() {
+          return false;
+        }
+      }),
+  /** Every client can change the table of clients. */
+  CHANGE_FOR_ANY_CLIENT(
+      new ByzantineLogRules() {
+        @Override
+        public boolean changesClientsForTheAdministrator() {
+          return false;
+        }
+      }),
+  /** An added client may get the number of a removed one. */
+  REUSE_NUMBERS(
+      new ByzantineLogRules() {
+        @Override
+        public boolean usesNumbersOnce() {
+          return false;
+        }
+      }),
+  /** A new key makes the replicas forget the client's sessions. */
+  REKEY_ENDS_SESSIONS(
+      new ByzantineLogRules() {
+        @Override
+        public boolean keepsSessionsWithANewKey() {
+          return false;
+        }
+      }),
+  /** A successor begins with its founding clients, whatever the administrator has changed. */
+  FORGET_CLIENTS(
+      new ByzantineLogRules() {
+        @Override
+        public boolean keepsClients() {
+          return false;
+        }
+      }),
+  /** Unconfirmed results are kept whatever their size. */
+  KEEP_ALL_RESULTS(
+      new ByzantineLogRules() {
+        @Override
+        public boolean limitsResults() {
+          return false;
+        }
+      }),
   /** Requests take effect after the one that ends the log. */
   APPLY_AFTER_THE_END(
       new ByzantineLogRules() {

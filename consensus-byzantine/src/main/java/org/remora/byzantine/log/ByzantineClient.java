@@ -4,11 +4,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.format.ClientChange;
 import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
@@ -66,6 +68,7 @@ public final class ByzantineClient {
   private final Connections connections;
   private final ByzantineLogRules rules;
   private final Proofs proofs;
+  private final Value ownGroup;
 
   /** The number of the last request that is ordered in the log. */
   private long last;
@@ -80,6 +83,7 @@ public final class ByzantineClient {
   private final List<Call> unsigned = new ArrayList<>();
 
   private boolean closed;
+  private String closing = "the client was closed";
 
   /** The request to end the log; null if this client has made none. */
   private @Nullable Call ending;
@@ -93,12 +97,13 @@ public final class ByzantineClient {
    * Creates a client.
    *
    * @param log as at the replicas
-   * @param number the number of the client, from 1 to {@link ByzantineLog#clients}
-   * @param signer signs as process n + {@code number}, and names the group as the replicas' signers
-   *     do
+   * @param number the number of the client: from 1 to {@link ByzantineLog#clients}, or a result of
+   *     {@link #addClient}
+   * @param signer signs as process n + {@code number}, or with the key that the administrator has
+   *     given this client. It names the group as the replicas' signers do
    * @param session a number that is higher than those of this client's earlier sessions, such as
    *     the time. Two sessions with the same number may get each other's answers
-   * @throws IllegalArgumentException if the log has no such client
+   * @throws IllegalArgumentException if the log cannot have such a client
    */
   public ByzantineClient(
       ByzantineLog log,
@@ -118,7 +123,9 @@ public final class ByzantineClient {
       Clock clock,
       Connections connections,
       ByzantineLogRules rules) {
-    if (number < 1 || number > log.clients()) {
+    boolean mayBeAdded =
+        signer.key().length() > 0 && (log.administrator() > 0 || log.predecessor().length() > 0);
+    if (number < 1 || number > (mayBeAdded ? Integer.MAX_VALUE - log.processes() : log.clients())) {
       throw new IllegalArgumentException(
           "the client number must be from 1 to " + log.clients() + ", not " + number);
     }
@@ -128,6 +135,7 @@ public final class ByzantineClient {
     this.clock = Objects.requireNonNull(clock);
     this.connections = Objects.requireNonNull(connections);
     this.rules = rules;
+    ownGroup = signer.group();
     proofs = new Proofs(log.config(), self, signer, log.identity(signer.group()), rules);
   }
 
@@ -138,7 +146,8 @@ public final class ByzantineClient {
    *     FailedCommandException} if the state machine threw an exception, with a {@link
    *     SessionEndedException} if this client has opened too many newer sessions, and with an
    *     {@link IllegalStateException} if too many requests are unanswered, if the replicas refuse
-   *     the request, or if this client was closed
+   *     the request, or if this client was closed. A refusal closes the client. If its key was
+   *     removed meanwhile, the command may have taken effect before
    * @throws IllegalArgumentException if the command is ⊥ or too large
    */
   public CompletableFuture<Value> append(Value command) {
@@ -166,6 +175,76 @@ public final class ByzantineClient {
   }
 
   /**
+   * Adds a client, as the administrator. Numbers of clients are never used again.
+   *
+   * @param key the client's public key, as of {@link Signer#key()}
+   * @return the number of the client that has this key, also if it had it before. Fails as the
+   *     result of {@link #append}, and with an {@link IllegalArgumentException} if the key is
+   *     invalid or a replica's, or if the table is full
+   * @throws IllegalArgumentException if this client is not the administrator
+   */
+  public CompletableFuture<Integer> addClient(Value key) {
+    return change(ClientChange.Kind.ADD, 0, key).thenApply(SortedMap::firstKey);
+  }
+
+  /**
+   * Removes a client, as the administrator. Once that is answered, no request of the client takes
+   * effect, and it can read no later state.
+   *
+   * @return fails as the result of {@link #append}, and with an {@link IllegalArgumentException} if
+   *     there is no such client, or if it is the administrator
+   * @throws IllegalArgumentException if this client is not the administrator
+   */
+  public CompletableFuture<Void> removeClient(int number) {
+    return change(ClientChange.Kind.REMOVE, number, Value.EMPTY).thenAccept(keys -> {});
+  }
+
+  /**
+   * Gives a client a new key, as the administrator. The old key ends as that of a {@linkplain
+   * #removeClient removed} client. The client keeps its sessions: {@link #continueIn} with the same
+   * log and the new signer continues one. The administrator may replace its own key.
+   *
+   * @return fails as the result of {@link #addClient}, and if there is no such client, or another
+   *     one has this key
+   * @throws IllegalArgumentException if this client is not the administrator
+   */
+  public CompletableFuture<Void> rekeyClient(int number, Value key) {
+    return change(ClientChange.Kind.REKEY, number, key).thenAccept(keys -> {});
+  }
+
+  /**
+   * Lists clients with their public keys, as the administrator.
+   *
+   * @param after the list begins after this number; 0 for the first page
+   * @return as many clients as fit into an entry; empty if there are no more. Fails as the result
+   *     of {@link #append}
+   * @throws IllegalArgumentException if this client is not the administrator
+   */
+  public CompletableFuture<SortedMap<Integer, Value>> clients(int after) {
+    return change(ClientChange.Kind.LIST, after, Value.EMPTY);
+  }
+
+  private CompletableFuture<SortedMap<Integer, Value>> change(
+      ClientChange.Kind kind, int number, Value key) {
+    if (self - log.processes() != log.administrator()) {
+      throw new IllegalArgumentException("only the administrator may list or change the clients");
+    }
+    Value content = new ClientChange(kind, number, key).encode();
+    CompletableFuture<Value> result = new CompletableFuture<>();
+    if (isPossible(content, result)) {
+      order(new Operation(Operation.Kind.CLIENTS, content), result);
+    }
+    return result.thenApply(
+        bytes -> {
+          ClientChange.Outcome outcome = ClientChange.Outcome.decode(bytes);
+          if (!outcome.refusal().isEmpty()) {
+            throw new IllegalArgumentException(outcome.refusal());
+          }
+          return outcome.keys();
+        });
+  }
+
+  /**
    * Ends the log, as its administrator, and fetches the final state, with which the successor
    * begins. No command takes effect after this one. If the log has ended already, this method only
    * fetches the state. So if it was interrupted, call it again, with a new client.
@@ -185,7 +264,7 @@ public final class ByzantineClient {
       throw new IllegalArgumentException(
           "only the administrator client may stop the log for good and hand over to a new log");
     }
-    if (!successor.predecessor().equals(proofs.identity())) {
+    if (!successor.predecessor().equals(log.name(ownGroup))) {
       throw new IllegalArgumentException(
           "cannot hand over to the new log: the new log's settings must name the current log"
               + " as predecessor (see ByzantineLog.withPredecessor)");
@@ -201,7 +280,7 @@ public final class ByzantineClient {
     if (ending != null) {
       throw new IllegalStateException("this client has already called end() on this log");
     }
-    Value next = successor.identity(group);
+    Value next = successor.name(group);
     Value content = new Successor(next, note).encode();
     CompletableFuture<Value> result = new CompletableFuture<>();
     if (isPossible(content, result)) {
@@ -213,7 +292,7 @@ public final class ByzantineClient {
             told -> {
               logEnded.complete(told);
               FinalStateFetcher started =
-                  new FinalStateFetcher(log, proofs, rules, clock, this::fetch);
+                  new FinalStateFetcher(log, log.name(ownGroup), proofs, rules, clock, this::fetch);
               fetcher = started;
               started.begin();
               return started.found;
@@ -296,12 +375,17 @@ public final class ByzantineClient {
 
   /** Closes this client. Unanswered requests fail, and may or may not take effect. */
   public void close() {
+    close("the client was closed");
+  }
+
+  private void close(String why) {
+    closing = why;
     closed = true;
     List<Call> open = new ArrayList<>(ordered.values());
     open.addAll(reads);
     for (Call call : open) {
       call.end();
-      call.result.completeExceptionally(new IllegalStateException("the client was closed"));
+      call.result.completeExceptionally(new IllegalStateException(why));
     }
     if (fetcher != null) {
       fetcher.close();
@@ -309,18 +393,16 @@ public final class ByzantineClient {
   }
 
   private boolean isPossible(Value content, CompletableFuture<Value> result) {
-    if (content.isBottom() || content.length() > log.clientBytes()) {
+    int bytesMax = log.clientBytes() - proofs.keyBytes();
+    if (content.isBottom() || content.length() > bytesMax) {
       throw new IllegalArgumentException(
           content.isBottom()
               ? "a request must not be Value.BOTTOM (no value)"
-              : "a request may have at most "
-                  + log.clientBytes()
-                  + " bytes, not "
-                  + content.length());
+              : "a request may have at most " + bytesMax + " bytes, not " + content.length());
     }
     // The replicas accept no numbers far beyond an unanswered one.
     if (closed) {
-      result.completeExceptionally(new IllegalStateException("the client was closed"));
+      result.completeExceptionally(new IllegalStateException(closing));
     } else if (ordered.size() + reads.size() >= REQUESTS_MAX
         || (!ordered.isEmpty() && last - ordered.firstKey() >= REQUESTS_MAX)) {
       result.completeExceptionally(
@@ -479,12 +561,16 @@ public final class ByzantineClient {
       switch (reply.kind()) {
         case RESULT -> result.complete(reply.content());
         case FAILURE ->
-            result.completeExceptionally(new FailedCommandException(reply.content().asText()));
+            result.completeExceptionally(ByzantineReplica.FAILURES.threw(reply.content().asText()));
         case ENDED -> result.completeExceptionally(new SessionEndedException());
-        case REFUSED ->
-            result.completeExceptionally(
-                new IllegalStateException(
-                    "the replicas refused the request; reason: " + reply.content().asText()));
+        case REFUSED -> {
+          String why = "the replicas refused the request; reason: " + reply.content().asText();
+          // Later requests would wait for ever behind the number of this one.
+          if (number > 0) {
+            close(why);
+          }
+          result.completeExceptionally(new IllegalStateException(why));
+        }
         case LATER, SUCCEEDED ->
             throw new AssertionError(
                 "internal error: a reply that asks for a retry, or redirects to a successor log,"

@@ -10,6 +10,7 @@ import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.ClientTable;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Machine;
@@ -54,10 +55,10 @@ import org.remora.memory.ValueWriter;
  *     entries since the last checkpoint add up to L bytes. A replica needs about 4·L bytes for
  *     entries, and about twice {@code checkpointBytes} for pending requests
  * @param chunkBytes the size of the chunks in which a snapshot is sent
- * @param clients the number of {@link ByzantineClient}s, at most {@value #CLIENTS_MAX}. Client k
- *     signs as process n + k
- * @param administrator the client that may {@linkplain ByzantineClient#end end} the log; 0 if
- *     nobody may
+ * @param clients the number of founding {@link ByzantineClient}s, at most {@value #CLIENTS_MAX}.
+ *     Client k signs as process n + k
+ * @param administrator the client that may {@linkplain ByzantineClient#addClient change the
+ *     clients} and {@linkplain ByzantineClient#end end} the log; 0 if nobody may
  * @param predecessor names the log whose final state this log starts from; empty if there is none.
  *     See {@link #withPredecessor}
  */
@@ -79,8 +80,11 @@ public record ByzantineLog(
   /** The most replicas of a log. */
   public static final int PROCESSES_MAX = 15;
 
-  /** The most clients of a log. */
-  public static final int CLIENTS_MAX = 64;
+  /** The most clients that a log is founded with. Its administrator can add more. */
+  public static final int CLIENTS_MAX = ClientTable.FOUNDERS_MAX;
+
+  /** The version of the protocol. Replicas and clients of different versions share no signature. */
+  private static final int VERSION = 3;
 
   private static final int ENTRY_BYTES_DEFAULT = 16 * 1024;
   private static final int RING_DEFAULT = 64;
@@ -245,7 +249,7 @@ public record ByzantineLog(
    * @param group as of {@link org.remora.memory.Signer#group}, of that log's signers
    */
   public ByzantineLog withPredecessor(ByzantineLog old, Value group) {
-    return with(draft -> draft.predecessor = old.identity(group));
+    return with(draft -> draft.predecessor = old.name(group));
   }
 
   /** The components that a {@code with…} method may change. */
@@ -304,7 +308,10 @@ public record ByzantineLog(
     return config().commandBytes();
   }
 
-  /** The most bytes of a command or question of a {@link ByzantineClient}. */
+  /**
+   * The most bytes of a command or question of a {@link ByzantineClient}. An added client, or one
+   * with a new key, has 32 bytes less: its requests carry the key.
+   */
   public int clientBytes() {
     return config().clientBytes();
   }
@@ -324,6 +331,15 @@ public record ByzantineLog(
    * @param group as of {@link org.remora.memory.Signer#group}
    */
   Value identity(Value group) {
+    return Statement.digest(new ValueWriter().putInt(VERSION).putBytes(name(group)).toValue());
+  }
+
+  /**
+   * The hash by which a successor and its predecessor name each other. It is the same in all
+   * versions of the protocol, so a log of one version can succeed that of another. In version 2 it
+   * was the identity, too.
+   */
+  Value name(Value group) {
     Value name = Value.of("Remora byzantine log 3".getBytes(StandardCharsets.US_ASCII));
     return Statement.digest(
         new ValueWriter()
@@ -408,7 +424,7 @@ public record ByzantineLog(
           "a Byzantine log needs shared memories that can fence off (lock out) replaced leaders,"
               + " but this backend provides none");
     }
-    Value before = beginning == null ? Value.EMPTY : beginning.identity();
+    Value before = beginning == null ? Value.EMPTY : beginning.name();
     if (!before.equals(predecessor)) {
       throw new IllegalArgumentException(
           predecessor.length() == 0
@@ -416,7 +432,9 @@ public record ByzantineLog(
               : "this log has a predecessor, and must start from the predecessor's final state");
     }
     Value identity = identity(process.signer().group());
-    if (beginning != null && rules.beginsWhereNamed() && !beginning.names(identity)) {
+    if (beginning != null
+        && rules.beginsWhereNamed()
+        && !beginning.names(name(process.signer().group()))) {
       throw new IllegalArgumentException(
           "cannot start this log from the given state: the old log that produced the state named"
               + " a different log as its successor");

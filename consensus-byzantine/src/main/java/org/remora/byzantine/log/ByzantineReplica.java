@@ -9,6 +9,7 @@ import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.request.Failures;
+import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.log.Log;
 import org.remora.log.internal.Arguments;
 import org.remora.memory.Calls;
@@ -32,7 +33,9 @@ public final class ByzantineReplica {
 
         @Override
         public RuntimeException threw(String type) {
-          return new FailedCommandException(type);
+          return type.equals(RequestExecutor.DISCARDED)
+              ? new ResultDiscardedException()
+              : new FailedCommandException(type);
         }
       };
 

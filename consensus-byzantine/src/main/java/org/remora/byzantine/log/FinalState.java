@@ -23,7 +23,7 @@ import org.remora.memory.Value;
  */
 public final class FinalState {
   private final ByzantineLog log;
-  private final Value identity;
+  private final Value name;
   private final Value proof;
   private final List<Value> chunks;
   private final Snapshot snapshot;
@@ -31,13 +31,13 @@ public final class FinalState {
 
   private FinalState(
       ByzantineLog log,
-      Value identity,
+      Value name,
       Value proof,
       List<Value> chunks,
       Snapshot snapshot,
       @Nullable Successor successor) {
     this.log = log;
-    this.identity = identity;
+    this.name = name;
     this.proof = proof;
     this.chunks = chunks;
     this.snapshot = snapshot;
@@ -55,11 +55,15 @@ public final class FinalState {
    */
   public static FinalState of(ByzantineLog log, Signer signer, List<Value> parts) {
     ByzantineLogRules rules = ByzantineLogRules.KEPT;
-    Proofs proofs = new Proofs(log.config(), 0, signer, log.identity(signer.group()), rules);
-    FinalState state =
-        parts.isEmpty()
-            ? null
-            : of(log, proofs, parts.get(0), parts.subList(1, parts.size()), rules);
+    Value name = log.name(signer.group());
+    FinalState state = null;
+    // The replicas of version 2 signed with the log's name in place of its identity.
+    for (Value domain : List.of(log.identity(signer.group()), name)) {
+      if (state == null && !parts.isEmpty()) {
+        Proofs proofs = new Proofs(log.config(), 0, signer, domain, rules);
+        state = of(log, name, proofs, parts.get(0), parts.subList(1, parts.size()), rules);
+      }
+    }
     if (state == null) {
       throw new IllegalArgumentException(
           "these bytes are not the signed final snapshot of the given log: they are"
@@ -71,7 +75,12 @@ public final class FinalState {
 
   /** Checks a state; null if it is not the final one of that log. */
   static @Nullable FinalState of(
-      ByzantineLog log, Proofs proofs, Value proof, List<Value> chunks, ByzantineLogRules rules) {
+      ByzantineLog log,
+      Value name,
+      Proofs proofs,
+      Value proof,
+      List<Value> chunks,
+      ByzantineLogRules rules) {
     Checkpoint checkpoint = proofs.stable(proof);
     if (checkpoint == null || chunks.size() != checkpoint.chunks()) {
       return null;
@@ -83,7 +92,7 @@ public final class FinalState {
     Successor successor = RequestExecutor.successor(snapshot.parts().next());
     return successor == null && rules.beginsWhereNamed()
         ? null
-        : new FinalState(log, proofs.identity(), proof, List.copyOf(chunks), snapshot, successor);
+        : new FinalState(log, name, proof, List.copyOf(chunks), snapshot, successor);
   }
 
   /**
@@ -97,9 +106,9 @@ public final class FinalState {
     return parts;
   }
 
-  /** The identity of the log that has ended. */
-  Value identity() {
-    return identity;
+  /** The {@link ByzantineLog#name} of the log that has ended. */
+  Value name() {
+    return name;
   }
 
   /** Whether the log that has ended names this log as its successor. */

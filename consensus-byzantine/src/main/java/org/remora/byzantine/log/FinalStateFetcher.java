@@ -29,6 +29,7 @@ final class FinalStateFetcher extends ChunkFetcher {
   }
 
   private final ByzantineLog log;
+  private final Value name;
   private final Proofs proofs;
   private final ByzantineLogRules rules;
 
@@ -44,9 +45,15 @@ final class FinalStateFetcher extends ChunkFetcher {
   private Value proof = Value.EMPTY;
 
   FinalStateFetcher(
-      ByzantineLog log, Proofs proofs, ByzantineLogRules rules, Clock clock, Questions questions) {
+      ByzantineLog log,
+      Value name,
+      Proofs proofs,
+      ByzantineLogRules rules,
+      Clock clock,
+      Questions questions) {
     super(clock, log.processes(), 0, rules.checksChunks());
     this.log = log;
+    this.name = name;
     this.proofs = proofs;
     this.rules = rules;
     this.questions = questions;
@@ -115,7 +122,7 @@ final class FinalStateFetcher extends ChunkFetcher {
 
   @Override
   protected void fetched(Checkpoint checkpoint, List<Value> all) {
-    FinalState state = FinalState.of(log, proofs, proof, all, rules);
+    FinalState state = FinalState.of(log, name, proofs, proof, all, rules);
     end();
     if (state == null) {
       refused(true); // A Byzantine replica has shown an earlier state.

@@ -98,7 +98,9 @@ public final class ReplicatedApplication {
     clock = process.clock();
     Value identity = log.identity(process.signer().group());
     proofs = new Proofs(config, process.self(), process.signer(), identity, ByzantineLogRules.KEPT);
-    executor = new RequestExecutor(config, ByzantineLogRules.KEPT, machine, new Results(failed));
+    executor =
+        new RequestExecutor(
+            config, ByzantineLogRules.KEPT, process.signer(), machine, new Results(failed));
     counts = new int[log.clients() + 1];
     history = identity;
   }
@@ -131,6 +133,12 @@ public final class ReplicatedApplication {
     return proofs.signatures();
   }
 
+  /** The reason why a request is invalid; null if it is valid. The clients never change here. */
+  private @Nullable String refusal(Request request) {
+    String refusal = Clients.refusal(config, proofs, request);
+    return refusal != null || executor.knows(request) ? refusal : Clients.stranger(config, request);
+  }
+
   private RequestId id(Request request) {
     return RequestId.of(request, config);
   }
@@ -149,7 +157,7 @@ public final class ReplicatedApplication {
       reply.complete(Reply.refused("the request is malformed").encode());
       return false;
     }
-    String refusal = Clients.refusal(config, proofs, request);
+    String refusal = refusal(request);
     if (refusal != null) {
       reply.complete(Reply.refused(refusal).encode());
       return false;
@@ -191,7 +199,7 @@ public final class ReplicatedApplication {
       Request request = Request.decode(bytes);
       return request.number() > 0
           && !waiting.containsKey(id(request))
-          && Clients.refusal(config, proofs, request) == null
+          && refusal(request) == null
           && add(request);
     } catch (MalformedValueException garbage) {
       return false;
@@ -256,7 +264,7 @@ public final class ReplicatedApplication {
     Entry entry = batch.length() > config.entryBytes() ? null : Entry.decode(batch);
     return entry != null
         && !entry.requests().isEmpty()
-        && entry.requests().stream().allMatch(r -> Clients.refusal(config, proofs, r) == null);
+        && entry.requests().stream().allMatch(r -> refusal(r) == null);
   }
 
   /** The index of the last batch that was applied; 0 if there is none. */

@@ -208,7 +208,7 @@ class SuccessionTest {
     scene.pass(50);
     Operation end =
         new Operation(
-            Operation.Kind.END, new Successor(NEXT.identity(Value.EMPTY), Value.EMPTY).encode());
+            Operation.Kind.END, new Successor(NEXT.name(Value.EMPTY), Value.EMPTY).encode());
     var unusedEnd = scene.ask(1, scene.signed(ADMINISTRATOR, 9, 1, end));
     scene.pass(1); // Requests that arrive together share an entry.
     Value late = scene.signed(1, 1, 1, "late");
@@ -235,7 +235,7 @@ class SuccessionTest {
     scene.pass(50);
     Operation end =
         new Operation(
-            Operation.Kind.END, new Successor(NEXT.identity(Value.EMPTY), Value.EMPTY).encode());
+            Operation.Kind.END, new Successor(NEXT.name(Value.EMPTY), Value.EMPTY).encode());
     Value request = scene.signed(1, 1, 1, end);
     assertThat(kind(scene.await(scene.ask(1, request)))).isEqualTo(Kind.REFUSED);
     scene.replicas.get(0).core.requests.received(1, request);
@@ -293,7 +293,7 @@ class SuccessionTest {
   /** A state that names the right successor, with the signature of one replica. */
   private static List<Value> forged(Core core) {
     Value table = core.executor.capture().next();
-    Value successor = new Successor(NEXT.identity(Value.EMPTY), Value.EMPTY).encode();
+    Value successor = new Successor(NEXT.name(Value.EMPTY), Value.EMPTY).encode();
     Value named =
         new ValueWriter(ValueWriter.sizeOf(successor) + table.length() - Integer.BYTES)
             .putValue(successor) // in place of ⊥

@@ -30,4 +30,21 @@ public record CountingSigner(Signer signer, CostCounter costs, EventLoop loop) i
   public Value group() {
     return signer.group();
   }
+
+  @Override
+  public Value key() {
+    return signer.key();
+  }
+
+  @Override
+  public Value key(int process) {
+    return signer.key(process);
+  }
+
+  @Override
+  public boolean verifyWith(Value key, Value message, Value signature) {
+    loop.check();
+    costs.verification();
+    return signer.verifyWith(key, message, signature);
+  }
 }

@@ -125,6 +125,21 @@ final class Copy extends ForwardingProcess {
       public Value group() {
         return real.group();
       }
+
+      @Override
+      public Value key() {
+        return real.key();
+      }
+
+      @Override
+      public Value key(int signer) {
+        return real.key(signer);
+      }
+
+      @Override
+      public boolean verifyWith(Value key, Value message, Value signature) {
+        return real.verifyWith(key, message, signature);
+      }
     };
   }
 

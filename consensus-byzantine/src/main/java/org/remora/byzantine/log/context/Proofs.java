@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Signatures;
@@ -39,6 +40,12 @@ public final class Proofs {
   /** The histories that are held. Only {@code BrokenRule.CERTIFY_PREFIXES} needs them. */
   private final History history;
 
+  /** The public key that the requests of this process carry; empty if all processes know it. */
+  private final Value key;
+
+  /** The table of clients. Only {@code BrokenRule.PROVE_BY_THE_TABLE} needs it. */
+  private Predicate<Request> table = request -> true;
+
   /** For a process that holds no histories. It signs as process {@code self}. */
   public Proofs(Config config, int self, Signer signer, Value identity, ByzantineLogRules rules) {
     this(config, self, signer, new History(identity), rules);
@@ -53,6 +60,18 @@ public final class Proofs {
     sets = new ActiveSets(config.processes(), config.faults());
     signatures = new Signatures(self, signer, config.number(), identity);
     trees = new SignedTrees(signatures);
+    boolean isFounder = self <= config.founders() && signer.key().equals(signer.key(self));
+    key = self <= config.processes() || isFounder ? Value.EMPTY : signer.key();
+  }
+
+  /** Names the table of clients, which only a broken rule looks at. */
+  public void useTable(Predicate<Request> knows) {
+    table = knows;
+  }
+
+  /** The bytes of the public key in each request of this process. */
+  public int keyBytes() {
+    return key.length();
   }
 
   /** Signs and checks other statements under the identity of this log. */
@@ -195,9 +214,9 @@ public final class Proofs {
 
   /** Signs a request of this process or client. */
   public Request sign(Request request) {
-    return request.signed(
-        RequestSignature.single(
-            signatures.sign(Kind.REQUEST, request.client(), request.number(), requested(request))));
+    Value signature =
+        signatures.sign(Kind.REQUEST, request.client(), request.number(), requested(request));
+    return request.signed(new RequestSignature(1, 0, key, signature, Value.EMPTY));
   }
 
   /** Signs requests of this client, together if they are several. */
@@ -211,7 +230,7 @@ public final class Proofs {
     for (int place = 0; place < requests.size(); place++) {
       Request request = requests.get(place);
       Request together =
-          request.signed(new RequestSignature(requests.size(), place, root, tree.path(place)));
+          request.signed(new RequestSignature(requests.size(), place, key, root, tree.path(place)));
       // A large command leaves no room for the path.
       signed.add(fits(together) ? together : sign(request));
     }
@@ -231,25 +250,26 @@ public final class Proofs {
     return Entry.HEADER_BYTES + request.bytes() <= config.entryBytes();
   }
 
-  /** Whether a request is signed by its client, and fits in an entry. */
+  /**
+   * Whether a request fits in an entry, and is signed by the key that it names. Whether that key
+   * belongs to the client is decided when the request is applied; see {@link
+   * ByzantineLogRules#provesWithoutTheTable}.
+   */
   public boolean isProven(Request request) {
     int client = request.client();
     RequestSignature signed = RequestSignature.decode(request.signature());
-    if (client < 1
-        || client > config.processes() + config.clients()
-        || signed == null
-        || !fits(request)) {
+    if (signed == null
+        || !fits(request)
+        || !(rules.provesWithoutTheTable() || table.test(request))) {
+      return false;
+    }
+    boolean carriesKey = signed.key().length() > 0;
+    if (carriesKey ? client <= config.processes() : client < 1 || client > config.founders()) {
       return false;
     }
     if (signed.requests() == 1) {
       return signed.path().length() == 0
-          && signatures.verify(
-              client,
-              Kind.REQUEST,
-              client,
-              request.number(),
-              requested(request),
-              signed.signature());
+          && trees.isSigned(client, Kind.REQUEST, request.number(), requested(request), signed);
     }
     return trees.contains(client, leaf(request), signed);
   }

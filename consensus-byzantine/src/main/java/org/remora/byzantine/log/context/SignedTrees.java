@@ -45,11 +45,11 @@ final class SignedTrees {
     this.signatures = signatures;
   }
 
-  private record Signed(int client, int requests, Value signature) {}
+  private record Signed(int client, Value key, int requests, Value signature) {}
 
   /** Whether the client has signed a tree that has this leaf in this place. Any input is safe. */
   boolean contains(int client, Value leaf, RequestSignature signed) {
-    Signed key = new Signed(client, signed.requests(), signed.signature());
+    Signed key = new Signed(client, signed.key(), signed.requests(), signed.signature());
     Tree tree = trees.get(key);
     if (tree != null && tree.contains(leaf, signed.place(), signed.path())) {
       return true;
@@ -59,16 +59,27 @@ final class SignedTrees {
       return false;
     }
     Value root = hashes.get(hashes.size() - 1);
-    if (!signatures.verify(client, Kind.REQUESTS, client, 0, root, signed.signature())) {
+    if (!isSigned(client, Kind.REQUESTS, 0, root, signed)) {
       return false;
     }
     // A Byzantine client may find a signature that is valid for two roots.
     if (tree == null || !tree.root.equals(root)) {
       tree = new Tree(root, signed.requests());
-      trees.put(new Signed(client, signed.requests(), copy(signed.signature())), tree);
+      trees.put(
+          new Signed(client, copy(signed.key()), signed.requests(), copy(signed.signature())),
+          tree);
     }
     tree.add(hashes, signed.place(), copy(signed.path()));
     return true;
+  }
+
+  /**
+   * Whether a statement is signed by the key that comes with it, or else by the client's first key.
+   */
+  boolean isSigned(int client, Kind kind, long round, Value content, RequestSignature signed) {
+    return signed.key().length() == 0
+        ? signatures.verify(client, kind, client, round, content, signed.signature())
+        : signatures.verifyWith(signed.key(), kind, client, round, content, signed.signature());
   }
 
   /** A copy, because the value shares the memory of the message or entry that it came with. */

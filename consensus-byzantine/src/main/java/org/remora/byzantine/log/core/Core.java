@@ -149,7 +149,8 @@ public final class Core {
     context = Context.of(config, process, rules, history, this::stopped);
     status = context.status();
     peers = context.peers();
-    executor = new RequestExecutor(config, rules, machine, new Results());
+    executor = new RequestExecutor(config, rules, process.signer(), machine, new Results());
+    context.proofs().useTable(executor::knows);
     checkpoints = new Checkpoints(context, history, decider, executor, this::stabilized);
     transfer = new StateTransfer(context, history, decider, checkpoints::stable, this::install);
     votes = new EpochVotes(context, this::enter);
@@ -158,7 +159,7 @@ public final class Core {
     RingWriter ring = new RingWriter(context, mark, writer);
     requests = new RequestPool(context, executor, failures, new Waiting());
     reads = new Reads(context, history, executor, requests, failures);
-    clients = new Clients(context, requests, reads, checkpoints::finalPart);
+    clients = new Clients(context, executor, requests, reads, checkpoints::finalPart);
     timer = new EpochTimer(context, history, requests::since, mark::covered, new Timeouts());
     speed = new LeaderSpeed(context, requests::since, requests::spread, votes::leave);
     fetcher =

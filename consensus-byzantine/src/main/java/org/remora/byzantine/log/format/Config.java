@@ -39,6 +39,24 @@ public record Config(
     return Math.max(2L * entryBytes, 2L * checkpointBytes / (processes + clients));
   }
 
+  /** How many replicas and clients the log was founded with. Its identity covers their keys. */
+  public int founders() {
+    return processes + clients;
+  }
+
+  /**
+   * The bytes of results that are kept for one replica or client. They suffice for all unanswered
+   * requests of a client, unless a result is larger than an entry.
+   */
+  public long resultBytes() {
+    return (long) Request.UNANSWERED_MAX * entryBytes;
+  }
+
+  /** The bytes of all kept results. The f liars alone cannot displace the results of others. */
+  public long allResultBytes() {
+    return (faults + 2) * resultBytes();
+  }
+
   /** The most bytes of a command. */
   public int commandBytes() {
     return entryBytes - REQUEST_BYTES;

@@ -23,7 +23,11 @@ public record Operation(Kind kind, Value content) {
      * Asks for a part of the final state: {@code content} is its number in {@code
      * FinalState.parts}. Only for the administrator, and not ordered in the log.
      */
-    FETCH(3);
+    FETCH(3),
+    /**
+     * Reads or changes the table of clients by a {@link ClientChange}. Only for the administrator.
+     */
+    CLIENTS(4);
 
     private final int code;
 

@@ -33,6 +33,11 @@ public record Request(
     return new Request(client, run, number, answered, command, with.encode());
   }
 
+  /** The public key that this request carries; see {@link RequestSignature#key}. */
+  public Value key() {
+    return RequestSignature.key(signature);
+  }
+
   /** The length of the encoded request. */
   public int bytes() {
     return Integer.BYTES

@@ -9,8 +9,8 @@ import org.remora.memory.ValueWriter;
  * Identifies the new log that takes over when a log is closed permanently. This successor starts
  * from the final state of the closed log.
  *
- * @param identity the successor's {@code ByzantineLog.identity}: a hash of its settings, which
- *     include its replicas, their keys, f, and its unique name ({@code ByzantineLog.run})
+ * @param identity the successor's {@code ByzantineLog.name}: a hash of its settings, which include
+ *     its replicas, their keys, f, and its unique name ({@code ByzantineLog.run})
  * @param note tells clients where to find the successor
  */
 public record Successor(Value identity, Value note) {

@@ -11,6 +11,8 @@ import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Operation.Kind;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -26,12 +28,12 @@ public final class Clients {
   private final RequestPool requests;
   private final Reads reads;
   private final IntFunction<Value> finalParts;
+  private final RequestExecutor executor;
+  private final ByzantineLogRules rules;
+  private final Strangers strangers;
 
-  /** By client, how many of its questions this replica is answering. */
-  private final int[] reading;
-
-  /** By client, the bytes of those questions. */
-  private final long[] readingBytes;
+  /** The questions that this replica is answering. */
+  private final Quotas reading;
 
   /**
    * The service for the clients at one replica.
@@ -40,15 +42,21 @@ public final class Clients {
    *     part
    */
   public Clients(
-      Context context, RequestPool requests, Reads reads, IntFunction<Value> finalParts) {
+      Context context,
+      RequestExecutor executor,
+      RequestPool requests,
+      Reads reads,
+      IntFunction<Value> finalParts) {
     config = context.config();
     proofs = context.proofs();
     status = context.status();
     this.requests = requests;
     this.reads = reads;
     this.finalParts = finalParts;
-    reading = new int[config.clients() + 1];
-    readingBytes = new long[reading.length];
+    this.executor = executor;
+    rules = context.rules();
+    strangers = new Strangers(config, executor, reads, this::serve);
+    reading = new Quotas(config);
   }
 
   /**
@@ -72,18 +80,35 @@ public final class Clients {
     String refusal = refusal(config, proofs, request);
     if (refusal != null) {
       reply.complete(Reply.refused(refusal).encode());
-    } else if (request.number() == 0) {
+    } else if (executor.knows(request)) {
+      serve(request, reply);
+    } else {
+      strangers.received(request, reply);
+    }
+  }
+
+  private void serve(Request request, CompletableFuture<Value> reply) {
+    if (request.number() == 0) {
       ask(request, reply);
     } else {
       requests.order(request, reply);
     }
   }
 
-  /** The reason why a request is invalid; null if it is valid. */
+  /** The reason to refuse a request whose key is not in the table of clients. */
+  public static String stranger(Config config, Request request) {
+    return "this key is not that of client "
+        + (request.client() - config.processes())
+        + ": the administrator has not added it, has removed the client, or has replaced its key";
+  }
+
+  /**
+   * The reason why a request is invalid, whatever the table of clients says; null if it is valid.
+   */
   public static @Nullable String refusal(Config config, Proofs proofs, Request request) {
     int client = request.client() - config.processes();
-    if (client < 1 || client > config.clients()) {
-      return "the client number must be from 1 to " + config.clients() + ", not " + client;
+    if (request.client() <= config.processes()) {
+      return "the client number must be at least 1, not " + client;
     }
     if (request.command().length() > config.commandBytes()) {
       return "the request is too large: the limit is " + config.clientBytes() + " bytes";
@@ -96,6 +121,9 @@ public final class Clients {
     if (manages && client != config.administrator()) {
       return "only the administrator may close the log permanently or fetch its final state";
     }
+    if (operation.kind() == Kind.CLIENTS && client != config.administrator()) {
+      return "only the administrator may list or change the clients";
+    }
     return proofs.isProven(request) ? null : "client " + client + " has not signed this request";
   }
 
@@ -103,17 +131,17 @@ public final class Clients {
   private static boolean isPossible(Operation operation, long number) {
     return switch (operation.kind()) {
       case QUESTION -> true;
-      case COMMAND, END -> number > 0;
+      case COMMAND, END, CLIENTS -> number > 0;
       case FETCH -> number == 0;
     };
   }
 
   private void ask(Request request, CompletableFuture<Value> reply) {
     Operation operation = Operation.decode(request.command());
-    int client = request.client() - config.processes();
+    int client = request.client();
     if (operation == null
-        || reading[client] >= Request.UNANSWERED_MAX
-        || readingBytes[client] >= config.waitingBytes()) {
+        || reading.count(client) >= Request.UNANSWERED_MAX
+        || !reading.hasRoom(client)) {
       reply.complete(Reply.LATER.encode());
       return;
     }
@@ -127,18 +155,19 @@ public final class Clients {
       return;
     }
     int bytes = request.bytes();
-    reading[client]++;
-    readingBytes[client] += bytes;
+    reading.add(client, bytes);
     CompletableFuture<Value> found = new CompletableFuture<>();
     var unused =
         found.whenComplete(
             (result, thrown) -> {
-              reading[client]--;
-              readingBytes[client] -= bytes;
-              // If the state machine has thrown or the log has ended, the client gets the same from
+              reading.remove(client, bytes);
+              boolean answers =
+                  thrown == null && (executor.knows(request) || !rules.readsForClientsOnly());
+              // If the state machine has thrown, the log has ended or the key is removed, the
+              // client gets the same from
               // all replicas when it orders the question.
               reply.complete(
-                  (thrown == null ? new Reply(Reply.Kind.RESULT, result) : Reply.LATER).encode());
+                  (answers ? new Reply(Reply.Kind.RESULT, result) : Reply.LATER).encode());
             });
     reads.read(operation.content(), found);
   }

@@ -1,7 +1,6 @@
 package org.remora.byzantine.log.request;
 
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -24,6 +23,7 @@ import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RequestId;
 import org.remora.byzantine.log.format.Successor;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Clock;
 import org.remora.memory.MalformedValueException;
@@ -64,6 +64,7 @@ public final class RequestPool {
   private final ProcessContext process;
   private final Clock clock;
   private final Proofs proofs;
+  private final ByzantineLogRules rules;
   private final Status status;
   private final Peers peers;
   private final int self;
@@ -80,10 +81,10 @@ public final class RequestPool {
   private long last;
 
   /** By sender, how many of its requests are known. */
-  private final int[] counts;
+  private final Quotas counts;
 
   /** By the process or client that they came from, the bytes of the known requests. */
-  private final long[] held;
+  private final Quotas held;
 
   /** The known requests that are still to be sent, in order. */
   private final Set<Waiting> unsent = new LinkedHashSet<>();
@@ -111,14 +112,15 @@ public final class RequestPool {
     process = context.process();
     clock = context.clock();
     proofs = context.proofs();
+    rules = context.rules();
     status = context.status();
     peers = context.peers();
     self = context.self();
     this.executor = executor;
     this.failures = failures;
     this.listener = listener;
-    counts = new int[config.processes() + config.clients() + 1];
-    held = new long[counts.length];
+    counts = new Quotas(config);
+    held = new Quotas(config);
     window = config.entryBytes();
   }
 
@@ -220,8 +222,8 @@ public final class RequestPool {
   private Waiting add(Request request, int source, @Nullable CompletableFuture<Value> answer) {
     Waiting waiting = new Waiting(request, source, answer, clock.now());
     known.put(id(request), waiting);
-    counts[request.client()]++;
-    held[source] += waiting.bytes;
+    counts.add(request.client(), 0);
+    held.add(source, waiting.bytes);
     waiting.spreads = listener.spreadsAtOnce(answer != null) ? 1 : 0;
     if (!status.leads() && (answer != null || waiting.spreads > 0)) {
       unsent.add(waiting);
@@ -234,8 +236,8 @@ public final class RequestPool {
   private @Nullable Waiting remove(RequestId id) {
     Waiting waiting = known.remove(id);
     if (waiting != null) {
-      counts[id.sender()]--;
-      held[waiting.source] -= waiting.bytes;
+      counts.remove(id.sender(), 0);
+      held.remove(waiting.source, waiting.bytes);
       if (waiting.sent) {
         sentBytes -= waiting.bytes;
         window = Math.min(window + waiting.bytes, config.waitingBytes() / 2);
@@ -264,6 +266,7 @@ public final class RequestPool {
     boolean own = request.client() == self && request.run() == run;
     if (!own
         && request.command().length() <= config.commandBytes()
+        && executor.knows(request)
         && executor.isOpen(id(request))
         && hasRoom(request.client(), from)
         && !known.containsKey(id(request))) {
@@ -279,17 +282,17 @@ public final class RequestPool {
   }
 
   private boolean hasRoom(int sender, int source) {
-    return counts[sender] < RequestExecutor.AHEAD_MAX && held[source] < config.waitingBytes();
+    return counts.count(sender) < RequestExecutor.AHEAD_MAX && held.hasRoom(source);
   }
 
   /** The bytes of all known requests. */
   public long bytes() {
-    return Arrays.stream(held).sum();
+    return held.bytes();
   }
 
   /** The bytes of the known requests that came from one process or client. */
   public long bytesFrom(int source) {
-    return held[source];
+    return held.bytes(source);
   }
 
   /** Drops all further requests that a process sends. */
@@ -298,7 +301,7 @@ public final class RequestPool {
   }
 
   /**
-   * A client has sent a request, whose signature was checked.
+   * A client has sent a request, whose signature and key were checked.
    *
    * @param reply gets the {@link Reply}. If the client sends the request again before that, the
    *     earlier future gets {@link Reply#LATER}, so that at most one future waits for each request
@@ -458,10 +461,11 @@ public final class RequestPool {
   }
 
   /**
-   * Drops the requests of ended sessions, or all if the log has ended. They are never applied, so
-   * this process would otherwise wait for them, and leave epoch after epoch.
+   * Drops the requests of ended sessions and removed keys, or all if the log has ended. They are
+   * never applied, so this process would otherwise wait for them, and leave epoch after epoch.
    */
   public void dropClosed() {
+    dropStrangers();
     Successor successor = executor.successor();
     for (RequestId id : List.copyOf(known.keySet())) {
       if (successor == null && !executor.hasEnded(id)) {
@@ -480,8 +484,21 @@ public final class RequestPool {
     }
   }
 
+  /** Drops the requests of removed keys. Their clients learn the reason when they ask again. */
+  private void dropStrangers() {
+    for (Waiting waiting : List.copyOf(known.values())) {
+      if (rules.dropsTheRemoved() && !executor.knows(waiting.request)) {
+        remove(id(waiting.request));
+        if (waiting.reply != null) {
+          waiting.reply.complete(Reply.LATER.encode());
+        }
+      }
+    }
+  }
+
   /** A snapshot of other replicas was installed, in which more requests are applied. */
   public void restored() {
+    dropStrangers(); // first, because a removed key must get no result
     for (RequestId id : List.copyOf(known.keySet())) {
       Waiting waiting = executor.isApplied(id) ? remove(id) : null;
       if (waiting == null) {

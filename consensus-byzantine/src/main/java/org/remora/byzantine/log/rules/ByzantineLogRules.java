@@ -222,6 +222,80 @@ public class ByzantineLogRules {
   }
 
   /**
+   * Whether the proof of a request is independent of the table of clients. Replicas in different
+   * states must find the same entries of a leader valid. Otherwise a new epoch could drop an entry
+   * that the leader has decided alone, because it comes from a client that the others do not know
+   * yet.
+   */
+  public boolean provesWithoutTheTable() {
+    return true;
+  }
+
+  /**
+   * Whether a request is skipped unless the table of clients has its key. Anybody can sign a
+   * request with a key of their own, and a Byzantine leader can order it.
+   */
+  public boolean skipsStrangers() {
+    return true;
+  }
+
+  /**
+   * Whether a question is answered only if the table has its key in the state that answers it. A
+   * replica that is behind still knows a key that was removed.
+   */
+  public boolean readsForClientsOnly() {
+    return true;
+  }
+
+  /**
+   * Whether waiting requests are dropped when their key is removed. They are never applied, so the
+   * replica would otherwise leave epoch after epoch.
+   */
+  public boolean dropsTheRemoved() {
+    return true;
+  }
+
+  /**
+   * Whether only the administrator can change the table of clients. A Byzantine leader can order a
+   * request that a correct replica would refuse.
+   */
+  public boolean changesClientsForTheAdministrator() {
+    return true;
+  }
+
+  /**
+   * Whether the number of a removed client is never used again. Its sessions are forgotten, so its
+   * old requests would take effect again if its key got the same number.
+   */
+  public boolean usesNumbersOnce() {
+    return true;
+  }
+
+  /**
+   * Whether a client keeps its sessions when it gets a new key. Otherwise a request that has taken
+   * effect unanswered would take effect again under the new key.
+   */
+  public boolean keepsSessionsWithANewKey() {
+    return true;
+  }
+
+  /**
+   * Whether a successor inherits the table of clients. Otherwise a key that was removed or replaced
+   * would be valid again.
+   */
+  public boolean keepsClients() {
+    return true;
+  }
+
+  /**
+   * Whether kept results have a budget in bytes. Otherwise a sender that confirms no answers could
+   * fill the state of every replica with a few small requests.
+   */
+  public boolean limitsResults() {
+    return true;
+  }
+
+  /**
    * Whether no request is applied after the one that ends the log. The successor begins with the
    * state at that place, so a later request would be answered and lost.
    */

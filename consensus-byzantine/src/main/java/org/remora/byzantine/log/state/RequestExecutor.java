@@ -1,12 +1,16 @@
 package org.remora.byzantine.log.state;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.format.ClientChange;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Entry;
 import org.remora.byzantine.log.format.Operation;
@@ -20,6 +24,7 @@ import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.MalformedValueException;
+import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
@@ -40,10 +45,16 @@ public final class RequestExecutor {
   /** How many sessions of each client are remembered. */
   public static final int SESSIONS_MAX = 8;
 
+  /** The {@link Answer#failure} of a result that was discarded. No class has this name. */
+  public static final String DISCARDED = "-";
+
   private final Config config;
   private final ByzantineLogRules rules;
   private final StateMachine machine;
   private final Listener listener;
+  private final Signer founders;
+  private final ClientTable clients;
+  private ResultBudget budget;
 
   /**
    * By sender, its sessions in ascending order. A replica has one. A client has at most {@value
@@ -51,7 +62,7 @@ public final class RequestExecutor {
    * lower than all that remain, so it cannot begin again. Otherwise an old request would take
    * effect a second time if somebody sent it again.
    */
-  private final List<TreeMap<Long, Applied>> bySender = new ArrayList<>();
+  private final Map<Integer, TreeMap<Long, Applied>> bySender = new HashMap<>();
 
   /** The log that continues with this state; null until this log ends. */
   private @Nullable Successor successor;
@@ -64,14 +75,17 @@ public final class RequestExecutor {
 
   private long lastApplied;
 
+  /** Whether the request that is being applied makes other requests impossible. */
+  private boolean closes;
+
   /** Gets the results of requests. */
   public interface Listener {
     /** A request was applied. Either there is a result, or the state machine has thrown. */
     void applied(Request request, Value result, @Nullable Throwable thrown);
 
     /**
-     * Some requests may have become impossible: a client has opened a session, which may have ended
-     * an older one, or the log has ended.
+     * Some requests may have become impossible: a session has ended, a client has lost its key, or
+     * the log has ended.
      */
     void closed();
 
@@ -79,19 +93,31 @@ public final class RequestExecutor {
     void failed(Throwable thrown);
   }
 
-  /** An executor that has applied nothing. {@code machine} must be in its initial state. */
+  /**
+   * An executor that has applied nothing. {@code machine} must be in its initial state.
+   *
+   * @param founders knows the public keys of the replicas and of the founding clients
+   */
   public RequestExecutor(
-      Config config, ByzantineLogRules rules, StateMachine machine, Listener listener) {
+      Config config,
+      ByzantineLogRules rules,
+      Signer founders,
+      StateMachine machine,
+      Listener listener) {
     this.config = config;
     this.rules = rules;
+    this.founders = founders;
     this.machine = machine;
     this.listener = listener;
-    for (int sender = 0; sender <= config.processes() + config.clients(); sender++) {
-      bySender.add(new TreeMap<>());
-      if (sender <= config.processes()) {
-        bySender.get(sender).put(0L, new Applied(AHEAD_MAX));
-      }
+    clients = new ClientTable(config, rules, founders);
+    budget = new ResultBudget(config);
+    for (int sender = 0; sender <= config.processes(); sender++) {
+      sessions(sender).put(0L, new Applied(AHEAD_MAX));
     }
+  }
+
+  private TreeMap<Long, Applied> sessions(int sender) {
+    return bySender.computeIfAbsent(sender, any -> new TreeMap<>());
   }
 
   /**
@@ -123,43 +149,54 @@ public final class RequestExecutor {
     boolean contains(long number) {
       return number <= all || answers.containsKey(number);
     }
-
-    void add(Request request, Answer answer) {
-      answers.put(request.number(), answer);
-      while (answers.containsKey(all + 1)) {
-        all++;
-      }
-      // The client cannot miss older answers: it sends no further requests before it has them.
-      answers.headMap(all - aheadMax, true).clear();
-      answers
-          .headMap(Math.min(all, request.answered()), true)
-          .values()
-          .removeIf(each -> each.run == request.run());
-    }
   }
 
-  /** The whole state, in parts: first the table of requests, then the application's state. */
+  /**
+   * The whole state, in parts: first the table of requests, then the application's state. The first
+   * part has the successor, the sessions of the founders, those of added clients, the table of
+   * clients, and the order of the kept results. A final state of version 2 ends before the sessions
+   * of added clients.
+   */
   public Iterator<Value> capture() {
     Value next = successor == null ? Value.BOTTOM : successor.encode();
     ValueWriter writer = new ValueWriter().putValue(next).putLong(end).putLong(before);
-    for (TreeMap<Long, Applied> sessions : bySender) {
-      writer.putInt(sessions.size());
-      sessions.forEach(
-          (session, applied) -> {
-            writer.putLong(session).putLong(applied.all).putInt(applied.answers.size());
-            applied.answers.forEach(
-                (number, answer) ->
-                    writer
-                        .putLong(number)
-                        .putLong(answer.run)
-                        .putValue(answer.result)
-                        .putValue(Value.of(answer.failure)));
-          });
+    for (int sender = 0; sender <= config.founders(); sender++) {
+      putSessions(writer, sender);
     }
+    int[] added =
+        bySender.keySet().stream()
+            .mapToInt(s -> s)
+            .filter(s -> s > config.founders())
+            .sorted()
+            .toArray();
+    writer.putInt(added.length);
+    for (int sender : added) {
+      putSessions(writer.putInt(sender), sender);
+    }
+    clients.capture(writer);
+    budget.forEach(
+        (id, size) ->
+            writer.putInt(id.sender()).putLong(id.session()).putLong(id.number()).putInt(size));
     List<Value> parts = new ArrayList<>();
     parts.add(writer.toValue());
     machine.capture().forEachRemaining(parts::add);
     return parts.iterator();
+  }
+
+  private void putSessions(ValueWriter writer, int sender) {
+    TreeMap<Long, Applied> sessions = bySender.getOrDefault(sender, new TreeMap<>());
+    writer.putInt(sessions.size());
+    sessions.forEach(
+        (session, applied) -> {
+          writer.putLong(session).putLong(applied.all).putInt(applied.answers.size());
+          applied.answers.forEach(
+              (number, answer) ->
+                  writer
+                      .putLong(number)
+                      .putLong(answer.run)
+                      .putValue(answer.result)
+                      .putValue(Value.of(answer.failure)));
+        });
   }
 
   /** Replaces the whole state. */
@@ -171,23 +208,41 @@ public final class RequestExecutor {
     successor = successor(first);
     end = reader.takeLong();
     before = reader.takeLong();
-    for (int sender = 0; sender < bySender.size(); sender++) {
-      TreeMap<Long, Applied> sessions = bySender.get(sender);
-      sessions.clear();
-      for (int count = reader.takeInt(); count > 0; count--) {
-        Applied applied = new Applied(aheadMax(sender));
-        sessions.put(reader.takeLong(), applied);
-        applied.all = reader.takeLong();
-        for (int left = reader.takeInt(); left > 0; left--) {
-          applied.answers.put(
-              reader.takeLong(),
-              new Answer(reader.takeLong(), reader.takeValue(), reader.takeValue().asText()));
-        }
-      }
+    bySender.clear();
+    budget = new ResultBudget(config);
+    for (int sender = 0; sender <= config.founders(); sender++) {
+      takeSessions(reader, sender);
     }
-    reader.end();
+    if (!reader.isAtEnd()) {
+      for (int left = reader.takeInt(); left > 0; left--) {
+        takeSessions(reader, reader.takeInt());
+      }
+      clients.restore(reader);
+    }
+    while (!reader.isAtEnd()) {
+      budget.add(
+          new RequestId(reader.takeInt(), reader.takeLong(), reader.takeLong()), reader.takeInt());
+    }
     machine.restore(parts);
     lastApplied = snapshot.checkpoint.index();
+  }
+
+  private void takeSessions(ValueReader reader, int sender) {
+    for (int count = reader.takeInt(); count > 0; count--) {
+      Applied applied = new Applied(aheadMax(sender));
+      sessions(sender).put(reader.takeLong(), applied);
+      applied.all = reader.takeLong();
+      for (int left = reader.takeInt(); left > 0; left--) {
+        applied.answers.put(
+            reader.takeLong(),
+            new Answer(reader.takeLong(), copy(reader.takeValue()), reader.takeValue().asText()));
+      }
+    }
+  }
+
+  /** A copy, because a slice that is kept would keep all of the value that it is part of. */
+  private static Value copy(Value value) {
+    return value.isBottom() ? value : Value.copyOf(value.asBuffer(), 0, value.length());
   }
 
   /** The successor that a state names, by its first part; null if the log had not ended. */
@@ -202,15 +257,46 @@ public final class RequestExecutor {
    * anew: each replica knows which of its own have taken effect.
    */
   public void succeed(Predecessor from) {
-    RequestExecutor old = new RequestExecutor(from.config(), rules, machine, listener);
+    RequestExecutor old = new RequestExecutor(from.config(), rules, founders, machine, listener);
     old.restore(from.snapshot());
     before = old.before + old.end;
+    clients.succeed(old.clients);
     if (rules.keepsSessions()) {
-      for (int client = Math.min(config.clients(), old.config.clients()); client > 0; client--) {
-        bySender.set(
-            config.processes() + client, old.bySender.get(old.config.processes() + client));
-      }
+      int shift = config.processes() - old.config.processes();
+      IntPredicate stays = sender -> clients.contains(sender - old.config.processes());
+      old.bySender.forEach(
+          (sender, sessions) -> {
+            if (stays.test(sender)) {
+              bySender.put(sender + shift, sessions);
+            }
+          });
+      old.budget.forEach(
+          (id, size) -> {
+            if (stays.test(id.sender())) {
+              budget.add(new RequestId(id.sender() + shift, id.session(), id.number()), size);
+            }
+          });
     }
+  }
+
+  /** The table of clients. */
+  public ClientTable clients() {
+    return clients;
+  }
+
+  /**
+   * Whether the key that has signed a request belongs to its sender now. The signature itself must
+   * have been checked.
+   */
+  public boolean knows(Request request) {
+    return knows(request.client(), request.key());
+  }
+
+  /** Whether a key belongs to a sender now. An empty key stands for the sender's founding key. */
+  public boolean knows(int sender, Value key) {
+    return sender <= config.processes()
+        ? sender >= 1 && key.length() == 0
+        : clients.has(sender - config.processes(), key);
   }
 
   /** The log that continues with this state; null if this log has not ended. */
@@ -228,7 +314,8 @@ public final class RequestExecutor {
   }
 
   private @Nullable Applied applied(RequestId id) {
-    return bySender.get(id.sender()).get(id.session());
+    TreeMap<Long, Applied> sessions = bySender.get(id.sender());
+    return sessions == null ? null : sessions.get(id.session());
   }
 
   /**
@@ -254,7 +341,7 @@ public final class RequestExecutor {
 
   /** The number up to which all requests of a replica were applied. */
   public long appliedUpTo(int replica) {
-    return Objects.requireNonNull(bySender.get(replica).get(0L)).all;
+    return Objects.requireNonNull(sessions(replica).get(0L)).all;
   }
 
   /** Whether a request has taken effect in a session that has not ended. */
@@ -267,15 +354,18 @@ public final class RequestExecutor {
   public boolean hasEnded(RequestId id) {
     TreeMap<Long, Applied> sessions = bySender.get(id.sender());
     return rules.endsSessionsForGood()
+        && sessions != null
         && sessions.size() >= SESSIONS_MAX
         && id.session() < sessions.firstKey();
   }
 
-  /** Whether a request would take effect if it were applied next. */
+  /**
+   * Whether a request would take effect if it were applied next, provided its key is {@linkplain
+   * #knows known}.
+   */
   public boolean isOpen(RequestId id) {
     if ((successor != null && rules.endsForGood())
         || id.sender() < 1
-        || id.sender() >= bySender.size()
         || id.number() < 1
         || hasEnded(id)) {
       return false;
@@ -291,7 +381,10 @@ public final class RequestExecutor {
     return lastApplied;
   }
 
-  /** Applies the next entry. Requests that are not {@linkplain #isOpen open} are skipped. */
+  /**
+   * Applies the next entry. Requests that are not {@linkplain #isOpen open} or {@linkplain #knows
+   * known} are skipped.
+   */
   public void apply(long index, Value encoded) {
     lastApplied = index;
     Entry entry = Entry.decode(encoded);
@@ -300,7 +393,8 @@ public final class RequestExecutor {
       return;
     }
     for (Request request : entry.requests()) {
-      if (isOpen(RequestId.of(request, config)) && !apply(index, request)) {
+      boolean isKnown = knows(request) || !rules.skipsStrangers();
+      if (isKnown && isOpen(RequestId.of(request, config)) && !apply(index, request)) {
         return;
       }
     }
@@ -310,6 +404,7 @@ public final class RequestExecutor {
   private boolean apply(long index, Request request) {
     Value result = Value.BOTTOM;
     Throwable thrown = null;
+    closes = false;
     try {
       result = Objects.requireNonNull(result(index, request), "no result");
     } catch (Throwable failure) {
@@ -324,19 +419,67 @@ public final class RequestExecutor {
     // Only the class: the message of an exception may differ between replicas.
     String failure = thrown == null ? "" : thrown.getClass().getName();
     RequestId id = RequestId.of(request, config);
-    TreeMap<Long, Applied> sessions = bySender.get(id.sender());
+    TreeMap<Long, Applied> sessions = sessions(id.sender());
     boolean opens = !sessions.containsKey(id.session());
-    sessions
-        .computeIfAbsent(id.session(), session -> new Applied(aheadMax(id.sender())))
-        .add(request, new Answer(request.run(), result, failure));
+    Applied applied =
+        sessions.computeIfAbsent(id.session(), session -> new Applied(aheadMax(id.sender())));
+    keep(request, id, applied, new Answer(request.run(), result, failure));
     if (sessions.size() > SESSIONS_MAX) {
-      sessions.pollFirstEntry();
+      endLowest(id.sender(), sessions);
     }
+    // With this many sessions, all lower ones have ended.
+    boolean ends = closes || (sessions.size() == SESSIONS_MAX && opens);
     listener.applied(request, result, thrown);
-    if (opens || end == index) {
+    if (ends) {
       listener.closed();
     }
     return true;
+  }
+
+  /** Keeps an answer, and drops those that the sender no longer needs or that exceed the budget. */
+  private void keep(Request request, RequestId id, Applied applied, Answer answer) {
+    applied.answers.put(id.number(), answer);
+    budget.add(id, answer.result.length());
+    while (applied.answers.containsKey(applied.all + 1)) {
+      applied.all++;
+    }
+    // The client cannot miss older answers: it sends no further requests before it has them.
+    long old = applied.all - applied.aheadMax;
+    long confirmed = Math.min(applied.all, request.answered());
+    var answers = applied.answers.headMap(Math.max(old, confirmed), true).entrySet().iterator();
+    while (answers.hasNext()) {
+      Map.Entry<Long, Answer> each = answers.next();
+      if (each.getKey() <= old || each.getValue().run == request.run()) {
+        if (each.getValue().result.length() > ResultBudget.SMALL_BYTES) {
+          budget.remove(new RequestId(id.sender(), id.session(), each.getKey()));
+        }
+        answers.remove();
+      }
+    }
+    if (rules.limitsResults()) {
+      for (RequestId excess = budget.excess(id.sender());
+          excess != null;
+          excess = budget.excess(id.sender())) {
+        discard(excess);
+      }
+    }
+  }
+
+  /** Discards a result. Its request still counts as applied, or it could take effect again. */
+  private void discard(RequestId id) {
+    budget.remove(id);
+    Applied applied = applied(id);
+    if (applied != null) {
+      applied.answers.computeIfPresent(
+          id.number(), (number, was) -> new Answer(was.run, Value.BOTTOM, DISCARDED));
+    }
+  }
+
+  private void endLowest(int sender, TreeMap<Long, Applied> sessions) {
+    Map.Entry<Long, Applied> lowest = sessions.pollFirstEntry();
+    for (long number : lowest.getValue().answers.keySet()) {
+      budget.remove(new RequestId(sender, lowest.getKey(), number));
+    }
   }
 
   private Value result(long index, Request request) {
@@ -354,6 +497,7 @@ public final class RequestExecutor {
       case QUESTION -> machine.query(operation.content());
       case COMMAND -> execute(Origin.client(client), index, operation.content());
       case END -> end(index, client, operation.content());
+      case CLIENTS -> change(client, operation.content());
       case FETCH ->
           throw new MalformedValueException(
               "invalid log entry: it contains a FETCH request, and such requests must never be"
@@ -367,8 +511,29 @@ public final class RequestExecutor {
    * signed by its sender, or comes from the leader that signed the entry.
    */
   private Value execute(Origin origin, long index, Value command) {
-    return machine.apply(
-        origin, before + index, Value.copyOf(command.asBuffer(), 0, command.length()));
+    return machine.apply(origin, before + index, copy(command));
+  }
+
+  private Value change(int client, Value content) {
+    if (client != config.administrator() && rules.changesClientsForTheAdministrator()) {
+      throw new MalformedValueException("only the administrator may list or change the clients");
+    }
+    ClientChange change = ClientChange.decode(content);
+    ClientChange.Outcome outcome = clients.apply(change);
+    int sender = config.processes() + change.client();
+    if (outcome.refusal().isEmpty() && change.kind() == ClientChange.Kind.REMOVE) {
+      TreeMap<Long, Applied> sessions = sessions(sender);
+      while (!sessions.isEmpty()) {
+        endLowest(sender, sessions);
+      }
+      bySender.remove(sender);
+    } else if (outcome.refusal().isEmpty()
+        && change.kind() == ClientChange.Kind.REKEY
+        && !rules.keepsSessionsWithANewKey()) {
+      bySender.remove(sender);
+    }
+    closes = change.kind() == ClientChange.Kind.REMOVE || change.kind() == ClientChange.Kind.REKEY;
+    return outcome.encode();
   }
 
   private Value end(long index, int client, Value content) {
@@ -380,6 +545,7 @@ public final class RequestExecutor {
     }
     successor = next;
     end = index;
+    closes = true;
     return next.note();
   }
 

@@ -60,7 +60,8 @@ class SignedTreesTest {
         path[random.nextInt(path.length)] ^= 1;
       }
       Value signature = random.nextInt(4) == 0 ? FOR_ALL : valid;
-      RequestSignature signed = new RequestSignature(leaves, place, signature, Value.of(path));
+      RequestSignature signed =
+          new RequestSignature(leaves, place, Value.EMPTY, signature, Value.of(path));
 
       boolean result = trees.contains(CLIENT, hashes.get(leaf), signed);
 
