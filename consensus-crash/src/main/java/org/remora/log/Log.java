@@ -101,10 +101,11 @@ public interface Log {
   CompletableFuture<@Nullable Void> close();
 
   /**
-   * A capability that not every log has. The Byzantine log has {@link SignedRequests}. The crash
-   * log has {@link org.remora.crash.log.Reconfigurable}, {@link
-   * org.remora.crash.log.ClientSessions}, {@link org.remora.crash.log.Backups}, {@link
-   * org.remora.crash.log.LossRecovery} and {@link org.remora.crash.log.DetailedStatus}.
+   * A capability that not every log has. The Byzantine log has {@link SignedRequests}, {@link
+   * FaultStatus} and {@link org.remora.crash.log.Backups}. The crash log has {@link
+   * org.remora.crash.log.Reconfigurable}, {@link org.remora.crash.log.ClientSessions}, {@link
+   * org.remora.crash.log.Backups}, {@link org.remora.crash.log.LossRecovery} and {@link
+   * org.remora.crash.log.DetailedStatus}.
    *
    * @param kind the interface of the capability
    * @return empty if this log lacks it

@@ -1,5 +1,6 @@
 package org.remora.group;
 
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -7,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.socket.Endpoint;
 import org.snakeyaml.engine.v2.api.Dump;
@@ -30,6 +32,7 @@ public final class GroupBuilder {
   private final List<Section> memories = new ArrayList<>();
   private final List<Section> replicas = new ArrayList<>();
   private byte @Nullable [] key;
+  private boolean isTrial;
 
   GroupBuilder() {}
 
@@ -73,6 +76,26 @@ public final class GroupBuilder {
   }
 
   /**
+   * Runs the Byzantine log, with all signing keys in one directory. This is for tests and
+   * benchmarks in one JVM: with a shared {@link #key}, a member could impersonate the others. Call
+   * it after the last replica was added.
+   *
+   * @param keys gets new keys and the file {@code members}, unless it has that file already
+   * @param clients the number of clients that sign, at least 1; client 1 is the administrator
+   * @throws IOException if the keys cannot be written
+   */
+  public GroupBuilder byzantineTrial(Path keys, int clients) throws IOException {
+    if (replicas.isEmpty() || clients < 1) {
+      throw new GroupException("a Byzantine trial needs its replicas first, and a client");
+    }
+    ByzantineGroup.createKeys(keys, replicas.size(), clients);
+    isTrial = true;
+    return set("byzantine.members", keys.resolve("members"))
+        .set("byzantine.keys", keys)
+        .set("byzantine.administrator", 1);
+  }
+
+  /**
    * Gives any setting of the group file. {@link #build} checks its name and its value.
    *
    * @param name with a dot after each section, such as {@code log.ring}, {@code tls.stores} or
@@ -110,7 +133,7 @@ public final class GroupBuilder {
    * @throws GroupException that names the setting that is missing or wrong
    */
   public Group build() {
-    return GroupFile.parse(toYaml(), key).durableByDefault();
+    return GroupFile.parse(toYaml(), key, isTrial).durableByDefault();
   }
 
   /** The text of a group file with these settings. It does not contain the {@link #key}. */

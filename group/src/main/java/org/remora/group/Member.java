@@ -74,7 +74,10 @@ public class Member implements AutoCloseable {
     return node;
   }
 
-  /** The meters of the crash log; empty on the Byzantine log, and without Micrometer. */
+  /**
+   * The meters of the crash log; empty without Micrometer. The Byzantine log has its figures in the
+   * feature {@link org.remora.log.FaultStatus} instead.
+   */
   public final Optional<ReplicaMetrics> metrics() {
     return Optional.ofNullable(metrics);
   }

@@ -18,6 +18,8 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Starts;
+import org.remora.log.FaultStatus;
+import org.remora.log.Log;
 import org.remora.memory.Archive;
 import org.remora.memory.Host;
 import org.remora.memory.Node;
@@ -171,6 +173,12 @@ public final class MemberStarter {
     if (listener != null) {
       LOG.warn("replica {}: the Byzantine log does not notify a ReplicaListener", self);
     }
+    if (group.hasLogSection()) {
+      LOG.warn(
+          "replica {} ignores the section 'log' of {}: set the sizes in the section 'byzantine'",
+          self,
+          group);
+    }
     if (withMemory) {
       LOG.warn(
           "replica {} runs in one process with its memory. Use this for trials only: an intruder in"
@@ -182,7 +190,9 @@ public final class MemberStarter {
     startMemory(held);
     Node node = held.add(Starts.process(group, self, signer, false));
     held.watch(() -> node.failure().map(Throwable::toString));
-    return new Member(group, node, joiner.join(node, machine, held::watch), null, held);
+    Log log = joiner.join(node, machine, held::watch);
+    FaultLogger.start(node, log.feature(FaultStatus.class).orElseThrow());
+    return new Member(group, node, log, null, held);
   }
 
   private void startMemory(Resources held) throws IOException {

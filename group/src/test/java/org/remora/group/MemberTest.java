@@ -68,6 +68,22 @@ class MemberTest {
     return member.log().append(Value.EMPTY).get(60, SECONDS).asText();
   }
 
+  @Test
+  void aByzantineTrialRunsInOneProgramButNotFromAFile() throws Exception {
+    GroupBuilder builder = Group.builder().directory(folder.resolve("data"));
+    for (int i = 0; i < 3; i++) {
+      builder.member(free(), free());
+    }
+    Group group = builder.key(new byte[32]).byzantineTrial(folder.resolve("keys"), 1).build();
+    List<Member> members = startAll(group);
+    assertThat(members.get(0).log().toleratesLies()).isTrue();
+    assertThat(add(members.get(1))).isEqualTo("1");
+
+    Path file = Files.writeString(folder.resolve("group.yaml"), builder.toYaml() + "key-file: k");
+    assertThatThrownBy(() -> start(Group.read(file).member(1)))
+        .hasMessageContaining("a Byzantine group needs the setting 'tls'");
+  }
+
   /** The log is longer than the ring, so the memories alone would not have it. */
   @Test
   void hasAllDataAfterEveryMemberStopped() throws Exception {

@@ -28,6 +28,7 @@ import org.remora.memory.disk.StateFile;
 import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
+import org.remora.store.backup.Restoration;
 import org.remora.store.backup.StoreBackup;
 import org.remora.store.byzantine.ByzantineStoreClient;
 import picocli.CommandLine;
@@ -90,7 +91,7 @@ public final class ClientCommand implements Runnable {
       description =
           "Accepts an answer only if f+1 replicas give it, where f is the number of Byzantine"
               + " replicas that the group tolerates. This is the default if the group file has a"
-              + " section 'byzantine'. Only for the actions put, get, cas, delete, status and hand-over.")
+              + " section 'byzantine'.")
   private boolean byzantine;
 
   @Option(
@@ -121,8 +122,8 @@ public final class ClientCommand implements Runnable {
   public void run() {
     throw new ParameterException(
         spec.commandLine(),
-        "an action is missing: put, get, cas, delete, members, resize, backup, accept-loss, status,"
-            + " hand-over or token; see --help");
+        "an action is missing: put, get, cas, delete, members, resize, backup, restore, accept-loss,"
+            + " status, hand-over or token; see --help");
   }
 
   /**
@@ -183,7 +184,8 @@ public final class ClientCommand implements Runnable {
     GroupFile file = group();
     if (file.toleratesLies()) {
       throw new BadInputException(
-          "a Byzantine group supports put, get, cas, delete, status and hand-over only");
+          "a Byzantine group has no members, resize and accept-loss: 'hand-over' continues it with"
+              + " other members or sizes");
     }
     return ask(file, action);
   }
@@ -423,7 +425,7 @@ public final class ClientCommand implements Runnable {
       name = "backup",
       description =
           "Writes a consistent snapshot of the service's whole state to a file. To fill a new store"
-              + " from it, use 'remora replica --restore'.",
+              + " from it, use 'remora replica --restore', or in a Byzantine group 'restore'.",
       footer = {"", "Examples:", "  remora client --group demo/group.yaml backup monday.backup"})
   int backup(
       @Parameters(paramLabel = "FILE") Path file,
@@ -431,6 +433,7 @@ public final class ClientCommand implements Runnable {
     Path target = new OutputFile("FILE", file).path();
     refuseToReplace(target, force);
     return ask(
+        group(),
         client -> {
           try {
             return backup(client, target, force);
@@ -505,6 +508,27 @@ public final class ClientCommand implements Runnable {
     }
     backup.check();
     return Optional.empty();
+  }
+
+  @Command(
+      name = "restore",
+      description = "Fills the store of a new Byzantine group from a backup. It is safe to repeat.",
+      footer = {"", "Examples:", "  remora client --group new/group.yaml restore monday.backup"})
+  int restore(@Parameters(paramLabel = "FILE") Path backup) {
+    if (!group().toleratesLies()) {
+      throw new BadInputException("this group is not Byzantine: use 'remora replica --restore'");
+    }
+    return askForKey(
+        client -> {
+          try {
+            String done = ((ByzantineStoreClient) client).restore(backup);
+            out()
+                .println(json ? JsonText.object(o -> o.writeBooleanField("restored", true)) : done);
+            return ExitCode.HOLDS;
+          } catch (IOException | Restoration.RefusedException e) {
+            throw new BadInputException(String.valueOf(e.getMessage()));
+          }
+        });
   }
 
   @Command(

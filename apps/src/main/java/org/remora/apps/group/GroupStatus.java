@@ -8,6 +8,7 @@ import java.util.Optional;
 import org.remora.admin.AdminClient;
 import org.remora.admin.AdminClient.Confirmed;
 import org.remora.admin.AdminException;
+import org.remora.admin.LossJson;
 import org.remora.apps.common.JsonText;
 
 /**
@@ -15,9 +16,14 @@ import org.remora.apps.common.JsonText;
  *
  * @param replicas a JSON object for each replica
  * @param confirmed in a Byzantine group, the facts that f + 1 replicas report
+ * @param liars the replicas that f + 1 replicas have proven Byzantine
  * @param lack why the answers are too few to say anything
  */
-record GroupStatus(List<String> replicas, Optional<Confirmed> confirmed, Optional<String> lack) {
+record GroupStatus(
+    List<String> replicas,
+    Optional<Confirmed> confirmed,
+    List<Integer> liars,
+    Optional<String> lack) {
   static GroupStatus of(AdminClient client, boolean mayLie)
       throws AdminException, InterruptedException {
     List<Optional<String>> statuses = client.statuses();
@@ -33,7 +39,7 @@ record GroupStatus(List<String> replicas, Optional<Confirmed> confirmed, Optiona
     } else if (mayLie && confirmed.isEmpty()) {
       lack = Optional.of("too few replicas answer: all of them could be Byzantine");
     }
-    return new GroupStatus(all, confirmed, lack);
+    return new GroupStatus(all, confirmed, Confirmed.liars(statuses), lack);
   }
 
   private static String noAnswer(int replica, String why) {
@@ -70,6 +76,7 @@ record GroupStatus(List<String> replicas, Optional<Confirmed> confirmed, Optiona
       object.writeNumberField("leader", confirmed.get().leader());
       object.writeNumberField("term", confirmed.get().term());
       object.writeNumberField("applied", confirmed.get().applied());
+      LossJson.write("liars", liars, object);
       object.writeEndObject();
     }
   }

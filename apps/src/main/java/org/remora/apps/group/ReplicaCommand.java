@@ -156,7 +156,8 @@ public final class ReplicaCommand implements Callable<Integer> {
     } else if (!byzantine && liar != null) {
       throw new BadInputException("--liar: " + group + " has no section 'byzantine'");
     } else if (byzantine && restore != null) {
-      throw new BadInputException("--restore does not support Byzantine groups");
+      throw new BadInputException(
+          "--restore: a Byzantine group trusts no single replica; use 'remora client restore FILE'");
     }
   }
 

@@ -55,7 +55,7 @@ public final class ByzantineReplica {
   /**
    * This replica behind the interface that both logs share; the same object at every call. It adds
    * status, leadership events, waiting for room, and closing. Its futures fail with the exceptions
-   * that {@link Log} names. Its one feature is {@link org.remora.log.SignedRequests}.
+   * that {@link Log} names. {@link Log#feature} lists its features.
    */
   public Log asLog() {
     return log;

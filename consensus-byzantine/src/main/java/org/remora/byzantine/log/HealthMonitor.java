@@ -4,18 +4,23 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Successor;
+import org.remora.log.FaultStatus.Lie;
+import org.remora.log.FaultStatus.Report;
 import org.remora.log.LeadershipListener;
 import org.remora.log.LeadershipListener.Reason;
 import org.remora.log.LogStatus;
 import org.remora.log.LogStatus.Health;
 import org.remora.log.internal.LeadershipEvents;
 import org.remora.memory.Clock;
+import org.remora.memory.Names;
+import org.remora.memory.Outcome;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
@@ -31,6 +36,9 @@ import org.remora.memory.Value;
  *   <li>If requests were waiting, an entry was decided.
  * </ul>
  *
+ * <p>A check also pings every memory. A replica that passes is only degraded if the log tolerates
+ * fewer faults than it should: a member is silent, or a replica is proven Byzantine.
+ *
  * <p>Checks run when a caller asks for the status, and one after the other while a listener watches
  * the leadership. A check of a healthy log appends nothing. If the leader fails the check, this
  * replica appends an empty request, whose timeout replaces that leader. Safety never depends on
@@ -40,6 +48,9 @@ final class HealthMonitor {
   /** So many checks in a row must find a leader cut off. A pause of its JVM can fail one. */
   private static final int CUT_OFF_CHECKS = 2;
 
+  /** A check grows with the timeout up to this length, so that a probe gets an answer in time. */
+  private static final long GROWN_NANOS_MAX = 900_000_000;
+
   private final Core core;
   private final Status status;
   private final Config config;
@@ -47,9 +58,9 @@ final class HealthMonitor {
   private final LeadershipEvents events = new LeadershipEvents();
 
   /** The callers that wait for the current check, and for the next one. */
-  private List<CompletableFuture<LogStatus>> current = new ArrayList<>();
+  private List<CompletableFuture<Report>> current = new ArrayList<>();
 
-  private List<CompletableFuture<LogStatus>> next = new ArrayList<>();
+  private List<CompletableFuture<Report>> next = new ArrayList<>();
 
   /** The end of the current check; null while there is none. */
   private Clock.@Nullable Timer deadline;
@@ -62,6 +73,16 @@ final class HealthMonitor {
 
   /** By process, whether the current check waits for it: it has answered the previous one. */
   private final boolean[] expected;
+
+  /** By memory, whether a ping is in flight. At most one is, so none pile up at a silent memory. */
+  private final boolean[] pinged;
+
+  /**
+   * By memory, whether it has answered in the current check, and whether it did in the last one.
+   */
+  private final boolean[] memoryAnswered;
+
+  private final boolean[] memoryExpected;
 
   /** The read of a check. Only one is pending at a time, so later checks may inherit it. */
   private @Nullable CompletableFuture<Value> barrier;
@@ -87,12 +108,16 @@ final class HealthMonitor {
     process = core.context.process();
     arrivedBefore = new long[config.processes() + 1];
     expected = new boolean[arrivedBefore.length];
-    // So the first check waits for every replica.
+    // So the first check waits for every member.
     Arrays.fill(arrivedBefore, -1);
+    pinged = new boolean[process.memories() + 1];
+    memoryAnswered = new boolean[pinged.length];
+    memoryExpected = new boolean[pinged.length];
+    Arrays.fill(memoryAnswered, true);
   }
 
   /** Completes the future with the result of a check that begins after this call. */
-  void ask(CompletableFuture<LogStatus> summary) {
+  void ask(CompletableFuture<Report> summary) {
     Throwable why = status.failure();
     if (why != null) {
       summary.complete(ended(Status.stopped(why)));
@@ -140,8 +165,8 @@ final class HealthMonitor {
   }
 
   /** The status of a replica that has stopped. */
-  LogStatus ended(Throwable why) {
-    return status(Health.ENDED, String.valueOf(why.getMessage()));
+  Report ended(Throwable why) {
+    return report(Health.ENDED, String.valueOf(why.getMessage()));
   }
 
   private void begin() {
@@ -154,7 +179,8 @@ final class HealthMonitor {
     }
     current = next;
     next = new ArrayList<>();
-    deadline = process.clock().after(config.patienceNanos(), this::expired);
+    long grown = Math.min(core.timeoutNanos(), GROWN_NANOS_MAX);
+    deadline = process.clock().after(Math.max(config.patienceNanos(), grown), this::expired);
     goal = core.requests.since() == Long.MAX_VALUE ? 0 : core.executor.lastApplied() + 1;
     if (barrier != null && barrier.isDone()) {
       barrier = null;
@@ -170,7 +196,33 @@ final class HealthMonitor {
         core.peers.send(p, ping);
       }
     }
+    for (int memory = 1; memory < pinged.length; memory++) {
+      memoryExpected[memory] = memoryAnswered[memory];
+      memoryAnswered[memory] = false;
+      ping(memory);
+    }
     changed();
+  }
+
+  private void ping(int memory) {
+    if (pinged[memory]) {
+      return;
+    }
+    pinged[memory] = true;
+    // A wish for epoch 0 changes nothing, and a memory answers it in every epoch.
+    process
+        .memory(memory)
+        .wish(
+            core.context.region(),
+            0,
+            (outcome, epoch) -> {
+              pinged[memory] = false;
+              memoryExpected[memory] = false;
+              if (deadline != null) {
+                memoryAnswered[memory] = outcome == Outcome.ACK;
+                passed();
+              }
+            });
   }
 
   private void advance() {
@@ -215,8 +267,8 @@ final class HealthMonitor {
     Health health = health();
     cutOffChecks = health == Health.CUT_OFF ? Math.min(cutOffChecks + 1, CUT_OFF_CHECKS) : 0;
     changed();
-    LogStatus result = status(health, detail(health));
-    List<CompletableFuture<LogStatus>> asked = current;
+    Report result = report(health, detail(health));
+    List<CompletableFuture<Report>> asked = current;
     current = new ArrayList<>();
     asked.forEach(summary -> summary.complete(result));
     if (!next.isEmpty()) {
@@ -242,8 +294,32 @@ final class HealthMonitor {
     return silent;
   }
 
+  private List<Integer> silentMemories() {
+    return IntStream.range(1, pinged.length).filter(m -> !memoryAnswered[m]).boxed().toList();
+  }
+
   private boolean awaitsAnswers() {
-    return silent().stream().anyMatch(p -> expected[p]);
+    return silent().stream().anyMatch(p -> expected[p])
+        || silentMemories().stream().anyMatch(memory -> memoryExpected[memory]);
+  }
+
+  private List<Lie> lies() {
+    return core.peers.findings().stream()
+        .map(found -> new Lie(found.process(), Names.of(found.guilt()), found.round()))
+        .toList();
+  }
+
+  /** The reasons why the log tolerates fewer faults than it should. */
+  private List<String> weaknesses() {
+    List<String> all = new ArrayList<>();
+    if (!silent().isEmpty()) {
+      all.add("replicas " + silent() + " do not answer");
+    }
+    if (!silentMemories().isEmpty()) {
+      all.add("memories " + silentMemories() + " do not answer");
+    }
+    lies().forEach(lie -> all.add(lie.toString()));
+    return all;
   }
 
   private boolean hasSigners() {
@@ -270,7 +346,7 @@ final class HealthMonitor {
     if (core.executor.successor() != null) {
       return Health.ENDED;
     } else if (isServing()) {
-      return silent().isEmpty() ? Health.UP : Health.DEGRADED;
+      return weaknesses().isEmpty() ? Health.UP : Health.DEGRADED;
     } else if (!hasSigners()) {
       return Health.CUT_OFF;
     } else if (core.reads.awaitsEntries() || status.certified() > core.executor.lastApplied()) {
@@ -288,7 +364,7 @@ final class HealthMonitor {
     }
     return switch (health) {
       case UP, ENDED -> "";
-      case DEGRADED -> silent;
+      case DEGRADED -> String.join("; ", weaknesses());
       case BEHIND -> core.missingEntries();
       case CUT_OFF ->
           hasSigners()
@@ -301,6 +377,19 @@ final class HealthMonitor {
               + status.epoch()
               + (isLeaderUp() ? ", gets no request decided" : ", is silent or has not begun it");
     };
+  }
+
+  private Report report(Health health, String detail) {
+    boolean ended = health == Health.ENDED;
+    return new Report(
+        status(health, detail),
+        false,
+        ended ? List.of() : silent(),
+        ended ? List.of() : silentMemories(),
+        List.of(),
+        lies(),
+        core.checkpoints.index(),
+        core.timeoutNanos());
   }
 
   private LogStatus status(Health health, String detail) {

@@ -4,17 +4,22 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.request.RequestPool;
+import org.remora.crash.log.Backups;
+import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.OverloadedException;
+import org.remora.log.FaultStatus;
 import org.remora.log.LeadershipListener;
 import org.remora.log.LeadershipListener.Reason;
 import org.remora.log.Log;
@@ -31,7 +36,7 @@ import org.remora.memory.Value;
  * A Byzantine replica as a {@link Log}. This class translates the exceptions, holds the commands
  * that wait for room, and closes the replica. {@link HealthMonitor} provides status and leadership.
  */
-final class LogAdapter implements Log, SignedRequests {
+final class LogAdapter implements Log, SignedRequests, FaultStatus, Backups {
   /** The most commands that wait for room, and the most unanswered reads; as in the crash log. */
   private static final int QUEUE_MAX = 64 * 1024;
 
@@ -40,6 +45,7 @@ final class LogAdapter implements Log, SignedRequests {
   private final Core core;
   private final ProcessContext process;
   private final HealthMonitor monitor;
+  private final Captures captures;
   private final Calls calls;
 
   /** The commands that wait for room, in their order. */
@@ -47,6 +53,9 @@ final class LogAdapter implements Log, SignedRequests {
 
   /** The callers of {@link #close}. While there are any, new requests are refused. */
   private final List<CompletableFuture<@Nullable Void>> closing = new ArrayList<>();
+
+  /** The copies of the state that may be unfinished. */
+  private final List<CompletableFuture<?>> copies = new ArrayList<>();
 
   /** The requests that the replica has accepted and not answered, and the reads among them. */
   private int pending;
@@ -62,6 +71,7 @@ final class LogAdapter implements Log, SignedRequests {
     this.core = core;
     process = core.context.process();
     monitor = new HealthMonitor(core);
+    captures = new Captures(core);
     core.observe(this::changed);
     calls = new Calls(process, this::processEnded, why -> closed(Status.stopped(why)));
   }
@@ -166,12 +176,13 @@ final class LogAdapter implements Log, SignedRequests {
   @Override
   public CompletableFuture<Value> readStale(Value question) {
     Objects.requireNonNull(question);
-    return calls.ask(
-        answer -> {
-          if (!failsAsStopped(answer)) {
-            core.executor.query(question, answer);
-          }
-        });
+    return calls.ask(answer -> query(question, answer));
+  }
+
+  private void query(Value question, CompletableFuture<Value> answer) {
+    if (!failsAsStopped(answer)) {
+      core.executor.query(question, answer);
+    }
   }
 
   @Override
@@ -180,8 +191,26 @@ final class LogAdapter implements Log, SignedRequests {
     return ask(reply -> core.clients.received(request, relay(reply, LogAdapter::ofReplica)));
   }
 
+  @Override
+  public CompletableFuture<CapturedState> capture() {
+    return ask(copy -> captures.now(copying(copy)));
+  }
+
+  @Override
+  public CompletableFuture<Optional<CapturedState>> captureAt(long index) {
+    return ask(copy -> captures.at(index, copying(copy)));
+  }
+
+  /** As {@link #relay}. A copy can wait outside the replica's parts, which then cannot fail it. */
+  private <T> CompletableFuture<T> copying(CompletableFuture<T> copy) {
+    CompletableFuture<T> relay = relay(copy, LogAdapter::ofReplica);
+    copies.removeIf(CompletableFuture::isDone);
+    copies.add(relay);
+    return relay;
+  }
+
   /** Runs a request on the event loop, unless the replica is closing or has stopped. */
-  private CompletableFuture<Value> ask(Consumer<CompletableFuture<Value>> request) {
+  private <T> CompletableFuture<T> ask(Consumer<CompletableFuture<T>> request) {
     return calls.ask(
         result -> {
           if (failsAsStopped(result)) {
@@ -195,7 +224,7 @@ final class LogAdapter implements Log, SignedRequests {
         });
   }
 
-  private boolean failsAsStopped(CompletableFuture<Value> result) {
+  private boolean failsAsStopped(CompletableFuture<?> result) {
     Throwable why = core.status.failure();
     if (why != null) {
       result.completeExceptionally(closed(Status.stopped(why)));
@@ -204,10 +233,10 @@ final class LogAdapter implements Log, SignedRequests {
   }
 
   /** A future for the replica's parts. It passes its outcome on to the caller's future. */
-  private CompletableFuture<Value> relay(
-      CompletableFuture<Value> result, UnaryOperator<Throwable> translation) {
+  private <T> CompletableFuture<T> relay(
+      CompletableFuture<T> result, UnaryOperator<Throwable> translation) {
     pending++;
-    CompletableFuture<Value> relay = new CompletableFuture<>();
+    CompletableFuture<T> relay = new CompletableFuture<>();
     var unused =
         relay.handle(
             (value, thrown) -> {
@@ -259,7 +288,33 @@ final class LogAdapter implements Log, SignedRequests {
 
   @Override
   public CompletableFuture<LogStatus> summary() {
-    return calls.<LogStatus>ask(monitor::ask).exceptionally(monitor::ended);
+    return report().thenApply(Report::summary);
+  }
+
+  @Override
+  public CompletableFuture<Report> report() {
+    return calls.<Report>ask(monitor::ask).exceptionally(monitor::ended);
+  }
+
+  @Override
+  public <T> CompletableFuture<T> report(Value question, BiFunction<Report, Value, T> both) {
+    Objects.requireNonNull(question);
+    Objects.requireNonNull(both);
+    return calls.ask(
+        result -> {
+          CompletableFuture<Report> checked = new CompletableFuture<>();
+          CompletableFuture<Value> answer = new CompletableFuture<>();
+          var unused = checked.thenRun(() -> query(question, answer));
+          var unusedToo =
+              checked
+                  .thenCombine(answer, both)
+                  .handle(
+                      (value, thrown) ->
+                          thrown == null
+                              ? result.complete(value)
+                              : result.completeExceptionally(thrown));
+          monitor.ask(checked);
+        });
   }
 
   @Override
@@ -326,6 +381,8 @@ final class LogAdapter implements Log, SignedRequests {
         why, isClosing(why) ? Reason.CLOSED : processEnded ? Reason.PROCESS_ENDED : Reason.FAILED);
     waiting.forEach(each -> failsAsStopped(each.result));
     waiting.clear();
+    copies.forEach(this::failsAsStopped);
+    copies.clear();
     closing.forEach(done -> done.complete(null));
     closing.clear();
   }

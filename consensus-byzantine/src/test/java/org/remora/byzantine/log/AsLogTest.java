@@ -5,17 +5,22 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.crash.log.Backups;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.CommandFailedException;
+import org.remora.log.FaultStatus;
 import org.remora.log.LeadershipListener;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.log.LogStatus.Health;
 import org.remora.log.Origin;
 import org.remora.memory.Clock;
+import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.sim.Fault;
@@ -100,6 +105,71 @@ class AsLogTest {
     scene.pass(500);
     assertThat(summary(1).health()).isEqualTo(Health.CUT_OFF);
     assertThat(events).hasSize(2).startsWith("1 began 1");
+  }
+
+  private FaultStatus.Report report(int replica) {
+    return await(log(replica).feature(FaultStatus.class).orElseThrow().report());
+  }
+
+  @Test
+  void aSilentMemoryShows() {
+    scene.pass(50);
+    scene.world.crashMemory(2);
+    assertThat(report(3).silentMemories()).containsExactly(2);
+    assertThat(summary(3).health()).isEqualTo(Health.DEGRADED);
+    assertThat(summary(3).detail()).isEqualTo("memories [2] do not answer");
+  }
+
+  @Test
+  void aProvenLiarShows() {
+    scene.pass(50);
+    ProcessContext liar = scene.replicas.get(2).core.context.process();
+    liar.execute(() -> liar.links(Message.CHANNEL, Message::notation).send(1, Value.of("noise")));
+    scene.pass(5);
+    assertThat(report(1).liars()).containsExactly(3);
+    assertThat(summary(1).health()).isEqualTo(Health.DEGRADED);
+    assertThat(summary(1).detail())
+        .isEqualTo("replica 3 is proven Byzantine (malformed-message in epoch 1)");
+    assertThat(report(2).liars()).isEmpty();
+  }
+
+  private CompletableFuture<Optional<String>> copy(int replica, long entry) {
+    return log(replica)
+        .feature(Backups.class)
+        .orElseThrow()
+        .captureAt(entry)
+        .thenApply(state -> state.map(s -> s.index() + ":" + s.parts().next().asText()));
+  }
+
+  @Test
+  void allReplicasCopyTheStateAfterTheSameEntry() {
+    await(log(1).append(Value.of("a")));
+    var copies = List.of(copy(1, 3), copy(2, 3), copy(3, 3));
+    scene.pass(10);
+    for (String command : List.of("b", "c", "d")) {
+      await(log(1).append(Value.of(command)));
+    }
+    copies.forEach(each -> assertThat(await(each)).contains("3:a,b,c"));
+    assertThat(await(copy(2, 9))).as("of an idle log").contains("9:a,b,c,d");
+    assertThat(await(copy(2, 10 + Captures.AHEAD_MAX))).isEmpty();
+  }
+
+  @Test
+  void aCopyNeverLacksAnAnsweredCommand() {
+    await(log(1).append(Value.of("a")));
+    scene.pass(200);
+    await(log(1).append(Value.of("b")));
+    assertThat(scene.journals.get(2).applied).as("the replica lags").containsExactly("a");
+    assertThat(await(copy(3, 1))).isEmpty();
+  }
+
+  @Test
+  void aCopyThatWaitsFailsWhenTheReplicaCloses() {
+    scene.pass(50);
+    CompletableFuture<Optional<String>> copy = copy(2, 60_000);
+    scene.pass(10);
+    scene.world.process(2).execute(() -> scene.replicas.get(1).core.status.stop(new Error("end")));
+    assertThatThrownBy(() -> await(copy)).hasCauseInstanceOf(ClosedReplicaException.class);
   }
 
   @Test

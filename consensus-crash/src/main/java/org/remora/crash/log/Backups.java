@@ -1,5 +1,6 @@
 package org.remora.crash.log;
 
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.remora.log.Log;
 
@@ -12,4 +13,18 @@ public interface Backups {
    * state beyond 2 GiB is possible if the state machine returns it in parts.
    */
   CompletableFuture<CapturedState> capture();
+
+  /**
+   * As {@link #capture}, but of the state after exactly this entry. The copies of correct replicas
+   * are equal, so a reader can compare them. Only the Byzantine log offers this; it appends empty
+   * entries if it would not reach that entry otherwise.
+   *
+   * @return empty if this replica has passed the entry, if the entry is more than 65,536 ahead, or
+   *     if a later call has replaced this one. On other logs the future fails with an {@link
+   *     UnsupportedOperationException}
+   */
+  default CompletableFuture<Optional<CapturedState>> captureAt(long index) {
+    return CompletableFuture.failedFuture(
+        new UnsupportedOperationException("this log cannot copy its state at a given entry"));
+  }
 }

@@ -2,6 +2,7 @@ package org.remora.group.config;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -9,12 +10,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.keys.Ed25519;
 import org.remora.byzantine.keys.Ed25519Signer;
 import org.remora.byzantine.keys.KeyFiles;
 import org.remora.byzantine.keys.Membership;
+import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ByzantineReplica;
@@ -36,13 +40,12 @@ import org.slf4j.LoggerFactory;
  */
 @SuppressWarnings("exports") // the command requires the Byzantine log
 public final class ByzantineGroup {
+  private static final List<String> OWN_KEYS =
+      List.of("members", "keys", "run", "memories", "administrator", "succeeds", "state");
+
   static final Set<String> KEYS =
-      Set.of("members", "keys", "run", "memories", "administrator", "succeeds", "state");
-
-  private static final int ENTRY_BYTES = 64 * 1024;
-
-  /** A Byzantine leader can make a replica keep several rings of entries, so the ring is short. */
-  private static final int RING = 16;
+      Stream.concat(OWN_KEYS.stream(), ByzantineSettings.KEYS.stream())
+          .collect(Collectors.toUnmodifiableSet());
 
   private final YamlMap settings;
   private final Membership members;
@@ -72,8 +75,6 @@ public final class ByzantineGroup {
       made =
           ByzantineLog.of(predecessor == null ? 0 : predecessor.log.number() + 1, replicas)
               .withClients(members.processes() - replicas)
-              .withEntryBytes(ENTRY_BYTES)
-              .withRing(RING)
               .withRun(Value.of(run));
     } catch (IOException e) {
       throw settings.mistake("members", String.valueOf(e.getMessage()));
@@ -85,6 +86,7 @@ public final class ByzantineGroup {
               + " replicas, then those of the clients: "
               + e.getMessage());
     }
+    made = ByzantineSettings.apply(settings, made);
     if (settings.has("administrator")) {
       int client = settings.number("administrator", 0);
       if (client < 1 || client > made.clients()) {
@@ -98,6 +100,25 @@ public final class ByzantineGroup {
         predecessor == null
             ? made
             : made.withPredecessor(predecessor.log, predecessor.verifier().group());
+  }
+
+  /**
+   * Writes the signing keys of a group and its file {@code members} into a directory, unless that
+   * file is there already.
+   */
+  public static void createKeys(Path directory, int replicas, int clients) throws IOException {
+    if (Files.exists(directory.resolve("members"))) {
+      return;
+    }
+    Files.createDirectories(directory);
+    List<PublicKey> keys = new ArrayList<>();
+    for (int member = 1; member <= replicas + clients; member++) {
+      PrivateKey key = PrivateKey.generate();
+      String name = member <= replicas ? "process-" + member : "client-" + (member - replicas);
+      KeyFiles.save(key, directory.resolve(name + ".pem"));
+      keys.add(key.publicKey());
+    }
+    new Membership(keys).save(directory.resolve("members"));
   }
 
   /** Checks the signatures of this group. */

@@ -27,7 +27,11 @@ public final class Credentials {
   /** By name. Each watches its files, so the users of one name share it, and its warnings. */
   private final Map<String, TlsSecurity> certificates = new ConcurrentHashMap<>();
 
-  Credentials(YamlMap top, byte @Nullable [] key) {
+  /** Whether a Byzantine group may use a shared key, because its members are in one program. */
+  final boolean isTrial;
+
+  Credentials(YamlMap top, byte @Nullable [] key, boolean isTrial) {
+    this.isTrial = isTrial;
     if ((top.has("key-file") ? 1 : 0) + (top.has("tls") ? 1 : 0) + (key == null ? 0 : 1) != 1) {
       throw top.mistake("either " + (top.isFile() ? "key-file" : "a key") + " or tls is needed");
     }

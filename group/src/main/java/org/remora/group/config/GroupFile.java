@@ -220,17 +220,18 @@ public final class GroupFile implements Group {
    */
   public static GroupFile read(Path file, @Nullable Transport option) {
     YamlMap top = YamlMap.read(file, KEYS);
-    return new GroupFile(top, option, new Credentials(top, null), directory(top));
+    return new GroupFile(top, option, new Credentials(top, null, false), directory(top));
   }
 
   /**
    * Reads the text of a group that was built in code.
    *
    * @param key takes the place of {@code key-file}; null for none
+   * @param isTrial whether a Byzantine group may use that key
    */
-  public static GroupFile parse(String text, byte @Nullable [] key) {
+  public static GroupFile parse(String text, byte @Nullable [] key, boolean isTrial) {
     YamlMap top = YamlMap.parse(text, KEYS);
-    return new GroupFile(top, null, new Credentials(top, key), directory(top));
+    return new GroupFile(top, null, new Credentials(top, key, isTrial), directory(top));
   }
 
   private static @Nullable Path directory(YamlMap top) {
@@ -579,7 +580,7 @@ public final class GroupFile implements Group {
     if (!top.has("byzantine")) {
       return null;
     }
-    if (!credentials.usesTls()) {
+    if (!credentials.usesTls() && !credentials.isTrial) {
       throw top.mistake(
           "byzantine",
           "a Byzantine group needs the setting 'tls', because a shared key-file would let any"
@@ -611,6 +612,11 @@ public final class GroupFile implements Group {
       }
     }
     return new ByzantineGroup(part, replicas.size(), predecessor);
+  }
+
+  /** Whether the file has the section {@code log}, which only the crash log reads. */
+  public boolean hasLogSection() {
+    return top.has("log");
   }
 
   /** Rejects a group whose replicas may lie, for services that tolerate only crashes. */

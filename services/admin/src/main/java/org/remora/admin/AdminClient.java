@@ -1,6 +1,7 @@
 package org.remora.admin;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -39,14 +40,23 @@ import org.jspecify.annotations.Nullable;
  * to the next replica if the first does not answer, until the request times out. Replicas are
  * numbered from 1. Thread-safe; there is nothing to close.
  *
- * <p>If replicas may lie, it offers only the statuses and {@link #awaitReady}. Its other methods
- * would believe a single replica, so they throw {@link UnsupportedOperationException}.
+ * <p>If replicas may lie, it offers only the statuses, {@link #awaitReady} and {@link #backup}. Its
+ * other methods would believe a single replica, so they throw {@link
+ * UnsupportedOperationException}.
  */
 public final class AdminClient {
   private static final long PAUSE_MILLIS = 50;
   private static final int REPORT_BYTES_MAX = 1 << 20;
   private static final int LINE_CHARS_MAX = 500;
   private static final byte[] NO_BODY = {};
+
+  /** The range of entries by which a repeated backup of a Byzantine group aims ahead of the log. */
+  private static final long AHEAD_MIN = 8;
+
+  private static final long AHEAD_MAX = 1 << 15;
+
+  /** The first wait for the other replicas, once one has refused such a backup. */
+  private static final long REFUSED_NANOS = 1_000_000_000;
 
   /**
    * The time-out for one replica. A working replica answers within about 2 seconds, so after this
@@ -115,6 +125,11 @@ public final class AdminClient {
      */
     public static Optional<Confirmed> by(List<Optional<String>> statuses) {
       return ByzantineStatus.confirmed(statuses);
+    }
+
+    /** The replicas that f + 1 of these statuses name as proven Byzantine, in ascending order. */
+    public static List<Integer> liars(List<Optional<String>> statuses) {
+      return ByzantineStatus.liars(statuses);
     }
   }
 
@@ -267,18 +282,25 @@ public final class AdminClient {
    * <p>The time-out applies only while a replica sends nothing. As long as bytes arrive, the
    * download continues.
    *
+   * <p>If replicas may lie, all of them send the state after the same entry, and the file gets only
+   * bytes that f + 1 of them have sent.
+   *
    * @param progress receives the number of bytes so far
    * @throws IOException if the file cannot be written
    */
   public void backup(Path file, LongConsumer progress)
       throws IOException, AdminException, InterruptedException {
-    Attempts attempts = new Attempts(code -> code == 200);
     try (FileChannel out =
         FileChannel.open(
             file,
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE)) {
+      if (mayLie) {
+        agreedBackup(out, progress);
+        return;
+      }
+      Attempts attempts = new Attempts(code -> code == 200);
       for (long most = 0; ; attempts.next()) {
         out.truncate(0);
         Download download = new Download(out, progress);
@@ -302,6 +324,53 @@ public final class AdminClient {
           attempts.end = System.nanoTime() + patience.toNanos();
         }
       }
+    }
+  }
+
+  /**
+   * Asks all replicas for the state after one entry. A correct replica refuses an entry that lacks
+   * an answered command, so the choice of the entry affects only progress. Each attempt aims
+   * further ahead, because a busy log may pass the entry before the requests arrive.
+   */
+  private void agreedBackup(FileChannel out, LongConsumer progress)
+      throws IOException, AdminException, InterruptedException {
+    long end = System.nanoTime() + patience.toNanos();
+    long most = 0;
+    long ahead = 0;
+    long before = -1;
+    for (long refusedNanos = REFUSED_NANOS; ; refusedNanos *= 2) {
+      String why = "too few replicas answer: all of them could be Byzantine";
+      Optional<Confirmed> confirmed = Confirmed.by(statuses());
+      if (confirmed.isPresent()) {
+        long applied = confirmed.get().applied();
+        if (before >= 0) {
+          ahead = Math.min(Math.max(2 * ahead + AHEAD_MIN, 2 * (applied - before)), AHEAD_MAX);
+        }
+        before = applied;
+        List<CompletableFuture<HttpResponse<InputStream>>> answers = new ArrayList<>();
+        for (int replica = 1; replica <= replicas.size(); replica++) {
+          HttpRequest request =
+              request(replica, "GET", "/backup?entry=" + (applied + ahead), NO_BODY).build();
+          answers.add(http.get(replica - 1).sendAsync(request, BodyHandlers.ofInputStream()));
+        }
+        AgreedDownload download = new AgreedDownload(answers);
+        refusedNanos = Math.min(refusedNanos, patience.toNanos());
+        if (download.writeTo(out.truncate(0), progress, patience.toNanos(), refusedNanos)) {
+          return;
+        }
+        why = download.why();
+        if (out.size() > most) {
+          most = out.size();
+          end = System.nanoTime() + patience.toNanos();
+        }
+      } else {
+        refusedNanos = REFUSED_NANOS;
+      }
+      if (System.nanoTime() - end > 0) {
+        throw new AdminException(
+            "no backup that f + 1 replicas agree on in " + patience.toSeconds() + " s; " + why);
+      }
+      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
     }
   }
 
@@ -397,15 +466,50 @@ public final class AdminClient {
   private Asked ask(int replica, String method, String path) {
     HttpRequest request = request(replica, method, path, NO_BODY).build();
     return new Asked(
-        replica,
-        http.get(replica - 1).sendAsync(request, head -> new BoundedBody(REPORT_BYTES_MAX)));
+        replica, exchange(http.get(replica - 1), request, REPORT_BYTES_MAX, ANSWER_MAX));
   }
 
-  /** One attempt at one replica, whose time-out includes the body of the answer. */
+  /**
+   * Sends a request to a replica that may lie. The exchange holds no thread, and at most one
+   * connection for a bounded time, however the replica answers.
+   *
+   * @param bytesMax the longest body; after more the future fails with an {@link IOException}
+   * @param timeout for the whole answer with its body; then the future fails with an {@link
+   *     HttpTimeoutException}
+   * @return the answer. Cancelling the future ends the exchange
+   */
+  public static CompletableFuture<HttpResponse<byte[]>> exchange(
+      HttpClient http, HttpRequest request, int bytesMax, Duration timeout) {
+    CompletableFuture<HttpResponse<byte[]>> sent =
+        http.sendAsync(request, head -> new BoundedBody(bytesMax));
+    CompletableFuture<HttpResponse<byte[]>> answer = new CompletableFuture<>();
+    // The time-out of a request would cover only the head of the answer.
+    var unused =
+        sent.copy()
+            .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+            .handle(
+                (whole, why) ->
+                    why == null
+                        ? answer.complete(whole)
+                        : answer.completeExceptionally(
+                            why instanceof TimeoutException
+                                ? new HttpTimeoutException(
+                                    "no answer in " + timeout.toSeconds() + " s")
+                                : why));
+    var unusedToo =
+        answer.whenComplete(
+            (whole, why) -> {
+              if (why != null) {
+                sent.cancel(true); // closes the connection
+              }
+            });
+    return answer;
+  }
+
+  /** One attempt at one replica. */
   private final class Asked {
     private final int replica;
     private final CompletableFuture<HttpResponse<byte[]>> future;
-    private final long end = System.nanoTime() + ANSWER_MAX.toNanos();
 
     Asked(int replica, CompletableFuture<HttpResponse<byte[]>> future) {
       this.replica = replica;
@@ -414,8 +518,7 @@ public final class AdminClient {
 
     Optional<String> await() throws AdminException, InterruptedException {
       try {
-        Answer answer =
-            Answer.of(replica, future.get(end - System.nanoTime(), TimeUnit.NANOSECONDS));
+        Answer answer = Answer.of(replica, future.get());
         if (answer.code == 200) {
           silences.remove(replica);
           return Optional.of(answer.text);
@@ -426,8 +529,6 @@ public final class AdminClient {
         }
       } catch (ExecutionException e) {
         silences.put(replica, reason(e));
-      } catch (TimeoutException e) {
-        silences.put(replica, "no answer in " + ANSWER_MAX.toSeconds() + " s");
       } finally {
         future.cancel(true);
       }

@@ -15,7 +15,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.DetailedStatus;
 import org.remora.group.Member;
+import org.remora.log.FaultStatus;
 import org.remora.log.Log;
+import org.remora.log.LogStatus;
 import org.remora.memory.Value;
 
 /**
@@ -31,14 +33,15 @@ import org.remora.memory.Value;
  * POST /log?ring=N             200: sets the size of the log's ring buffer; the
  *                              parameters window and entry-bytes work likewise
  * GET  /backup                 200 and the whole state, as {@link Backup} reads it
+ * GET  /backup?entry=N         on the Byzantine log instead: the state after entry N, or 409
  * GET  /accept-loss            200 and a report on lost data ({@link LossJson})
  * POST /accept-loss?entry=N    200: continues the log, giving up all entries after N
  * POST /sessions               200 and the number of a new session, which takes an entry
  * </pre>
  *
- * <p>The last six answer 501 if the log lacks the feature. Status 503 means that the member had no
- * answer in time; the client should ask again, or ask another member. A request without the
- * credentials of {@link Access} gets 401. {@link HttpPort} names the limits.
+ * <p>The routes after {@code /metrics} answer 501 if the log lacks the feature. Status 503 means
+ * that the member had no answer in time; the client should ask again, or ask another member. A
+ * request without the credentials of {@link Access} gets 401. {@link HttpPort} names the limits.
  */
 public final class AdminServer implements AutoCloseable {
   private final HttpPort port;
@@ -99,6 +102,7 @@ public final class AdminServer implements AutoCloseable {
         () -> CompletableFuture.completedFuture("");
     private Supplier<Optional<String>> waitsFor = Optional::empty;
     private @Nullable Value question;
+    private @Nullable Function<Value, Optional<String>> stateWaitsFor;
     private Function<Value, Map<String, Object>> fields = answer -> Map.of();
 
     private Builder(Log log, Access access) {
@@ -154,9 +158,20 @@ public final class AdminServer implements AutoCloseable {
       return this;
     }
 
+    /**
+     * As {@link #waitsFor}, for a reason that is in the state machine.
+     *
+     * @param reason gets the answer to the question of {@link #status}; without one it is not
+     *     called
+     */
+    public Builder stateWaitsFor(Function<Value, Optional<String>> reason) {
+      stateWaitsFor = reason;
+      return this;
+    }
+
     /** Makes {@code /backup} from this state, in place of the state machine's captured one. */
     public Builder backup(Supplier<CompletableFuture<CapturedState>> state) {
-      return route(Backup.route(state));
+      return route(Backup.route(request -> state.get()));
     }
 
     /** Adds a route. It replaces any earlier one with the same path, also a built-in one. */
@@ -202,7 +217,19 @@ public final class AdminServer implements AutoCloseable {
     }
 
     private CompletableFuture<Response> health() {
-      return log.summary().thenApply(status -> Health.of(status, waitsFor.get()).response());
+      Value asked = stateWaitsFor == null ? null : question;
+      return log.summary()
+          .thenCompose(
+              status ->
+                  asked != null && status.health().serves()
+                      ? log.readStale(asked).thenApply(answer -> health(status, answer))
+                      : CompletableFuture.completedFuture(Health.of(status, waitsFor.get())))
+          .thenApply(Health::response);
+    }
+
+    private Health health(LogStatus status, Value answer) {
+      Optional<String> ofState = Optional.ofNullable(stateWaitsFor).flatMap(f -> f.apply(answer));
+      return Health.of(status, waitsFor.get().or(() -> ofState));
     }
 
     private CompletableFuture<Response> metrics(MetricsPage page) {
@@ -215,32 +242,47 @@ public final class AdminServer implements AutoCloseable {
     private CompletableFuture<Response> status() {
       return log.feature(DetailedStatus.class)
           .map(this::detailedStatus)
+          .or(() -> log.feature(FaultStatus.class).map(this::faultStatus))
           .orElseGet(this::commonStatus)
           .thenApply(json -> Response.json(200, json));
     }
 
     private CompletableFuture<String> commonStatus() {
-      CompletableFuture<Map<String, Object>> service =
-          question == null
-              ? CompletableFuture.completedFuture(Map.of())
-              : log.readStale(question).thenApply(fields);
-      return log.summary()
-          .thenCombine(
-              service,
-              (status, own) -> StatusJson.of(status, Health.of(status, waitsFor.get()), own));
+      return question == null
+          ? log.summary()
+              .thenApply(now -> StatusJson.of(now, Health.of(now, waitsFor.get()), Map.of()))
+          : log.summary()
+              .thenCombine(
+                  log.readStale(question),
+                  (now, answer) -> StatusJson.of(now, health(now, answer), fields.apply(answer)));
+    }
+
+    private CompletableFuture<String> faultStatus(FaultStatus faults) {
+      return question == null
+          ? faults
+              .report()
+              .thenApply(
+                  now -> StatusJson.of(now, Health.of(now.summary(), waitsFor.get()), Map.of()))
+          : faults.report(
+              question,
+              (now, answer) ->
+                  StatusJson.of(now, health(now.summary(), answer), fields.apply(answer)));
     }
 
     /** The status and the service's fields are of one moment, so that replicas can be compared. */
     private CompletableFuture<String> detailedStatus(DetailedStatus detailed) {
       Value asked = question;
-      CompletableFuture<Function<Health, String>> json =
+      CompletableFuture<Function<LogStatus, String>> json =
           asked == null
-              ? detailed.status().thenApply(now -> health -> StatusJson.of(now, health, Map.of()))
+              ? detailed
+                  .status()
+                  .thenApply(
+                      now -> all -> StatusJson.of(now, Health.of(all, waitsFor.get()), Map.of()))
               : detailed.status(
                   asked,
-                  (now, answer) -> health -> StatusJson.of(now, health, fields.apply(answer)));
-      return json.thenCompose(
-          with -> log.summary().thenApply(now -> with.apply(Health.of(now, waitsFor.get()))));
+                  (now, answer) ->
+                      all -> StatusJson.of(now, health(all, answer), fields.apply(answer)));
+      return json.thenCompose(with -> log.summary().thenApply(with));
     }
   }
 }

@@ -8,7 +8,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.disk.StateFile;
@@ -24,9 +24,9 @@ public final class Backup {
   /** Permits one backup at a time, since each holds a copy of the state until it is sent. */
   private final Semaphore permit = new Semaphore(1);
 
-  private final Supplier<CompletableFuture<CapturedState>> capture;
+  private final Function<Request, CompletableFuture<CapturedState>> capture;
 
-  private Backup(Supplier<CompletableFuture<CapturedState>> capture) {
+  private Backup(Function<Request, CompletableFuture<CapturedState>> capture) {
     this.capture = capture;
   }
 
@@ -55,17 +55,17 @@ public final class Backup {
     return state.number();
   }
 
-  static Route route(Supplier<CompletableFuture<CapturedState>> capture) {
+  static Route route(Function<Request, CompletableFuture<CapturedState>> capture) {
     Backup backup = new Backup(capture);
-    return Route.of("GET", "/backup", request -> backup.make()).timeout(CAPTURE_MAX);
+    return Route.of("GET", "/backup", backup::make).timeout(CAPTURE_MAX);
   }
 
-  private CompletableFuture<Response> make() {
+  private CompletableFuture<Response> make(Request request) {
     if (!permit.tryAcquire()) {
       throw new HttpException(503, "this replica is already making another backup");
     }
-    return CompletableFuture.completedFuture(capture)
-        .thenCompose(Supplier::get)
+    return CompletableFuture.completedFuture(request)
+        .thenCompose(capture)
         .orTimeout(CAPTURE_MAX.toNanos(), TimeUnit.NANOSECONDS)
         .whenComplete(
             (state, why) -> {

@@ -11,9 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Collects the body of an answer up to a limit. A Byzantine replica may send one without an end.
- */
+/** Collects the body of an answer up to a limit, and holds no thread while it waits. */
 final class BoundedBody implements BodySubscriber<byte[]> {
   private final int bytesMax;
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();

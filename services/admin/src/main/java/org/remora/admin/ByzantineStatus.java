@@ -6,6 +6,7 @@ import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +56,20 @@ final class ByzantineStatus {
     return Optional.of(new AdminClient.Confirmed(0, 0, reached));
   }
 
+  /** The replicas that f + 1 replicas report as proven Byzantine. Each accuser counts once. */
+  static List<Integer> liars(List<Optional<String>> statuses) {
+    List<List<Long>> accusations =
+        statuses.stream()
+            .flatMap(Optional::stream)
+            .map(status -> Json.numbers(Json.parse(status), "liars"))
+            .toList();
+    int faults = (statuses.size() - 1) / 2;
+    return IntStream.rangeClosed(1, statuses.size())
+        .filter(p -> accusations.stream().filter(all -> all.contains((long) p)).count() > faults)
+        .boxed()
+        .toList();
+  }
+
   /**
    * Describes why the next replica may not be restarted yet; null if it may. Every replica must
    * reach the highest entry that any of them had. So a liar can delay that moment, as it could by
@@ -73,10 +88,8 @@ final class ByzantineStatus {
     for (int replica = 1; replica <= all.size(); replica++) {
       Map<String, Object> status = all.get(replica - 1);
       if (!"UP".equals(status.get("health"))) {
-        return "replica "
-            + replica
-            + " is "
-            + AdminClient.line(String.valueOf(status.get("health")));
+        String detail = status.containsKey("detail") ? ": " + status.get("detail") : "";
+        return "replica " + replica + " is " + AdminClient.line(status.get("health") + detail);
       } else if (number(status, "applied") < entry) {
         return "replica " + replica + " lacks entry " + entry + ", which another replica reports";
       }

@@ -6,6 +6,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.remora.crash.log.Backups;
+import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.ClientSessions;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LossRecovery;
@@ -31,7 +32,29 @@ final class LogRoutes {
         Route.of("POST", "/members/*", this::change),
         Route.of("POST", "/log", this::resize).parameters("setting", SETTINGS),
         Route.of("GET POST", "/accept-loss", this::acceptLoss).parameters("entry"),
-        Backup.route(() -> feature(Backups.class, "make backups").capture()));
+        Backup.route(this::capture));
+  }
+
+  private CompletableFuture<CapturedState> capture(Request request) {
+    Backups backups = feature(Backups.class, "make backups");
+    if (!log.toleratesLies()) {
+      return backups.capture();
+    }
+    String entry = request.parameters().getOrDefault("entry", Value.EMPTY).asText();
+    if (!entry.matches("[0-9]{1,18}")) {
+      throw new HttpException(
+          400,
+          "one replica of a Byzantine group may lie: use 'remora client backup', which asks all"
+              + " replicas for /backup?entry=N and compares their answers");
+    }
+    return backups
+        .captureAt(Long.parseLong(entry))
+        .thenApply(
+            state ->
+                state.orElseThrow(
+                    () ->
+                        new HttpException(
+                            409, "it has passed entry " + entry + ", or is far from it")));
   }
 
   private <T> T feature(Class<T> kind, String ability) {

@@ -3,13 +3,16 @@ package org.remora.admin;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.remora.log.FaultStatus;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 
@@ -51,9 +54,9 @@ final class MetricsPage {
     CompletableFuture<String> meters =
         CompletableFuture.completedFuture(this).thenApplyAsync(MetricsPage::scrape, thread);
     // Only the log for crash faults has meters of its own.
-    return log.toleratesLies()
-        ? meters.thenCombine(log.summary(), (text, status) -> text + gauges(status))
-        : meters;
+    return log.feature(FaultStatus.class)
+        .map(faults -> meters.thenCombine(faults.report(), (text, now) -> text + gauges(now)))
+        .orElse(meters);
   }
 
   private synchronized String scrape() {
@@ -68,24 +71,27 @@ final class MetricsPage {
     return known.scrape(TYPE);
   }
 
-  /** The figures that both logs have, with the names of {@code ReplicaMetrics}. */
-  private static String gauges(LogStatus status) {
-    return gauge("leads", status, status.leads() ? 1 : 0)
-        + gauge("serves", status, status.health().serves() ? 1 : 0)
-        + gauge("term", status, status.term())
-        + gauge("applied", status, status.applied());
-  }
-
-  private static String gauge(String name, LogStatus of, long value) {
-    String full = "remora_log_" + name;
-    return "# TYPE "
-        + full
-        + " gauge\n"
-        + full
-        + "{process=\""
-        + of.process()
-        + "\"} "
-        + value
-        + "\n";
+  /** A figure that the crash log has too has the name of {@code ReplicaMetrics}. */
+  private static String gauges(FaultStatus.Report report) {
+    LogStatus status = report.summary();
+    Map<String, Number> all = new LinkedHashMap<>();
+    all.put("leads", status.leads() ? 1 : 0);
+    all.put("serves", status.health().serves() ? 1 : 0);
+    all.put("term", status.term());
+    all.put("applied", status.applied());
+    all.put("checkpoint", report.checkpoint());
+    all.put("timeout_seconds", report.timeoutNanos() / 1e9);
+    all.put("counts_as_faulty", report.countsAsFaulty() ? 1 : 0);
+    all.put("liars", report.liars().size());
+    all.put("replicas_silent", report.silentReplicas().size());
+    all.put("memories_silent", report.silentMemories().size());
+    all.put("memories_emptied", report.emptiedMemories().size());
+    StringBuilder text = new StringBuilder();
+    all.forEach(
+        (name, value) ->
+            text.append(
+                "# TYPE remora_log_%1$s gauge\nremora_log_%1$s{process=\"%2$s\"} %3$s\n"
+                    .formatted(name, status.process(), value)));
+    return text.toString();
   }
 }

@@ -2,8 +2,10 @@ package org.remora.admin;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.remora.crash.log.ReplicaStatus;
+import org.remora.log.FaultStatus;
 import org.remora.log.LogStatus;
 
 /** Writes the status of a replica and of its service as a JSON object. */
@@ -23,6 +25,18 @@ final class StatusJson {
           Json.write(service, json);
           detail(health, json);
         });
+  }
+
+  static String of(FaultStatus.Report report, Health health, Map<String, ?> service) {
+    Map<String, Object> fields = new LinkedHashMap<>(service);
+    fields.put("checkpoint", report.checkpoint());
+    fields.put("timeoutMillis", report.timeoutNanos() / 1_000_000);
+    fields.put("countsAsFaulty", report.countsAsFaulty());
+    fields.put("liars", report.liars());
+    fields.put("silentReplicas", report.silentReplicas());
+    fields.put("silentMemories", report.silentMemories());
+    fields.put("emptiedMemories", report.emptiedMemories());
+    return of(report.summary(), health, fields);
   }
 
   static String of(ReplicaStatus status, Health health, Map<String, ?> service) {

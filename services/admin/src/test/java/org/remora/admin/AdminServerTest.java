@@ -215,14 +215,18 @@ class AdminServerTest {
         .contains("remora_log_applied{process=\"3\"}");
     for (String request :
         List.of(
-            "GET /backup",
-            "GET /backup",
             "POST /members/add-replica/4",
             "POST /log?ring=8",
             "GET /accept-loss",
             "POST /accept-loss?entry=1")) {
       assertThat(ask(ports.get(0), request, true)).startsWith("501 the Byzantine log cannot ");
     }
+    assertThat(ask(ports.get(0), "GET /backup", true)).startsWith("400 one replica");
+    assertThat(ask(ports.get(0), "GET /backup?entry=0", true)).startsWith("409 it has passed");
+    client.backup(folder.resolve("backup"), bytes -> {});
+    Counter restored = new Counter();
+    Backup.read(folder.resolve("backup"), restored);
+    assertThat(restored.count).isOne();
     assertThatThrownBy(() -> client.change("add-replica", 4))
         .isInstanceOf(UnsupportedOperationException.class);
 

@@ -24,6 +24,14 @@ class ByzantineStatusTest {
   }
 
   @Test
+  void anAccusationNeedsACorrectReplica() {
+    Optional<String> correct = Optional.of("{\"liars\":[3]}");
+    Optional<String> liar = Optional.of("{\"liars\":[1,1,2,2,9]}");
+    assertThat(Confirmed.liars(List.of(correct, correct, liar))).containsExactly(3);
+    assertThat(Confirmed.liars(List.of(correct, Optional.empty(), liar))).isEmpty();
+  }
+
+  @Test
   void aLiarCannotHideACorrectReplicaThatIsBehind() {
     ByzantineStatus check = new ByzantineStatus();
     assertThat(check.missing(List.of(up(1, 1, 3), up(1, 1, 9), Optional.empty())))

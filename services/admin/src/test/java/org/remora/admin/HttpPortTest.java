@@ -51,7 +51,7 @@ class HttpPortTest {
             Route.of("GET", "/later", request -> later()),
             Route.of("GET", "/bug", request -> completedFuture(List.<Response>of().get(0))),
             Backup.route(
-                () ->
+                request ->
                     completedFuture(new CapturedState(1, Stream.generate(() -> part).iterator()))));
     HttpPort.Limits limits =
         new HttpPort.Limits(

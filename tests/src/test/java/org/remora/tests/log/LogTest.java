@@ -18,6 +18,7 @@ import org.remora.crash.log.LossRecovery;
 import org.remora.crash.log.Reconfigurable;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.crash.log.StateMachine;
+import org.remora.log.FaultStatus;
 import org.remora.log.Origin;
 import org.remora.log.SignedRequests;
 import org.remora.memory.EarlierRuns;
@@ -35,7 +36,8 @@ class LogTest {
           Backups.class,
           LossRecovery.class,
           DetailedStatus.class,
-          SignedRequests.class);
+          SignedRequests.class,
+          FaultStatus.class);
 
   @Nested
   class Crash extends LogConformance {
@@ -96,7 +98,7 @@ class LogTest {
 
     @Override
     List<Class<?>> features() {
-      return List.of(SignedRequests.class);
+      return List.of(Backups.class, SignedRequests.class, FaultStatus.class);
     }
   }
 }

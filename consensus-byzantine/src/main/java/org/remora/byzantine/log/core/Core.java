@@ -110,6 +110,9 @@ public final class Core {
   /** Votes against a slow leader. */
   public final LeaderSpeed speed;
 
+  /** The application's state machine, for backups. */
+  public final StateMachine machine;
+
   private final EpochTimer timer;
   private final HistoryFetcher fetcher;
   private final CommitVotes commits;
@@ -120,6 +123,7 @@ public final class Core {
   private final long[] arrived;
 
   private Runnable observer = () -> {};
+  private Runnable afterEntry = () -> {};
 
   /** How many timeouts have passed since this replica began to miss the whole log. */
   private int timeoutsWithoutState;
@@ -144,6 +148,7 @@ public final class Core {
       Failures failures,
       RequestExecutor.@Nullable Predecessor beginning) {
     this.beginning = beginning;
+    this.machine = machine;
     Decider decider = this::decide;
     history = new History(identity);
     context = Context.of(config, process, rules, history, this::stopped);
@@ -258,6 +263,16 @@ public final class Core {
    */
   public void observe(Runnable changed) {
     observer = changed;
+  }
+
+  /** Sets a step that runs after each decided entry was applied, before the next one is. */
+  public void afterEachEntry(Runnable step) {
+    afterEntry = step;
+  }
+
+  /** The current timeout for a decision, in nanoseconds. */
+  public long timeoutNanos() {
+    return timer.nanos();
   }
 
   /** How many messages have arrived from a process. */
@@ -386,6 +401,7 @@ public final class Core {
       if (status.isStopped()) {
         return; // The state machine has failed.
       }
+      afterEntry.run();
     }
     checkpoints.forget();
     reads.decided();

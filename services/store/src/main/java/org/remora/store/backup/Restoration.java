@@ -12,6 +12,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.OverloadedException;
@@ -51,14 +52,26 @@ public final class Restoration {
   private static final long WAIT_NANOS = 1_000_000_000L;
 
   private final Path path;
-  private final LogSettings settings;
+  private final int entryBytes;
+  private final int commandBytes;
   private final int series = 1 + new SecureRandom().nextInt(SERIES_MAX);
   private @Nullable StoreBackup checked;
 
   /** Creates a restoration from a file, without reading it yet. */
   public Restoration(Path path, LogSettings settings) {
+    this(path, settings.entryBytes(), settings.commandBytes());
+  }
+
+  /**
+   * As above, for any log.
+   *
+   * @param entryBytes the setting {@code entry-bytes} of the group, for messages
+   * @param commandBytes the most bytes of a command
+   */
+  public Restoration(Path path, int entryBytes, int commandBytes) {
     this.path = path;
-    this.settings = settings;
+    this.entryBytes = entryBytes;
+    this.commandBytes = commandBytes;
   }
 
   /** The store was not restored, and nothing was changed. The message is human-readable. */
@@ -85,15 +98,15 @@ public final class Restoration {
           path
               + " contains a value that does not fit in a log entry:"
               + " entry-bytes in the group file must be at least "
-              + (settings.entryBytes() + most - room)
+              + (entryBytes + most - room)
               + ", not "
-              + settings.entryBytes());
+              + entryBytes);
     }
     checked = backup;
   }
 
   private int roomIn(StoreBackup backup) {
-    return settings.commandBytes() - RestoreCommand.HEADER_BYTES - backup.id().length();
+    return commandBytes - RestoreCommand.HEADER_BYTES - backup.id().length();
   }
 
   /**
@@ -137,6 +150,22 @@ public final class Restoration {
       }
       return "the store was already restored from this backup; nothing to do";
     }
+    return send(command -> replica.append(command, WAIT_NANOS), WINDOW);
+  }
+
+  /**
+   * Checks the file, appends all its pieces, and waits for their results. The replicas of the
+   * Byzantine store take no commands from each other, so there a client calls this method.
+   *
+   * @param log appends a command, and returns the store's result
+   * @param window the most commands in flight
+   * @return a human-readable line
+   * @throws IOException as {@link #check}
+   * @throws RefusedException if the store has other contents
+   * @throws ExecutionException with the cause why a command got no result
+   */
+  public String send(Function<Value, CompletableFuture<Value>> log, int window)
+      throws IOException, RefusedException, ExecutionException, InterruptedException {
     if (checked == null) {
       check();
     }
@@ -146,17 +175,17 @@ public final class Restoration {
       Queue<Sent> sent = new ArrayDeque<>();
       while (parts.hasNext()) {
         for (Value content : pieces(parts.next(), roomIn(backup))) {
-          if (sent.size() == WINDOW) {
+          if (sent.size() >= window) {
             await(sent.remove());
           }
-          sent.add(new Sent(replica, new RestoreCommand(series, backup.id(), false, content)));
+          sent.add(new Sent(log, new RestoreCommand(series, backup.id(), false, content)));
         }
       }
       while (!sent.isEmpty()) {
         await(sent.remove());
       }
       // Send this piece last, since it says that all others were applied.
-      await(new Sent(replica, new RestoreCommand(series, backup.id(), true, original)));
+      await(new Sent(log, new RestoreCommand(series, backup.id(), true, original)));
     } catch (UncheckedIOException e) {
       throw e.getCause();
     }
@@ -211,14 +240,14 @@ public final class Restoration {
 
   /** A command in flight. */
   private static final class Sent {
-    private final Log replica;
+    private final Function<Value, CompletableFuture<Value>> log;
     private final Value command;
     private CompletableFuture<Value> answer;
 
-    Sent(Log replica, RestoreCommand piece) {
-      this.replica = replica;
+    Sent(Function<Value, CompletableFuture<Value>> log, RestoreCommand piece) {
+      this.log = log;
       command = piece.encode();
-      answer = replica.append(command, WAIT_NANOS);
+      answer = log.apply(command);
     }
   }
 
@@ -235,7 +264,7 @@ public final class Restoration {
           throw e;
         }
         // The command was not sent, or its fate is unknown. Sending it again is harmless.
-        sent.answer = sent.replica.append(sent.command, WAIT_NANOS);
+        sent.answer = sent.log.apply(sent.command);
       }
     }
   }

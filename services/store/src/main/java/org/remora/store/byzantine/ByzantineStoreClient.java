@@ -1,7 +1,6 @@
 package org.remora.store.byzantine;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -9,11 +8,14 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -27,6 +29,7 @@ import org.remora.admin.AdminClient;
 import org.remora.byzantine.log.ByzantineClient;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.FinalState;
+import org.remora.crash.log.SessionEndedException;
 import org.remora.memory.Clock;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
@@ -36,6 +39,7 @@ import org.remora.store.KeyValueStore;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreCommand;
 import org.remora.store.StoreSecurity;
+import org.remora.store.backup.Restoration;
 
 /**
  * A client of the key-value store on the Byzantine log. It asks all replicas, and believes an
@@ -43,7 +47,7 @@ import org.remora.store.StoreSecurity;
  * lie. Thread-safe.
  */
 public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable {
-  private static final Duration ANSWER_MAX = Duration.ofSeconds(4);
+  static final Duration ANSWER_MAX = Duration.ofSeconds(4);
 
   /** The bits below the time in the number of a session, for clients that start together. */
   private static final int RANDOM_BITS = 20;
@@ -51,11 +55,26 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
   /** The most that an answer adds to a chunk of the final state. */
   private static final int CHUNK_HEADER_BYTES_MAX = 1_024;
 
+  /**
+   * The most open exchanges with one replica: those of all unanswered requests, and as many old
+   * ones.
+   */
+  static final int EXCHANGES_MAX = 2 * ByzantineClient.REQUESTS_MAX;
+
+  /** The pieces of a backup in flight. Each can fill an entry. */
+  private static final int RESTORE_WINDOW = 8;
+
   private final List<InetSocketAddress> replicas;
   private final Duration patience;
   private final StoreSecurity security;
   private final int answerBytesMax;
+  private final int entryBytes;
+  private final int commandBytes;
   private final List<HttpClient> http;
+
+  /** For each replica, the exchanges that have not ended. */
+  private final List<Set<CompletableFuture<?>>> exchanges = new ArrayList<>();
+
   private final ByzantineClient client;
 
   /** The thread of {@link #client}. */
@@ -98,6 +117,10 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
     this.security = security;
     answerBytesMax = Math.max(log.entryBytes(), log.chunkBytes() + CHUNK_HEADER_BYTES_MAX);
     http = StoreClient.connections(replicas.size(), security);
+    entryBytes = log.entryBytes();
+    commandBytes = log.clientBytes();
+    replicas.forEach(replica -> exchanges.add(ConcurrentHashMap.newKeySet()));
+    thread.setRemoveOnCancelPolicy(true);
     long random = ThreadLocalRandom.current().nextLong(1L << RANDOM_BITS);
     client =
         new ByzantineClient(
@@ -146,18 +169,15 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
   }
 
   private void ask(int replica, Value request, Consumer<Value> answer) {
-    String authority = StoreClient.authority(replicas.get(replica - 1));
-    HttpRequest post =
-        request(replica, ByzantineStoreServer.PATH)
-            .POST(BodyPublishers.ofByteArray(request.toBytes()))
-            .build();
     var unused =
-        http.get(replica - 1)
-            .sendAsync(post, BodyHandlers.ofInputStream())
-            .thenApply(this::body)
+        exchange(
+                replica,
+                request(replica, ByzantineStoreServer.PATH)
+                    .POST(BodyPublishers.ofByteArray(request.toBytes())))
             .thenAcceptAsync(answer, thread)
             .exceptionally(
                 failure -> {
+                  String authority = StoreClient.authority(replicas.get(replica - 1));
                   why =
                       "replica "
                           + replica
@@ -169,18 +189,60 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
                 });
   }
 
-  /** The body of an answer. A Byzantine replica may send one without an end. */
-  private Value body(HttpResponse<InputStream> answer) {
-    try (InputStream in = answer.body()) {
-      byte[] bytes = in.readNBytes(answerBytesMax + 1);
-      if (answer.statusCode() != 200 || bytes.length > answerBytesMax) {
-        throw new IOException(
-            "unexpected answer: status " + answer.statusCode() + ", " + bytes.length + " bytes");
-      }
-      return Value.of(bytes);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e.getMessage(), e);
+  /**
+   * The body of one replica's answer. A Byzantine replica may never finish its answers, while the
+   * others let the client go on at full speed. So the open exchanges are limited in number, too.
+   */
+  private CompletableFuture<Value> exchange(int replica, HttpRequest.Builder request) {
+    Set<CompletableFuture<?>> open = exchanges.get(replica - 1);
+    if (open.size() >= EXCHANGES_MAX) {
+      return CompletableFuture.failedFuture(
+          new IOException("it has not answered " + EXCHANGES_MAX + " requests"));
     }
+    CompletableFuture<HttpResponse<byte[]>> answer =
+        AdminClient.exchange(http.get(replica - 1), request.build(), answerBytesMax, ANSWER_MAX);
+    open.add(answer);
+    return answer.whenComplete((whole, failure) -> open.remove(answer)).thenApply(this::body);
+  }
+
+  private Value body(HttpResponse<byte[]> answer) {
+    if (answer.statusCode() != 200) {
+      throw new UncheckedIOException(
+          new IOException("unexpected answer: status " + answer.statusCode()));
+    }
+    return Value.of(answer.body());
+  }
+
+  /**
+   * Fills the store of a new group from a backup, which may be of either log. Repeating the call is
+   * harmless, and completes a restore that was interrupted. The time-out applies to each piece.
+   *
+   * @return a line for people
+   * @throws IOException if the file is damaged or has a value that is too large; nothing is changed
+   * @throws Restoration.RefusedException if the store has other contents; nothing is changed
+   */
+  public String restore(Path backup)
+      throws IOException,
+          Restoration.RefusedException,
+          StoreClient.NoAnswerException,
+          InterruptedException {
+    try {
+      return new Restoration(backup, entryBytes, commandBytes)
+          .send(this::appendOnce, RESTORE_WINDOW);
+    } catch (ExecutionException failed) {
+      throw noAnswer(failed);
+    }
+  }
+
+  /** Hides the end of the session. A restoration would repeat the command in that same session. */
+  private CompletableFuture<Value> appendOnce(Value command) {
+    return submit(() -> client.append(command))
+        .exceptionallyCompose(
+            why ->
+                CompletableFuture.failedFuture(
+                    why.getCause() instanceof SessionEndedException ended
+                        ? new IllegalStateException(ended.getMessage())
+                        : why));
   }
 
   /**
@@ -192,18 +254,13 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
    */
   public KeyValueStore.Summary summary(int replica)
       throws StoreClient.NoAnswerException, InterruptedException {
-    HttpRequest get = request(replica, ByzantineStoreServer.SUMMARY_PATH).build();
-    return await(
-        () ->
-            http.get(replica - 1)
-                .sendAsync(get, BodyHandlers.ofInputStream())
-                .thenApply(answer -> KeyValueStore.Summary.decode(body(answer))));
+    HttpRequest.Builder get = request(replica, ByzantineStoreServer.SUMMARY_PATH);
+    return await(() -> exchange(replica, get).thenApply(KeyValueStore.Summary::decode));
   }
 
   private HttpRequest.Builder request(int replica, String path) {
     String authority = StoreClient.authority(replicas.get(replica - 1));
-    return HttpRequest.newBuilder(URI.create(security.scheme() + "://" + authority + path))
-        .timeout(ANSWER_MAX);
+    return HttpRequest.newBuilder(URI.create(security.scheme() + "://" + authority + path));
   }
 
   @Override
@@ -240,26 +297,36 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
   private <T> T await(Supplier<CompletableFuture<T>> call)
       throws StoreClient.NoAnswerException, InterruptedException {
     try {
-      return CompletableFuture.completedFuture(call)
-          .thenComposeAsync(Supplier::get, thread)
-          .get(patience.toNanos(), TimeUnit.NANOSECONDS);
-    } catch (TimeoutException late) {
-      throw new StoreClient.NoAnswerException(
-          "too few replicas gave the same answer within " + patience.toSeconds() + " s; " + why);
+      return submit(call).get();
     } catch (ExecutionException failed) {
-      if (successor != null) {
-        throw new StoreClient.NoAnswerException(
-            "this group has handed the store over to " + successor + "; use that group instead");
-      }
-      Throwable cause = failed.getCause();
-      throw new StoreClient.NoAnswerException(
-          String.valueOf(cause == null ? failed.getMessage() : cause.getMessage()));
+      throw noAnswer(failed);
     }
+  }
+
+  /** Makes a call on the client's thread. Its future fails at the end of the time-out. */
+  private <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> call) {
+    return CompletableFuture.completedFuture(call)
+        .thenComposeAsync(Supplier::get, thread)
+        .orTimeout(patience.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  private StoreClient.NoAnswerException noAnswer(ExecutionException failed) {
+    Throwable cause = failed.getCause();
+    if (cause instanceof TimeoutException) {
+      return new StoreClient.NoAnswerException(
+          "too few replicas gave the same answer within " + patience.toSeconds() + " s; " + why);
+    } else if (successor != null) {
+      return new StoreClient.NoAnswerException(
+          "this group has handed the store over to " + successor + "; use that group instead");
+    }
+    return new StoreClient.NoAnswerException(
+        String.valueOf(cause == null ? failed.getMessage() : cause.getMessage()));
   }
 
   /** Ends the client. Changes that were not answered may or may not take effect. */
   @Override
   public void close() {
     thread.shutdownNow();
+    exchanges.forEach(open -> open.forEach(exchange -> exchange.cancel(true)));
   }
 }

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -111,6 +112,10 @@ public final class ByzantineStoreServer implements AutoCloseable {
             .route(withoutToken(summary, access))
             .route(KEYS)
             .status(Value.BOTTOM, store -> KeyValueStore.Summary.decode(store).statusFields())
+            .stateWaitsFor(
+                store ->
+                    Optional.of("the store is being restored from a backup")
+                        .filter(why -> KeyValueStore.Summary.decode(store).restoring()))
             .start();
     address = server.address();
     stop = server::close;
