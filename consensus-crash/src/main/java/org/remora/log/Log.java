@@ -77,8 +77,9 @@ public interface Log {
   CompletableFuture<Value> readStale(Value question);
 
   /**
-   * The status of this replica. The replica may ask other members first, and waits a bounded time
-   * for silent ones.
+   * The status of this replica. Its health {@linkplain LogStatus.Health#serves serves} only if a
+   * command could be decided through this replica. To find out, the replica asks other members, and
+   * waits a bounded time for silent ones.
    *
    * @return never fails: a replica that has stopped reports {@link LogStatus.Health#ENDED}
    */

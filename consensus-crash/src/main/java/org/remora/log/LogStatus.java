@@ -33,6 +33,8 @@ public record LogStatus(
     NO_LEADER,
     /** This replica reaches too few members to get anything decided. */
     CUT_OFF,
+    /** This replica cannot write to its store, so the log may soon take no more commands. */
+    DISK_FAILS,
     /** This replica has stopped. */
     ENDED;
 

@@ -96,6 +96,27 @@ class MemberTest {
     assertThat(add(startAll(group).get(2))).isEqualTo("81");
   }
 
+  /** The steps of OPERATING.md. */
+  @Test
+  void aNewKeyGoesToOneMachineAfterAnother() throws Exception {
+    GroupBuilder settings = Group.builder().directory(folder.resolve("data"));
+    for (int i = 0; i < 3; i++) {
+      settings.member(free(), free());
+    }
+    List<Member> members = startAll(settings.key(new byte[32]).build());
+    assertThat(add(members.get(0))).isEqualTo("1");
+    byte[] key = new byte[32];
+    key[0] = 1;
+    Group renewed = settings.key(key).build();
+    for (int number = 1; number <= 3; number++) {
+      members.get(number - 1).close();
+      members.set(number - 1, start(renewed.member(number)));
+      Member ofMajority = members.get(number == 1 ? 2 : number - 1);
+      ofMajority.awaitReady(LONG);
+      assertThat(add(ofMajority)).isEqualTo(Integer.toString(number + 1));
+    }
+  }
+
   @Test
   void aSecondStartLeavesTheFirstAlone() throws Exception {
     Group group = group(1);

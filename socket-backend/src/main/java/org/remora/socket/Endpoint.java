@@ -116,21 +116,6 @@ public record Endpoint(@Nullable String host, int port, @Nullable Path path) {
         : this;
   }
 
-  /** Opens a non-blocking channel to this endpoint. It is connected, or still connecting. */
-  SocketChannel connect() throws IOException {
-    SocketChannel channel =
-        path == null ? SocketChannel.open() : SocketChannel.open(StandardProtocolFamily.UNIX);
-    try {
-      channel.configureBlocking(false);
-      tune(channel);
-      channel.connect(address());
-      return channel;
-    } catch (IOException | UnresolvedAddressException e) {
-      channel.close();
-      throw new IOException("cannot connect to " + this + ": " + e, e);
-    }
-  }
-
   /** Makes TCP send small frames at once, and turns on keep-alive. */
   static void tune(SocketChannel channel) throws IOException {
     if (channel.supportedOptions().contains(StandardSocketOptions.TCP_NODELAY)) {

@@ -34,7 +34,7 @@ final class LinkSender implements Network.Ticking {
 
   private final SocketProcess process;
   private final int to;
-  private final Endpoint endpoint;
+  private final Destination destination;
   private final LinkOutbox outbox;
   private final Backoff backoff;
   private @Nullable LinkConnection connection;
@@ -47,7 +47,7 @@ final class LinkSender implements Network.Ticking {
   LinkSender(SocketProcess process, int to, Endpoint endpoint) {
     this.process = process;
     this.to = to;
-    this.endpoint = endpoint;
+    destination = new Destination(endpoint);
     outbox = new LinkOutbox(process.self(), to, process.linkBytesMax(), LOG::warn);
     backoff = new Backoff(RETRY_NANOS_MIN, RETRY_NANOS_MAX, process.network().jitter::nextLong);
   }
@@ -126,7 +126,7 @@ final class LinkSender implements Network.Ticking {
       LinkConnection made =
           new LinkConnection(
               Pipes.connecting(
-                  endpoint.connect(), process.network().sockets.scratch, process.security()));
+                  destination.connect(), process.network().sockets.scratch, process.security()));
       connection = made;
       if (made.channel.isConnected()) {
         made.connected();
@@ -232,7 +232,7 @@ final class LinkSender implements Network.Ticking {
           close("the peer failed to authenticate", null);
         }
         if (isClosed() || handshake.isMistrusted()) {
-          process.warnOfMismatch("process " + to + " at " + endpoint);
+          process.warnOfMismatch("process " + to + " at " + destination);
         }
         return true;
       }
@@ -263,7 +263,7 @@ final class LinkSender implements Network.Ticking {
           process.replaced();
         }
       } else if (refusal == Handshake.Refusal.NOT_PROVEN) {
-        process.warnOfMismatch("process " + to + " at " + endpoint);
+        process.warnOfMismatch("process " + to + " at " + destination);
       } else if (process.throttle().isDue("refusal " + to)) {
         LOG.warn(
             "process {}: the connection to process {} was refused: {}",

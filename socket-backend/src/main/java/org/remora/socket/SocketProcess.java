@@ -92,7 +92,7 @@ public final class SocketProcess implements Node {
     this.settings = settings;
     self = settings.self;
     group = settings.group;
-    transport = new SocketTransport(this);
+    transport = new SocketTransport(this, group.memories());
     network = new Network(self, settings.looks, transport::awaitsAnswer);
     loop = new EventLoop("remora-process-" + self, this::failed, network);
     network.listen(listener, this);

@@ -27,10 +27,12 @@ final class SocketTransport implements Transport, Network.Ticking {
   /** The connections to memories, established or in progress. */
   private final List<MemoryConnection> connections = new ArrayList<>();
 
+  private final List<Destination> hosts;
   private String trouble = "";
 
-  SocketTransport(SocketProcess process) {
+  SocketTransport(SocketProcess process, List<Endpoint> memories) {
     this.process = process;
+    hosts = memories.stream().map(Destination::new).toList();
   }
 
   @Override
@@ -92,7 +94,7 @@ final class SocketTransport implements Transport, Network.Ticking {
               this,
               client,
               Pipes.connecting(
-                  process.memoryEndpoint(client.number()).connect(),
+                  hosts.get(client.number() - 1).connect(),
                   process.network().sockets.scratch,
                   process.security()));
       connections.add(made);

@@ -103,7 +103,9 @@ public final class VerbsNode implements Node {
   }
 
   /**
-   * The addresses of a group's members.
+   * The addresses of a group's members. That of the own process must be resolved. Another member's
+   * may be {@linkplain InetSocketAddress#createUnresolved unresolved}: its name is then looked up
+   * in the background, again for each connection.
    *
    * @param processes the addresses where processes 1, 2, … receive messages
    * @param memories the addresses of the hosts of memories 1, 2, …, each a {@link MemoryHost}

@@ -33,6 +33,7 @@ import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.CountingSigner;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LocalCoin;
+import org.remora.memory.remote.NamedAddress;
 import org.remora.memory.remote.RemoteMemories;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.Card;
@@ -97,7 +98,7 @@ final class VerbsProcess implements ProcessContext {
   /** The memories that this process connects to. */
   private final ProcessSet used;
 
-  private final List<InetSocketAddress> hosts;
+  private final List<NamedAddress> hosts;
 
   private final CardWaiter waiter;
   private final EventLoop loop;
@@ -136,7 +137,7 @@ final class VerbsProcess implements ProcessContext {
     this.address = address;
     this.channels = channels;
     this.authentication = authentication;
-    this.hosts = List.copyOf(hosts);
+    this.hosts = hosts.stream().map(NamedAddress::of).toList();
     this.used = used;
     Card card = connections.cardAt(address);
     atomics = card.hasAtomics();
@@ -155,7 +156,7 @@ final class VerbsProcess implements ProcessContext {
 
   // Called by VerbsTransport.
 
-  InetSocketAddress host(int memory) {
+  NamedAddress host(int memory) {
     return hosts.get(memory - 1);
   }
 
@@ -168,7 +169,7 @@ final class VerbsProcess implements ProcessContext {
     return new WayConnection(
         connections,
         address,
-        host(memory),
+        host(memory).get(),
         new Handshake.Hello(self, memory, Handshake.nonce(run())),
         hostsAfter + memory,
         authentication,

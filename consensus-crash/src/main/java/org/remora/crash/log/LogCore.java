@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.Omega;
 import org.remora.crash.log.catchup.CatchUp;
+import org.remora.crash.log.client.HealthCheck;
 import org.remora.crash.log.client.Requests;
 import org.remora.crash.log.client.Resizing;
 import org.remora.crash.log.context.LogContext;
@@ -70,6 +71,7 @@ final class LogCore
   final Resizing resizing;
   final StatusProbe statusProbe;
   final LossSurvey lossSurvey;
+  final HealthCheck health;
 
   /** Null if the settings are not compared with those of the memories. */
   private @Nullable Admission admission;
@@ -107,6 +109,7 @@ final class LogCore
         new QuorumLossRecovery(this, region, leadership, catchUp, memories, requests.appends());
     resizing = new Resizing(this, requests, region, messenger, memories, requests.appends());
     statusProbe = new StatusProbe(this, leadership, this::status, memories);
+    health = new HealthCheck(this, requests.reads(), state.keeper(), () -> status().summary());
     lossSurvey = new LossSurvey(this, requests, memories, recovery);
   }
 

@@ -241,7 +241,7 @@ public final class Replica
 
   @Override
   public CompletableFuture<LogStatus> summary() {
-    return this.<LogStatus>ask(summary -> summary.complete(core.status().summary()))
+    return this.<LogStatus>ask(core.health::ask)
         .exceptionally(
             ended ->
                 new LogStatus(

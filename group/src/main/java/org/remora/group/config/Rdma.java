@@ -89,7 +89,7 @@ public final class Rdma {
 
   static Node process(GroupFile file, int self, @Nullable Signer signer) throws IOException {
     VerbsNode.Group members =
-        new VerbsNode.Group(addresses(file.replicas()), addresses(file.memories()));
+        new VerbsNode.Group(addresses(file.replicas(), self), addresses(file.memories(), 0));
     try {
       VerbsNode.Settings settings =
           VerbsNode.of(self, members)
@@ -127,11 +127,17 @@ public final class Rdma {
         e);
   }
 
-  private static List<InetSocketAddress> addresses(List<Endpoint> endpoints) throws IOException {
+  /** Resolves only the own address. The name of a member that is down may not exist. */
+  private static List<InetSocketAddress> addresses(List<Endpoint> endpoints, int own)
+      throws IOException {
     List<InetSocketAddress> addresses = new ArrayList<>();
     for (Endpoint endpoint : endpoints) {
-      InetSocketAddress address = new InetSocketAddress(endpoint.host(), endpoint.port());
-      if (address.isUnresolved()) {
+      boolean isOwn = addresses.size() + 1 == own;
+      InetSocketAddress address =
+          isOwn
+              ? new InetSocketAddress(endpoint.host(), endpoint.port())
+              : InetSocketAddress.createUnresolved(endpoint.host(), endpoint.port());
+      if (isOwn && address.isUnresolved()) {
         throw new IOException("cannot resolve the address " + endpoint);
       }
       addresses.add(address);

@@ -12,6 +12,7 @@ import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaStatus.Health;
 import org.remora.log.Log;
+import org.remora.log.LogStatus;
 import org.remora.memory.ProcessContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -131,11 +132,17 @@ public final class CoordinationServer implements AutoCloseable {
 
   /**
    * The health of this server: that of its replica, but {@code BEHIND} while the server waits for
-   * an import, and {@code CUT_OFF} while the log does not answer its appends. Completes on the
-   * event loop, so wait with a time limit.
+   * an import, and {@code CUT_OFF} while the log does not answer its appends, or its store cannot
+   * be written. Completes on the event loop, so wait with a time limit.
    */
   public CompletableFuture<Health> health() {
-    return server.health().thenApply(health -> Health.valueOf(health.name()));
+    return server
+        .health()
+        .thenApply(
+            health ->
+                health == LogStatus.Health.DISK_FAILS
+                    ? Health.CUT_OFF
+                    : Health.valueOf(health.name()));
   }
 
   /** Why this server accepts no sessions now, for people; empty if it does. Does not block. */

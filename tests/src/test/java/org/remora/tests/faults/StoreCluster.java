@@ -68,6 +68,8 @@ final class StoreCluster implements AutoCloseable {
   /** Of the processes that are started from now on. */
   private String classPath = System.getProperty("java.class.path");
 
+  private List<String> javaOptions = List.of();
+
   /** Added to the command line of memory m. */
   private final List<List<String>> memoryOptions;
 
@@ -199,6 +201,11 @@ final class StoreCluster implements AutoCloseable {
             () -> new InetSocketAddress(InetAddress.getLoopbackAddress(), Ports.reserve()))
         .limit(count)
         .toList();
+  }
+
+  /** Options of the JVMs that are started from now on. */
+  void javaOptions(String... options) {
+    javaOptions = List.of(options);
   }
 
   /** Options that memory m is started with from now on. */
@@ -352,6 +359,7 @@ final class StoreCluster implements AutoCloseable {
                 "-cp",
                 classPath,
                 Main.class.getName()));
+    command.addAll(1, javaOptions);
     command.addAll(arguments);
     return new ProcessBuilder(command)
         .redirectError(ProcessBuilder.Redirect.appendTo(directory.resolve(name + ".log").toFile()))

@@ -25,6 +25,7 @@ import org.remora.memory.remote.LinkInbox;
 import org.remora.memory.remote.LinkOutbox;
 import org.remora.memory.remote.LinkOwner;
 import org.remora.memory.remote.LinkRefusals;
+import org.remora.memory.remote.NamedAddress;
 import org.remora.memory.remote.Threads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -154,7 +155,7 @@ public final class ChannelLinks implements AutoCloseable {
   private final Peer[] peers;
   private final LinkRefusals refusals;
   private final Set<LinkConnection> pending = new LinkedHashSet<>();
-  private List<InetSocketAddress> addresses = List.of();
+  private List<NamedAddress> addresses = List.of();
 
   /** This run of the process; set by {@link #start}, as is what to do when it is replaced. */
   private Run run = Run.UNNUMBERED;
@@ -264,7 +265,7 @@ public final class ChannelLinks implements AutoCloseable {
       if (!addresses.isEmpty()) {
         throw new IllegalStateException("the links were already started");
       }
-      addresses = List.copyOf(all);
+      addresses = all.stream().map(NamedAddress::of).toList();
       this.run = Objects.requireNonNull(run);
       this.replaced = Objects.requireNonNull(replaced);
       long now = System.nanoTime();
@@ -507,7 +508,7 @@ public final class ChannelLinks implements AutoCloseable {
     channel.key().attach(connection);
     channel.key().interestOps(RdmaSelectionKey.OP_CONNECT);
     try {
-      channel.connect(addresses.get(to - 1));
+      channel.connect(addresses.get(to - 1).get());
       peer.attempt = connection;
       pending.add(connection);
     } catch (IOException e) {

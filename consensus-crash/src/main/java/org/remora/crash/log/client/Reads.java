@@ -87,6 +87,13 @@ public final class Reads {
     read(answer, () -> machine.query(question, answer));
   }
 
+  /**
+   * Completes with the last entry once everything that was answered before this call is applied.
+   */
+  void confirm(CompletableFuture<Long> answer) {
+    read(answer, () -> answer.complete(core.decided()));
+  }
+
   /** Copies the state once everything that was answered before this call is applied. */
   public void capture(CompletableFuture<CapturedState> answer) {
     read(

@@ -217,6 +217,11 @@ public final class StateKeeper {
     return !trouble.isEmpty();
   }
 
+  /** Why the archive cannot be written at this moment; empty if it can. */
+  public String trouble() {
+    return archive.trouble();
+  }
+
   private void lookLater() {
     if (!lookSet && archive != Archive.NONE) {
       lookSet = true;

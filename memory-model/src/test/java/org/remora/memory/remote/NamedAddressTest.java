@@ -1,0 +1,75 @@
+package org.remora.memory.remote;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.UnknownHostException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+class NamedAddressTest {
+  private final Semaphore answers = new Semaphore(0);
+  private final AtomicInteger lookups = new AtomicInteger();
+
+  /** The last byte of the member's address; 0 while its name is unknown. */
+  private volatile int at;
+
+  private InetAddress resolve(String name) throws UnknownHostException {
+    lookups.incrementAndGet();
+    answers.acquireUninterruptibly();
+    int now = at;
+    if (now == 0) {
+      throw new UnknownHostException(name);
+    }
+    return InetAddress.getByAddress(new byte[] {127, 0, 0, (byte) now});
+  }
+
+  private NamedAddress address(String host) {
+    return NamedAddress.of(InetSocketAddress.createUnresolved(host, 7200), this::resolve);
+  }
+
+  private static String use(NamedAddress address) {
+    try {
+      return address.get().getAddress().getHostAddress();
+    } catch (UnknownHostException e) {
+      return String.valueOf(e.getMessage());
+    }
+  }
+
+  private static void await(NamedAddress address, String result) throws InterruptedException {
+    while (!use(address).equals(result)) {
+      Thread.sleep(1);
+    }
+  }
+
+  @Test
+  void followsAMemberThatMovesAndOutlivesTheNameServer() throws Exception {
+    NamedAddress address = address("member");
+    for (int i = 0; i < 10; i++) {
+      assertThatThrownBy(address::get).hasMessage("the name server has not answered for member");
+    }
+    assertThat(lookups).hasValueLessThanOrEqualTo(1);
+    answers.release(1_000_000);
+    await(address, "the name member is unknown");
+    at = 1;
+    await(address, "127.0.0.1");
+    at = 2;
+    await(address, "127.0.0.2");
+    at = 0;
+    for (int before = lookups.get(); lookups.get() < before + 3; Thread.sleep(1)) {
+      assertThat(use(address)).isEqualTo("127.0.0.2");
+    }
+  }
+
+  @Test
+  void aNumericAddressNeedsNoLookup() {
+    assertThat(use(address("127.0.0.9"))).isEqualTo("127.0.0.9");
+    assertThat(use(address("::1"))).isEqualTo("0:0:0:0:0:0:0:1");
+    assertThat(lookups).hasValue(0);
+  }
+}

@@ -1,0 +1,50 @@
+package org.remora.socket;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardProtocolFamily;
+import java.net.UnixDomainSocketAddress;
+import java.nio.channels.SocketChannel;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.remote.NamedAddress;
+
+/** An endpoint to which an event loop connects. Connecting never waits for a name server. */
+final class Destination {
+  private final Endpoint endpoint;
+
+  /** Null for a Unix-domain socket. */
+  private final @Nullable NamedAddress address;
+
+  Destination(Endpoint endpoint) {
+    this.endpoint = endpoint;
+    String host = endpoint.host();
+    address =
+        host == null
+            ? null
+            : NamedAddress.of(InetSocketAddress.createUnresolved(host, endpoint.port()));
+  }
+
+  /** Opens a non-blocking channel. It is connected, or still connecting. */
+  SocketChannel connect() throws IOException {
+    SocketChannel channel =
+        address == null ? SocketChannel.open(StandardProtocolFamily.UNIX) : SocketChannel.open();
+    try {
+      channel.configureBlocking(false);
+      Endpoint.tune(channel);
+      channel.connect(
+          address == null
+              ? UnixDomainSocketAddress.of(Objects.requireNonNull(endpoint.path()))
+              : address.get());
+      return channel;
+    } catch (IOException e) {
+      channel.close();
+      throw new IOException("cannot connect to " + endpoint + ": " + e, e);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return endpoint.toString();
+  }
+}
