@@ -195,7 +195,7 @@ public final class ByzantineGroup {
     name.update(verifier().group().asBuffer());
     name.update(log.number());
     name.update(log.run().asBuffer());
-    return "memory-%d-%08x.started".formatted(memory, name.getValue());
+    return "memory-" + memory + "-%08x.started".formatted(name.getValue());
   }
 
   /** The log. */

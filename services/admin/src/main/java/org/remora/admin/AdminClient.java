@@ -3,8 +3,10 @@ package org.remora.admin;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
@@ -392,11 +394,11 @@ public final class AdminClient {
     for (Attempts attempts = new Attempts(expected); ; attempts.next()) {
       int replica = attempts.replica;
       long left = Math.max(1, attempts.end - System.nanoTime());
-      HttpRequest.Builder request =
-          request(replica, method, path, body)
-              .timeout(Duration.ofNanos(Math.min(left, ANSWER_MAX.toNanos())));
-      headers.forEach(request::header);
       try {
+        HttpRequest.Builder request =
+            request(replica, method, path, body)
+                .timeout(Duration.ofNanos(Math.min(left, ANSWER_MAX.toNanos())));
+        headers.forEach(request::header);
         Answer answer =
             Answer.of(
                 replica, http.get(replica - 1).send(request.build(), BodyHandlers.ofByteArray()));
@@ -464,9 +466,13 @@ public final class AdminClient {
   }
 
   private Asked ask(int replica, String method, String path) {
-    HttpRequest request = request(replica, method, path, NO_BODY).build();
-    return new Asked(
-        replica, exchange(http.get(replica - 1), request, REPORT_BYTES_MAX, ANSWER_MAX));
+    try {
+      HttpRequest request = request(replica, method, path, NO_BODY).build();
+      return new Asked(
+          replica, exchange(http.get(replica - 1), request, REPORT_BYTES_MAX, ANSWER_MAX));
+    } catch (UnknownHostException e) {
+      return new Asked(replica, CompletableFuture.failedFuture(e));
+    }
   }
 
   /**
@@ -583,8 +589,9 @@ public final class AdminClient {
     return text.substring(0, Math.min(text.length(), LINE_CHARS_MAX)).replaceAll("\\p{Cc}", " ");
   }
 
-  private HttpRequest.Builder request(int replica, String method, String path, byte[] body) {
-    URI uri = URI.create(access.scheme() + "://" + authority(replicas.get(replica - 1)) + path);
+  private HttpRequest.Builder request(int replica, String method, String path, byte[] body)
+      throws UnknownHostException {
+    URI uri = URI.create(access.scheme() + "://" + forUri(replicas.get(replica - 1)) + path);
     return access.authorize(
         HttpRequest.newBuilder(uri)
             .method(
@@ -592,6 +599,16 @@ public final class AdminClient {
                 body.length == 0 && !method.equals("PUT")
                     ? BodyPublishers.noBody()
                     : BodyPublishers.ofByteArray(body)));
+  }
+
+  /** Compose permits names with an underscore, but {@link URI} does not. So the address is used. */
+  private static String forUri(InetSocketAddress address) throws UnknownHostException {
+    String host = address.getHostString();
+    if (host.indexOf('_') < 0) {
+      return authority(address);
+    }
+    InetAddress found = address.isUnresolved() ? InetAddress.getByName(host) : address.getAddress();
+    return authority(InetSocketAddress.createUnresolved(found.getHostAddress(), address.getPort()));
   }
 
   /** {@code HOST:PORT} as in a URI, where an IPv6 address stands in brackets. */

@@ -116,6 +116,9 @@ class AdminServerTest {
       members.add(member);
       ports.add(kept(AdminServer.start(member)).address());
     }
+    // Compose permits a name that java.net.URI does not.
+    InetAddress named = InetAddress.getByAddress("my_host", ports.get(1).getAddress().getAddress());
+    ports.set(1, new InetSocketAddress(named, ports.get(1).getPort()));
     AdminClient client = new AdminClient(ports, 2, LONG, Access.ofClient(group), false);
     members.get(0).log().append(Value.EMPTY).get(60, SECONDS);
     members.get(2).log().append(Value.EMPTY).get(60, SECONDS);
