@@ -1,6 +1,7 @@
 package org.remora.memory;
 
 import java.util.Iterator;
+import java.util.List;
 
 /**
  * The write-ahead log and snapshot store of one process, for recovery after a restart. It holds one
@@ -42,6 +43,22 @@ public interface Archive extends AutoCloseable {
    * crash the last ones may be.
    */
   boolean isWhole();
+
+  /**
+   * Says whether the process may lack records that it had in an earlier run. While it may, closing
+   * does not make the archive {@linkplain #isWhole whole}: a restart must not hide a loss. Not set
+   * after {@link #recover}. By default the call is ignored.
+   */
+  default void markIncomplete(boolean incomplete) {}
+
+  /**
+   * A line for users for each damage that this or an earlier run has found, as long as the damaged
+   * files are kept. {@link #recover} hands over only what comes before the damage. Empty by
+   * default. May be called at any time, on any thread.
+   */
+  default List<String> damage() {
+    return List.of();
+  }
 
   /** Stores the next record. Its number follows that of the last record or snapshot. */
   void append(long number, Value record);

@@ -13,7 +13,8 @@ import java.util.Objects;
 public record Durability(Path file, Policy policy) {
   /**
    * When writes are forced to the disk. Under every policy the contents survive the end of the
-   * host's process.
+   * host's process, on Linux and macOS. On other systems an unclean end of the process counts as a
+   * failure of the system. On Windows a host refuses to keep a journal.
    */
   public enum Policy {
     /**

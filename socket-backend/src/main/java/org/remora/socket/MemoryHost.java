@@ -25,6 +25,8 @@ import org.remora.memory.remote.LogThrottle;
 import org.remora.memory.remote.Threads;
 import org.remora.socket.host.HostMemory;
 import org.remora.socket.host.HostState;
+import org.remora.socket.journal.DamagedJournalException;
+import org.remora.socket.journal.DamagedJournals;
 import org.remora.socket.journal.FullException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -89,12 +91,15 @@ public final class MemoryHost implements Host {
     durable = settings.durability != null;
     number = settings.number;
     security = settings.security;
-    memory = new HostMemory(settings.regionsMax, settings.bytesMax, settings.frameBytesMax);
     listener = settings.listen.listen();
     try {
-      Durability durability = settings.durability;
-      incarnation =
-          durability == null ? Authentication.unique() : memory.recover(durability, number);
+      memory = load(settings);
+    } catch (IOException | RuntimeException e) {
+      listener.close();
+      throw e;
+    }
+    try {
+      incarnation = memory.journal == null ? Authentication.unique() : memory.journal.incarnation();
       // Before the first connection is served, so that no process can define one of them first.
       for (Region region : settings.regions) {
         keep(region);
@@ -124,6 +129,31 @@ public final class MemoryHost implements Host {
     threads =
         Executors.newCachedThreadPool(
             task -> daemon(task, "remora-memory-" + number + "-connection"));
+  }
+
+  /** The memory, with the contents of its journal if it has one. */
+  private static HostMemory load(Settings settings) throws IOException {
+    HostMemory loaded = settings.emptyMemory();
+    Durability durability = settings.durability;
+    if (durability == null) {
+      return loaded;
+    }
+    try {
+      loaded.recover(durability, settings.number);
+    } catch (DamagedJournalException damaged) {
+      if (!settings.replacesDamagedJournal) {
+        throw damaged;
+      }
+      // The intact records are not used: they would be a past state under the same incarnation.
+      LOG.error(
+          "memory {} starts empty, to be filled again: {}. The file is kept as {}",
+          settings.number,
+          damaged.finding(),
+          DamagedJournals.moveAside(durability.file()));
+      loaded = settings.emptyMemory();
+      loaded.recover(durability, settings.number);
+    }
+    return loaded;
   }
 
   private static Thread daemon(Runnable task, String name) {
@@ -288,6 +318,7 @@ public final class MemoryHost implements Host {
     private @Nullable Durability durability;
     private @Nullable Path incarnationFile;
     private List<Region> regions = List.of();
+    private boolean replacesDamagedJournal;
 
     private Settings(int number, Endpoint listen, Security security) {
       this.number = Identity.memory(number).number();
@@ -322,6 +353,20 @@ public final class MemoryHost implements Host {
     public Settings durable(Durability kept) {
       durability = Objects.requireNonNull(kept);
       return this;
+    }
+
+    /**
+     * Lets the host start empty, as a new incarnation, if its journal is damaged. It logs the
+     * damage, and keeps the file as {@code FILE.damaged-N}. Use this only where processes fill an
+     * emptied memory again, as those of the crash log do. By default {@link #start} fails.
+     */
+    public Settings replacesDamagedJournal() {
+      replacesDamagedJournal = true;
+      return this;
+    }
+
+    private HostMemory emptyMemory() {
+      return new HostMemory(regionsMax, bytesMax, frameBytesMax);
     }
 
     /**

@@ -91,9 +91,12 @@ final class JournalFilesTest {
     byte[] later = whole.clone();
     ByteBuffer.wrap(later).putInt(8, 4);
     assertLeftAlone(later, "is a journal of format 4; this release reads formats 1 to 3");
-    byte[] others = whole.clone();
-    ByteBuffer.wrap(others).putInt(12, 5);
-    assertLeftAlone(others, "is not a journal of memory 1, but of memory 5");
+    Path others = directory.resolve("others");
+    MemoryHost.of(5, Endpoint.tcp("127.0.0.1", 0), KEYS)
+        .durable(new Durability(others, Durability.Policy.NONE))
+        .start()
+        .close();
+    assertLeftAlone(Files.readAllBytes(others), "is not a journal of memory 1, but of memory 5");
   }
 
   @Test

@@ -106,7 +106,8 @@ final class LogCore
     requests = new Requests(this, this, state, leadership);
     catchUp = new CatchUp(this, this, state, leadership, memories);
     recovery =
-        new QuorumLossRecovery(this, region, leadership, catchUp, memories, requests.appends());
+        new QuorumLossRecovery(
+            this, region, state.keeper(), leadership, catchUp, memories, requests.appends());
     resizing = new Resizing(this, requests, region, messenger, memories, requests.appends());
     statusProbe = new StatusProbe(this, leadership, this::status, memories);
     health = new HealthCheck(this, requests.reads(), state.keeper(), () -> status().summary());
@@ -403,6 +404,7 @@ final class LogCore
   @Override
   public void ownSessionOpened() {
     recovery.sessionOpened();
+    state.keeper().mayLackAnswered(false);
   }
 
   @Override

@@ -6,6 +6,7 @@ import java.util.Objects;
 import java.util.function.IntFunction;
 import org.remora.crash.Omega;
 import org.remora.crash.log.context.LogRules;
+import org.remora.crash.log.format.Entry;
 import org.remora.crash.log.format.Layout;
 import org.remora.memory.Archive;
 import org.remora.memory.Machine;
@@ -13,6 +14,7 @@ import org.remora.memory.Node;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
+import org.remora.memory.Value;
 
 /**
  * Starts the replicas of a log that tolerates crashes [Mu20]. To survive f_P crashes of processes
@@ -58,6 +60,15 @@ public final class ReplicatedLog {
    */
   public static Region regionAfter(LogSettings settings, int processes, int changes) {
     return new Layout(settings, processes, changes).region;
+  }
+
+  /**
+   * The index of the entry that a value holds in a register of a memory; 0 if the value is no
+   * entry, or the region is not that of a log. For tools that read a memory's journal.
+   */
+  public static long entryIn(Region region, Value register) {
+    Entry entry = region.name().equals("log") ? Entry.decode(register) : null;
+    return entry == null ? 0 : entry.index();
   }
 
   /** All processes and all memories. */

@@ -67,6 +67,8 @@ public final class Starts {
       // The host defines the region. Otherwise a liar could define it first, and differently.
       settings.regions(List.of(byzantine.region())).definers(ProcessSet.none());
       settings.incarnationFile(incarnationFile(file, byzantine, number, given));
+    } else if (file.memories().size() > 1) {
+      settings.replacesDamagedJournal();
     }
     return settings.start();
   }
@@ -118,10 +120,10 @@ public final class Starts {
       if (!file.namesStore(self)) {
         createDirectory(store);
       }
-      return FileArchive.open(store, file.forcesStores());
+      return open(file, store);
     }
     try {
-      return FileArchive.open(store, file.forcesStores());
+      return open(file, store);
     } catch (IOException e) {
       if (Files.exists(store)) {
         throw e;
@@ -136,6 +138,12 @@ public final class Starts {
               file);
       return Archive.NONE;
     }
+  }
+
+  private static FileArchive open(GroupFile file, Path store) throws IOException {
+    return file.replicas().size() == 1
+        ? FileArchive.openOnlyCopy(store, file.forcesStores())
+        : FileArchive.open(store, file.forcesStores());
   }
 
   /** Creates a directory and its parents, so that they are still there after a power failure. */

@@ -6,19 +6,27 @@ import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.NavigableMap;
 import java.util.NoSuchElementException;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import java.util.zip.CheckedInputStream;
 import java.util.zip.CheckedOutputStream;
@@ -41,6 +49,7 @@ import org.remora.memory.files.DirectorySync;
  *   closed      'c'   header; exists only after a clean shutdown
  *   forgotten         empty; if it exists, all other files count as deleted
  *   lock              empty
+ *   damaged-N.*       see {@link DamagedFiles}
  * </pre>
  *
  * <p>A backup ({@link StateFile}) has the layout of a snapshot, and the kind 'b'.
@@ -78,12 +87,14 @@ final class ArchiveFiles {
   static final int RECORD_HEADER_BYTES = 16;
   static final int END_OF_PARTS = -2;
   static final String CLOSED = "closed";
+  static final String LOCK = "lock";
   private static final String FORGOTTEN = "forgotten";
 
   private static final long MAGIC = 0x524d524152434856L; // RMRARCHV
   private static final String PART_OF_FILE = ".part";
   private static final Pattern OURS =
-      Pattern.compile("(records|snapshot)-\\d{19}(\\.part)?|closed|forgotten|lock");
+      Pattern.compile(
+          "(records|snapshot)-\\p{Nd}{19}(\\.part)?|closed|forgotten|lock|damaged-\\d+\\..+");
 
   /** The kind of a file. */
   enum Kind {
@@ -114,7 +125,7 @@ final class ArchiveFiles {
   private ArchiveFiles() {}
 
   static Path file(Path directory, Kind kind, long number) {
-    return directory.resolve(kind.prefix + String.format("%019d", number));
+    return directory.resolve(kind.prefix + String.format(Locale.ROOT, "%019d", number));
   }
 
   /** The name of a snapshot until it is complete. */
@@ -131,8 +142,8 @@ final class ArchiveFiles {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       for (Path file : files) {
         String name = String.valueOf(file.getFileName());
-        // Some file systems have a folder of their own in their root directory.
-        if (!OURS.matcher(name).matches() && !name.equals("lost+found")) {
+        // File systems and file managers add their own, such as .nfs123 and .DS_Store.
+        if (!OURS.matcher(name).matches() && !name.equals("lost+found") && !name.startsWith(".")) {
           throw new IOException(
               directory
                   + " is not a replica's store: it holds the unrelated file "
@@ -143,19 +154,46 @@ final class ArchiveFiles {
     }
   }
 
+  /** Whether a directory has a file of an archive, other than the lock. */
+  static boolean hasOurs(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
+      return files
+          .map(file -> String.valueOf(file.getFileName()))
+          .anyMatch(name -> OURS.matcher(name).matches() && !name.equals(LOCK));
+    }
+  }
+
   /** The numbers in the names of all finished files of a kind, the lowest first. */
   static List<Long> numbers(Path directory, Kind kind) throws IOException {
-    List<Long> numbers = new ArrayList<>();
+    return List.copyOf(files(directory, kind).keySet());
+  }
+
+  /** All finished files of a kind, by the numbers in their names. */
+  static NavigableMap<Long, Path> files(Path directory, Kind kind) throws IOException {
+    NavigableMap<Long, Path> found = new TreeMap<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, kind.prefix + "*")) {
       for (Path file : files) {
         String name = String.valueOf(file.getFileName());
         if (!name.endsWith(PART_OF_FILE)) {
-          numbers.add(Long.parseLong(name.substring(kind.prefix.length())));
+          found.put(Long.parseLong(name.substring(kind.prefix.length())), file);
+        }
+      }
+    } catch (NumberFormatException e) {
+      throw new IOException(directory + " has a file whose number is too large for a store", e);
+    }
+    return found;
+  }
+
+  /** Renames the files that an earlier release has numbered in the digits of its locale. */
+  static void useAsciiDigits(Path directory) throws IOException {
+    for (Kind kind : List.of(Kind.SNAPSHOT, Kind.RECORDS)) {
+      for (Map.Entry<Long, Path> found : files(directory, kind).entrySet()) {
+        Path name = file(directory, kind, found.getKey());
+        if (!name.equals(found.getValue())) {
+          Files.move(found.getValue(), name);
         }
       }
     }
-    numbers.sort(null);
-    return numbers;
   }
 
   /** Deletes the snapshots that a crash has interrupted: nothing else would ever remove them. */
@@ -184,7 +222,7 @@ final class ArchiveFiles {
         .flip();
   }
 
-  /** Reads a header and returns the number in it, or −1 if the file is too short. */
+  /** Reads a header and returns the number in it, or −1 if it is cut off or damaged. */
   static long readHeader(Path file, Kind kind, DataInputStream in) throws IOException {
     Header header = header(file, kind, in);
     return header == null ? -1 : header.number;
@@ -195,9 +233,9 @@ final class ArchiveFiles {
   private static @Nullable Header header(Path file, Kind kind, DataInputStream in)
       throws IOException {
     try {
-      long magic = in.readLong();
+      boolean hasMagic = in.readLong() == MAGIC;
       int version = in.readInt();
-      if (magic == MAGIC && (version < 1 || version > kind.version)) {
+      if (hasMagic && (version > kind.version || (version < 1 && kind == Kind.BACKUP))) {
         throw new IOException(
             file
                 + " has format "
@@ -205,16 +243,23 @@ final class ArchiveFiles {
                 + "; this release reads "
                 + (kind.version == 1 ? "format 1" : "formats 1 to " + kind.version));
       }
-      if (magic != MAGIC || in.readInt() != kind.code) {
-        throw new IOException(
-            file
-                + (kind == Kind.BACKUP
-                    ? " is not a backup file"
-                    : " is not a file of a replica's store"));
+      if (hasMagic && version >= 1 && in.readInt() == kind.code) {
+        return new Header(version, in.readLong());
       }
-      return new Header(version, in.readLong());
+      if (kind == Kind.BACKUP) {
+        throw new IOException(file + " is not a backup file");
+      }
+      return null; // the name shows that the file is one of the store
     } catch (EOFException cutOff) {
       return null;
+    }
+  }
+
+  /** Whether a crash has interrupted the writing of the note of a clean shutdown. */
+  static boolean isUnwritten(Path note) throws IOException {
+    try (InputStream in = Files.newInputStream(note)) {
+      byte[] bytes = in.readNBytes(HEADER_BYTES);
+      return Arrays.equals(bytes, new byte[bytes.length]);
     }
   }
 
@@ -229,15 +274,31 @@ final class ArchiveFiles {
     }
   }
 
+  /** Forces all files of records to the disk. */
+  static void forceRecords(Path directory) throws IOException {
+    for (Path file : files(directory, Kind.RECORDS).values()) {
+      force(file);
+    }
+  }
+
+  static void force(Path file) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      channel.force(true);
+    }
+  }
+
   static void markForgotten(Path directory) throws IOException {
     Files.write(directory.resolve(FORGOTTEN), new byte[0]);
     DirectorySync.force(directory);
   }
 
+  static boolean isForgotten(Path directory) {
+    return Files.exists(directory.resolve(FORGOTTEN));
+  }
+
   /** Deletes the contents of an archive that is marked as forgotten, and the mark last. */
   static void deleteForgotten(Path directory) throws IOException {
-    Path mark = directory.resolve(FORGOTTEN);
-    if (!Files.exists(mark)) {
+    if (!isForgotten(directory)) {
       return;
     }
     for (Kind kind : List.of(Kind.SNAPSHOT, Kind.RECORDS)) {
@@ -246,7 +307,7 @@ final class ArchiveFiles {
       }
     }
     DirectorySync.force(directory);
-    Files.delete(mark);
+    Files.delete(directory.resolve(FORGOTTEN));
   }
 
   /** Puts the header of a record into a buffer. */
@@ -262,40 +323,49 @@ final class ArchiveFiles {
   }
 
   /**
+   * The place where the reading of a file of records has stopped.
+   *
+   * @param offset the position after the last good record; 0 if the header is not good
+   * @param next the number of the record that belongs there
+   */
+  record End(Path file, long offset, long next, int mask) {}
+
+  /**
    * Hands over the records of the file that begins with record {@code first}, up to the first one
    * that is damaged or does not continue the others. Stops when told to.
    */
-  static void readRecords(Path directory, long first, RecordTaker taker) throws IOException {
-    Path file = file(directory, Kind.RECORDS, first);
-    long left = Files.size(file) - HEADER_BYTES;
+  static End readRecords(Path file, long first, RecordTaker taker) throws IOException {
+    long size = Files.size(file);
     try (DataInputStream in = open(file)) {
+      in.mark(RECORDS_HEADER_BYTES);
       Header header = header(file, Kind.RECORDS, in);
+      long at = header != null && header.version == 1 ? HEADER_BYTES : RECORDS_HEADER_BYTES;
+      if (size < at) {
+        return new End(file, 0, first, 0);
+      }
+      in.reset();
+      in.skipNBytes(HEADER_BYTES);
+      int mask = at == HEADER_BYTES ? 0 : in.readInt();
       if (header == null || header.number != first) {
-        return;
+        return new End(file, 0, first, mask);
       }
-      int mask = 0;
-      if (header.version > 1) {
-        left -= Integer.BYTES;
-        if (left < 0) {
-          return;
-        }
-        mask = in.readInt();
-      }
-      for (long number = first; left >= RECORD_HEADER_BYTES; number++) {
+      long number = first;
+      while (size - at >= RECORD_HEADER_BYTES) {
         int length = in.readInt();
         int checksum = in.readInt();
-        left -= RECORD_HEADER_BYTES;
-        if (in.readLong() != number || length < 0 || length > left) {
-          return;
+        if (in.readLong() != number || length < 0 || length > size - at - RECORD_HEADER_BYTES) {
+          break;
         }
         Value record = Value.of(in.readNBytes(length));
-        left -= length;
         if (record.length() != length
             || (checksum(number, record) ^ mask) != checksum
             || !taker.take(number, record)) {
-          return;
+          break;
         }
+        at += RECORD_HEADER_BYTES + length;
+        number++;
       }
+      return new End(file, at, number, mask);
     }
   }
 
@@ -326,9 +396,11 @@ final class ArchiveFiles {
     return true;
   }
 
-  /** Whether a snapshot is complete and undamaged. */
-  static boolean isWhole(Path file) throws IOException {
-    return wholeBytes(file, Kind.SNAPSHOT) >= 0;
+  /** Whether a file is a complete and undamaged snapshot of the records up to a number. */
+  static boolean isWhole(Path file, long number) throws IOException {
+    try (DataInputStream in = open(file)) {
+      return readHeader(file, Kind.SNAPSHOT, in) == number && wholeBytes(file, Kind.SNAPSHOT) >= 0;
+    }
   }
 
   /** The length of a state's file, in bytes; −1 if the state is incomplete or damaged. */

@@ -25,6 +25,10 @@ import org.remora.memory.files.LockFile;
  * <p>Each snapshot begins a new file of records. When the snapshot is complete, all older files are
  * deleted or reused for later records. Recovery reads the newest complete snapshot and the records
  * after it, up to the first gap.
+ *
+ * <p>Opening verifies all files ({@link StoreCheck}). Damaged files, and those that the damage
+ * makes unusable, are kept under other names, and {@link #damage} reports them. The archive then
+ * has only the contents before the damage.
  */
 public final class FileArchive implements Archive {
   /** A snapshot is made once the records take this much, and more than twice the last snapshot. */
@@ -39,6 +43,7 @@ public final class FileArchive implements Archive {
   private final SnapshotWriter snapshots;
   private final SpareFiles spares = new SpareFiles();
   private final boolean whole;
+  private final List<String> damage;
 
   /** The newest complete snapshot at the start; −1 for none. */
   private final long recoveredSnapshot;
@@ -54,20 +59,24 @@ public final class FileArchive implements Archive {
    */
   private boolean distrustsDisk;
 
-  private FileArchive(Path directory, boolean forces, LockFile lock) throws IOException {
+  private FileArchive(Path directory, boolean forces, boolean isOnlyCopy, LockFile lock)
+      throws IOException {
     this.directory = directory;
     this.lock = lock;
-    ArchiveFiles.deleteForgotten(directory);
-    long newest = -1;
-    for (long number : ArchiveFiles.numbers(directory, ArchiveFiles.Kind.SNAPSHOT)) {
-      if (ArchiveFiles.isWhole(ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, number))) {
-        newest = number;
-      }
+    ArchiveFiles.useAsciiDigits(directory);
+    StoreCheck check = new StoreCheck(directory);
+    if (isOnlyCopy && check.lostSnapshot() != null) {
+      throw new IOException(
+          check.lostSnapshot()
+              + " is damaged, and no other replica has the state. Nothing was changed. Put back an"
+              + " intact copy of that file, or restore a backup into a new group");
     }
-    recoveredSnapshot = newest;
-    last = Math.max(0, newest);
-    scan((number, record) -> {});
-    whole = ArchiveFiles.closedAfter(directory) == last;
+    DamagedFiles.keep(directory, check);
+    damage = DamagedFiles.notes(directory);
+    ArchiveFiles.deleteForgotten(directory);
+    recoveredSnapshot = check.snapshot();
+    last = check.last();
+    whole = check.isWhole();
     distrustsDisk = forces && !whole && last > 0;
     deleteUseless();
     // The note does not hold for this run, which may crash before it has written all its records.
@@ -75,6 +84,8 @@ public final class FileArchive implements Archive {
     DirectorySync.force(directory);
     records = new RecordWriter(directory, forces, last, spares);
     snapshots = new SnapshotWriter(directory, records, spares);
+    // A run that ends before it has recovered cannot have fetched what is missing.
+    records.markIncomplete(!whole);
   }
 
   /**
@@ -86,6 +97,20 @@ public final class FileArchive implements Archive {
    *     format, or cannot be read or written. Nothing in it is changed then
    */
   public static FileArchive open(Path directory, boolean forces) throws IOException {
+    return open(directory, forces, false);
+  }
+
+  /**
+   * As {@link #open}, for a process that cannot fetch its state from another one.
+   *
+   * @throws IOException also if a snapshot that is needed is damaged. Nothing is changed then
+   */
+  public static FileArchive openOnlyCopy(Path directory, boolean forces) throws IOException {
+    return open(directory, forces, true);
+  }
+
+  private static FileArchive open(Path directory, boolean forces, boolean isOnlyCopy)
+      throws IOException {
     try {
       if (!Files.isDirectory(directory)) { // Java 17 takes a link to a directory for a file
         Files.createDirectories(directory);
@@ -100,7 +125,7 @@ public final class FileArchive implements Archive {
       ArchiveFiles.checkOurs(directory);
       LockFile lock = lock(directory);
       try {
-        return new FileArchive(directory, forces, lock);
+        return new FileArchive(directory, forces, isOnlyCopy, lock);
       } catch (IOException | RuntimeException e) {
         lock.close();
         throw e;
@@ -116,7 +141,7 @@ public final class FileArchive implements Archive {
    * @throws IOException if the lock is taken, or the directory cannot be written
    */
   private static LockFile lock(Path directory) throws IOException {
-    LockFile lock = LockFile.claim(directory.toRealPath().resolve("lock"));
+    LockFile lock = LockFile.claim(directory.toRealPath().resolve(ArchiveFiles.LOCK));
     try {
       if (lock == null || !LockFile.tryLock(lock.open())) {
         throw new IOException(directory + " is in use by another process");
@@ -141,7 +166,7 @@ public final class FileArchive implements Archive {
     return String.valueOf(e.getMessage());
   }
 
-  /** Deletes the files of records after a gap, and all snapshots except the recovered one. */
+  /** Deletes the files of records after a skip, and the snapshots before the recovered one. */
   private void deleteUseless() throws IOException {
     ArchiveFiles.deleteUnfinished(directory);
     for (long first : ArchiveFiles.numbers(directory, ArchiveFiles.Kind.RECORDS)) {
@@ -157,31 +182,29 @@ public final class FileArchive implements Archive {
   }
 
   /** Hands over the records after {@link #last}, up to the first gap; the rest cannot be used. */
-  private void scan(RecordConsumer consumer) throws IOException {
-    List<Long> files = ArchiveFiles.numbers(directory, ArchiveFiles.Kind.RECORDS);
-    for (long first : files) {
-      ArchiveFiles.readRecords(
-          directory,
-          first,
-          (number, record) -> {
-            if (number == last + 1) {
-              last = number;
-              recordBytes += ArchiveFiles.RECORD_HEADER_BYTES + record.length();
-              consumer.accept(number, record);
-            }
-            return number <= last;
-          });
+  private void scan(Recovery recovery) throws IOException {
+    for (long first : ArchiveFiles.numbers(directory, ArchiveFiles.Kind.RECORDS)) {
+      if (first > recoveredSnapshot) {
+        ArchiveFiles.readRecords(
+            ArchiveFiles.file(directory, ArchiveFiles.Kind.RECORDS, first),
+            first,
+            (number, record) -> {
+              if (number == last + 1) {
+                last = number;
+                recordBytes += ArchiveFiles.RECORD_HEADER_BYTES + record.length();
+                recovery.record(number, record);
+              }
+              return number <= last;
+            });
+      }
     }
-  }
-
-  private interface RecordConsumer {
-    void accept(long number, Value record);
   }
 
   @Override
   public long recover(Recovery recovery) {
     last = Math.max(0, recoveredSnapshot);
     recordBytes = 0;
+    records.markIncomplete(false);
     try {
       if (recoveredSnapshot >= 0) {
         Path file = ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, recoveredSnapshot);
@@ -189,7 +212,7 @@ public final class FileArchive implements Archive {
           recovery.snapshot(recoveredSnapshot, parts);
         }
       }
-      scan(recovery::record);
+      scan(recovery);
     } catch (IOException e) {
       throw new UncheckedIOException("reading " + directory + " failed", e);
     }
@@ -204,6 +227,16 @@ public final class FileArchive implements Archive {
   @Override
   public boolean isWhole() {
     return whole;
+  }
+
+  @Override
+  public List<String> damage() {
+    return damage;
+  }
+
+  @Override
+  public void markIncomplete(boolean incomplete) {
+    records.markIncomplete(incomplete);
   }
 
   @Override

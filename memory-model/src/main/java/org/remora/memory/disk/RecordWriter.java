@@ -89,6 +89,7 @@ final class RecordWriter {
   private long covered;
 
   private volatile long kept;
+  private volatile boolean incomplete;
   private volatile String trouble = "";
 
   // Used by the thread only.
@@ -131,6 +132,11 @@ final class RecordWriter {
 
   String trouble() {
     return trouble;
+  }
+
+  /** While set, closing writes no note that nothing is missing. */
+  void markIncomplete(boolean value) {
+    incomplete = value;
   }
 
   private synchronized boolean hasDropped() {
@@ -446,10 +452,17 @@ final class RecordWriter {
   private void note() {
     long number;
     synchronized (this) {
-      if (gap) {
+      if (gap || incomplete) {
         return;
       }
       number = kept; // a snapshot may reach further than the last record
+    }
+    try {
+      // A power failure must not leave the note without the records: that would count as damage.
+      ArchiveFiles.forceRecords(directory);
+    } catch (IOException e) {
+      trouble = "closing " + directory + " failed: " + FileArchive.reason(e);
+      return;
     }
     try (FileChannel note =
         FileChannel.open(

@@ -5,17 +5,20 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Forces the names in a directory to the disk. A file that was created, renamed or deleted stays so
- * after a power failure only once its directory has been forced.
+ * after a power failure only once its directory has been forced. On Windows, Java cannot open a
+ * directory, so this class does nothing there.
  */
 public final class DirectorySync implements Closeable {
-  private final FileChannel channel;
+  private final @Nullable FileChannel channel;
 
   /** Opens a directory ahead of a change, so that a lack of permission shows before the change. */
   public DirectorySync(Path directory) throws IOException {
-    channel = FileChannel.open(directory, StandardOpenOption.READ);
+    channel =
+        OperatingSystem.isWindows() ? null : FileChannel.open(directory, StandardOpenOption.READ);
   }
 
   /** Opens a directory, forces it, and closes it. */
@@ -27,11 +30,15 @@ public final class DirectorySync implements Closeable {
 
   /** Returns when all changes of names so far are on the disk. */
   public void force() throws IOException {
-    channel.force(true);
+    if (channel != null) {
+      channel.force(true);
+    }
   }
 
   @Override
   public void close() throws IOException {
-    channel.close();
+    if (channel != null) {
+      channel.close();
+    }
   }
 }

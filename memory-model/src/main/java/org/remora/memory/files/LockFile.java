@@ -4,6 +4,7 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
@@ -53,6 +54,24 @@ public final class LockFile implements Closeable {
     try {
       return channel.tryLock() != null;
     } catch (OverlappingFileLockException heldByThisJvm) {
+      return false;
+    }
+  }
+
+  /**
+   * Whether any process holds the lock now. Creates nothing, and needs no permission to write.
+   *
+   * @param file an absolute path without symbolic links
+   */
+  public static boolean isHeld(Path file) throws IOException {
+    LockFile claimed = claim(file);
+    if (claimed == null) {
+      return true;
+    }
+    try (claimed;
+        FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
+      return channel.tryLock(0, Long.MAX_VALUE, true) == null;
+    } catch (NoSuchFileException neverLocked) {
       return false;
     }
   }

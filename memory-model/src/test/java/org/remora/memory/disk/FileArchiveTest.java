@@ -283,9 +283,9 @@ class FileArchiveTest {
 
   /** The records that are found in a file of these contents. */
   private Map<Long, Value> records(long first, byte[] contents) throws IOException {
-    Files.write(ArchiveFiles.file(crashed, ArchiveFiles.Kind.RECORDS, first), contents);
+    Path file = Files.write(ArchiveFiles.file(crashed, ArchiveFiles.Kind.RECORDS, first), contents);
     Map<Long, Value> found = new TreeMap<>();
-    ArchiveFiles.readRecords(crashed, first, (number, record) -> found.put(number, record) == null);
+    ArchiveFiles.readRecords(file, first, (number, record) -> found.put(number, record) == null);
     return found;
   }
 

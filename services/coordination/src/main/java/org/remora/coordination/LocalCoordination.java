@@ -14,6 +14,7 @@ import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
 import org.remora.group.Member;
 import org.remora.log.LogStatus;
+import org.remora.memory.files.OperatingSystem;
 import org.remora.socket.Durability;
 import org.remora.socket.Endpoint;
 import org.slf4j.Logger;
@@ -74,10 +75,13 @@ public final class LocalCoordination implements AutoCloseable {
       if (!Files.isDirectory(store)) { // Java 17 takes a link to one for a file
         Files.createDirectories(store);
       }
-      group
-          .set("replicas.1.store", store.resolve("replica").toAbsolutePath())
-          .set("memories.1.store", store.resolve("memory").toAbsolutePath())
-          .set("memories.1.fsync", policy.name().toLowerCase(Locale.ROOT));
+      group.set("replicas.1.store", store.resolve("replica").toAbsolutePath());
+      // Windows has no journals. There the replica's store alone keeps the state.
+      if (policy != Durability.Policy.NONE || !OperatingSystem.isWindows()) {
+        group
+            .set("memories.1.store", store.resolve("memory").toAbsolutePath())
+            .set("memories.1.fsync", policy.name().toLowerCase(Locale.ROOT));
+      }
       all = settings.withReportedStores(store.resolve("replica"), store.resolve("memory"));
     }
     CoordinationState state = new CoordinationState();

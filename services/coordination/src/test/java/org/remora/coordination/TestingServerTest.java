@@ -10,6 +10,17 @@ import org.remora.coordination.wire.Errors;
 import org.remora.coordination.wire.WireClient;
 
 class TestingServerTest {
+  /** Takes the path of Windows, where the memory has no journal and no directory is forced. */
+  @Test
+  void itNeedsNoJournal() throws IOException {
+    String system = System.setProperty("os.name", "Windows 11");
+    try {
+      itKeepsItsPortItsDataAndItsSessions();
+    } finally {
+      System.setProperty("os.name", system);
+    }
+  }
+
   @Test
   void itKeepsItsPortItsDataAndItsSessions() throws IOException {
     try (TestingServer server = TestingServer.start()) {

@@ -101,14 +101,12 @@ public final class HostMemory {
 
   /**
    * Loads the contents of a journal, and keeps all later changes there. Called before anything
-   * else. Returns the incarnation of the contents.
+   * else.
    *
    * @throws IOException if the journal cannot be read, or exceeds a limit of this memory
    */
-  public long recover(Durability durability, int number) throws IOException {
-    Journal opened = Journal.open(durability, number, this::recovered, this::snapshot);
-    journal = opened;
-    return opened.incarnation();
+  public void recover(Durability durability, int number) throws IOException {
+    journal = Journal.open(durability, number, this::recovered, this::snapshot);
   }
 
   private void recovered(int type, int region, int register, Value value) throws IOException {

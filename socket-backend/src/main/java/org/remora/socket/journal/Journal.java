@@ -16,6 +16,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.OperatingSystem;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.LogThrottle;
 import org.remora.socket.Durability;
@@ -147,6 +148,12 @@ public final class Journal {
   static Journal open(
       Durability durability, int number, Contents contents, Snapshot snapshot, JournalRules rules)
       throws IOException {
+    if (OperatingSystem.isWindows()) {
+      throw new IOException(
+          "cannot use "
+              + durability.file()
+              + ": memories cannot keep a journal on Windows. Use Linux, for example under WSL");
+    }
     JournalLock lock = JournalLock.ofThisJvm(durability.file());
     FileChannel channel = null;
     try {
@@ -155,7 +162,7 @@ public final class Journal {
         channel = openExisting(lock.file);
         // Read before the lock file is created, so that nothing is left beside a file that is not
         // a journal.
-        JournalFile.read(channel, lock.file, number);
+        var unused = new JournalReader(channel, lock.file, number);
       }
       if (rules.locksBeside()) {
         lock.lock();
@@ -194,15 +201,14 @@ public final class Journal {
       JournalRules rules)
       throws IOException {
     Path file = lock.file;
-    JournalFile.Header header = JournalFile.read(channel, file, number);
-    boolean wentDown = !header.clean() && !header.thisBoot();
-    boolean lost = wentDown && !header.allForced();
+    JournalReader reader = new JournalReader(channel, file, number);
+    boolean lost = reader.isOutdated();
     Journal journal =
         new Journal(
             lock,
             durability,
             number,
-            lost ? Authentication.unique() : header.incarnation(),
+            lost ? Authentication.unique() : reader.incarnation(),
             snapshot,
             rules);
     if (lost) {
@@ -212,13 +218,8 @@ public final class Journal {
           file,
           number);
     } else {
-      long end = JournalFile.replay(channel, contents);
-      // If the system went down, the disk may have the end that was noted, but not the last
-      // records.
-      if (!wentDown && end < header.end()) {
-        throw JournalFile.damaged(file, end, number);
-      }
-      if (header.clean() || !rules.writesAnew()) {
+      long end = reader.replay(contents);
+      if (reader.isClean() || !rules.writesAnew()) {
         try {
           journal.current = new JournalFile(channel, key, end);
           journal.current.mark(false, journal.isEach());
@@ -360,7 +361,12 @@ public final class Journal {
       }
       try {
         now.force(0, filled);
-      } catch (RuntimeException | Error e) {
+        if (OperatingSystem.isMac()) {
+          synchronized (this) { // a compaction must not close the channel meanwhile
+            current().channel.force(false);
+          }
+        }
+      } catch (IOException | RuntimeException | Error e) {
         fail("forcing " + file + " to the disk failed", e);
         throw new IOException("forcing the journal to the disk failed", e);
       }

@@ -5,12 +5,8 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.zip.CRC32C;
 import org.remora.memory.Value;
-import org.remora.memory.remote.Authentication;
 
 /**
  * One memory-mapped file of the {@link Journal}, in which a memory host records its writes.
@@ -25,7 +21,8 @@ import org.remora.memory.remote.Authentication;
  *   40       4     1 if the file was closed cleanly
  *   44       4     1 if each write is forced to the disk before it is acknowledged
  *   48       8     end offset: the position after the last complete record
- *   56       8     unused
+ *   56       4     CRC32C of the number and the incarnation; 0 in files of earlier releases
+ *   60       4     unused
  *   64             records, then zeros
  *
  *   a record, with sizes in bytes:
@@ -38,8 +35,8 @@ import org.remora.memory.remote.Authentication;
  * full disk causes an error while the zeros are written, and not in the middle of a record.
  *
  * <p>The end offset in the header is updated after each record. So a killed host leaves at most one
- * incomplete record, and that record lies after the end offset. If recovery stops before the end
- * offset, it reports the file as damaged, unless the operating system went down too.
+ * incomplete record, and that record lies after the end offset. {@link JournalReader} tells such a
+ * record from damage.
  *
  * <p>Format 2 adds {@link Journal#RUN} records to format 1. When a process restarts, the host
  * accepts the new run of that process and rejects the old run from then on. A RUN record stores
@@ -57,24 +54,22 @@ public final class JournalFile {
   /** The position of the first record. */
   public static final int HEADER_BYTES = 64;
 
-  private static final long MAGIC = 0x524d52414a524e4cL; // RMRAJRNL
-  private static final int FORMAT_AT = 8;
-  private static final int FORMAT_MIN = 1;
+  static final long MAGIC = 0x524d52414a524e4cL; // RMRAJRNL
+  static final int FORMAT_AT = 8;
+  static final int FORMAT_MIN = 1;
   private static final int FORMAT_OF_RUNS = 2;
   private static final int FORMAT_OF_FENCES = 3;
-  private static final int FORMAT_MAX = 3;
-  private static final int BOOT_AT = 24;
-  private static final int BOOT_BYTES = 16;
-  private static final int CLEAN_AT = 40;
-  private static final int FORCED_AT = 44;
-  private static final int END_AT = 48;
-  private static final int PREFIX_BYTES = 8;
-  private static final int RECORD_BYTES = PREFIX_BYTES + 9;
+  static final int FORMAT_MAX = 3;
+  static final int NUMBER_AT = 12;
+  static final int INCARNATION_AT = 16;
+  static final int BOOT_AT = 24;
+  static final int CLEAN_AT = 40;
+  static final int FORCED_AT = 44;
+  static final int END_AT = 48;
+  static final int SEAL_AT = 56;
+  static final int PREFIX_BYTES = 8;
+  static final int RECORD_BYTES = PREFIX_BYTES + 9;
   private static final int WINDOW_BYTES = 4 << 20;
-  private static final Path BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
-
-  /** The header of a file. */
-  record Header(long incarnation, boolean clean, boolean allForced, boolean thisBoot, long end) {}
 
   final FileChannel channel;
 
@@ -111,88 +106,18 @@ public final class JournalFile {
       throws IOException {
     ByteBuffer made = ByteBuffer.allocate(HEADER_BYTES);
     made.putLong(MAGIC).putInt(FORMAT_MIN).putInt(number).putLong(incarnation);
-    bootId().putInto(made);
-    made.putInt(0).putInt(forced ? 1 : 0);
+    BootId.current().putInto(made);
+    made.putInt(0).putInt(forced ? 1 : 0).putInt(SEAL_AT, seal(number, incarnation));
     channel.write(made.clear(), 0);
     return new JournalFile(channel, key, HEADER_BYTES);
   }
 
-  /**
-   * Reads the header of a file, and changes nothing.
-   *
-   * @throws IOException if memory {@code number} cannot continue this file; the message says why
-   */
-  static Header read(FileChannel channel, Path file, int number) throws IOException {
-    int size = (int) Math.min(channel.size(), HEADER_BYTES);
-    ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
-    readFully(channel, header.limit(size), 0);
-    header.clear();
-    if (size < Long.BYTES || header.getLong(0) != MAGIC) {
-      throw new IOException(
-          file
-              + (size == 0 ? " is empty, so it is not a journal" : " is not a journal")
-              + "; the file is left unchanged");
-    }
-    int format = header.getInt(FORMAT_AT);
-    if (size >= FORMAT_AT + Integer.BYTES && (format < FORMAT_MIN || format > FORMAT_MAX)) {
-      throw new IOException(
-          file
-              + " is a journal of format "
-              + format
-              + "; this release reads formats "
-              + FORMAT_MIN
-              + " to "
-              + FORMAT_MAX);
-    }
-    if (size < HEADER_BYTES) {
-      throw damaged(file, size, number);
-    }
-    if (header.getInt(12) != number) {
-      throw new IOException(
-          file + " is not a journal of memory " + number + ", but of memory " + header.getInt(12));
-    }
-    return new Header(
-        header.getLong(16),
-        header.getInt(CLEAN_AT) == 1,
-        header.getInt(FORCED_AT) == 1,
-        Value.copyOf(header, BOOT_AT, BOOT_BYTES).equals(bootId()),
-        header.getLong(END_AT));
-  }
-
-  /** The error for a file that lacks acknowledged changes from {@code at} on. */
-  static IOException damaged(Path file, long at, int number) {
-    return new IOException(
-        file
-            + " is damaged at byte "
-            + at
-            + ": data that memory "
-            + number
-            + " has acknowledged is missing. To start with an empty memory, move the file away");
-  }
-
-  /** Passes on the complete records, and returns where they end. */
-  static long replay(FileChannel channel, Journal.Contents contents) throws IOException {
-    long at = HEADER_BYTES;
-    long size = channel.size();
-    ByteBuffer prefix = ByteBuffer.allocate(PREFIX_BYTES);
-    while (size - at >= RECORD_BYTES) {
-      prefix.clear();
-      readFully(channel, prefix, at);
-      int length = prefix.getInt(0);
-      if (length < RECORD_BYTES - PREFIX_BYTES || length > size - at - PREFIX_BYTES) {
-        break;
-      }
-      ByteBuffer record = ByteBuffer.allocate(length);
-      readFully(channel, record, at + PREFIX_BYTES);
-      record.clear();
-      if (checksum(at, record) != prefix.getInt(4)) {
-        break;
-      }
-      contents.recovered(
-          record.get(0), record.getInt(1), record.getInt(5), Value.copyOf(record, 9, length - 9));
-      at += PREFIX_BYTES + length;
-    }
-    return at;
+  /** The checksum of the fields of the header that never change. */
+  static int seal(int number, long incarnation) {
+    CRC32C crc = new CRC32C();
+    crc.update(
+        ByteBuffer.allocate(Integer.BYTES + Long.BYTES).putInt(number).putLong(incarnation).flip());
+    return (int) crc.getValue();
   }
 
   /** The position of the next record in the file. */
@@ -272,8 +197,8 @@ public final class JournalFile {
 
   /** Writes the boot id and the two flags into the header, and forces them to the disk. */
   void mark(boolean clean, boolean forced) throws IOException {
-    ByteBuffer marks = ByteBuffer.allocate(BOOT_BYTES + 2 * Integer.BYTES);
-    bootId().putInto(marks);
+    ByteBuffer marks = ByteBuffer.allocate(BootId.BYTES + 2 * Integer.BYTES);
+    BootId.current().putInto(marks);
     marks.putInt(clean ? 1 : 0).putInt(forced ? 1 : 0).flip();
     channel.write(marks, BOOT_AT);
     channel.force(true);
@@ -292,36 +217,12 @@ public final class JournalFile {
     return channel.map(FileChannel.MapMode.READ_WRITE, at, bytes);
   }
 
-  private static void readFully(FileChannel channel, ByteBuffer target, long at)
-      throws IOException {
-    while (target.hasRemaining()) {
-      int count = channel.read(target, at + target.position());
-      if (count < 0) {
-        throw new IOException("unexpected end of file while reading the journal");
-      }
-    }
-  }
-
-  private static int checksum(long at, ByteBuffer content) {
+  static int checksum(long at, ByteBuffer content) {
     CRC32C crc = new CRC32C();
     ByteBuffer place = ByteBuffer.allocate(Long.BYTES + Integer.BYTES);
     place.putLong(at).putInt(content.remaining()).flip();
     crc.update(place);
     crc.update(content);
     return (int) crc.getValue();
-  }
-
-  /** An identifier of this start of the system, 16 bytes long. */
-  private static Value bootId() {
-    try {
-      byte[] hash =
-          Authentication.hmac(
-              new byte[1], Files.readString(BOOT_ID).strip().getBytes(StandardCharsets.UTF_8));
-      return Value.of(hash).slice(0, BOOT_BYTES);
-    } catch (IOException unknown) {
-      // Without an id no restart of the system can be detected. So every start counts as another
-      // one: this number never occurs again.
-      return Authentication.nonce().slice(0, BOOT_BYTES);
-    }
   }
 }

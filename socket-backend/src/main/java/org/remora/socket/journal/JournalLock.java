@@ -17,7 +17,7 @@ import org.remora.memory.files.LockFile;
  * somebody copied the journal within the host's JVM, because that closes a descriptor of the file.
  * Hosts of earlier releases do not know the lock file, so the journal itself is locked as well.
  */
-final class JournalLock {
+public final class JournalLock {
   /** The path of the journal, without symbolic links. */
   final Path file;
 
@@ -51,6 +51,17 @@ final class JournalLock {
       throw inUse(file);
     }
     return new JournalLock(real, beside);
+  }
+
+  /** Whether a host uses a journal now. Creates nothing. */
+  public static boolean isHeld(Path file) throws IOException {
+    return LockFile.isHeld(lockFileOf(file.toRealPath()));
+  }
+
+  /** Whether a host has ever locked a file of this name. Hosts of release 0.1 leave no sign. */
+  public static boolean wasUsed(Path file) throws IOException {
+    Path beside = lockFileOf(file.toRealPath());
+    return Files.isRegularFile(beside) && Files.size(beside) == 0;
   }
 
   private static Path lockFileOf(Path file) {

@@ -15,6 +15,7 @@ import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.leader.StatusProbe;
 import org.remora.crash.log.state.LogRegion;
+import org.remora.crash.log.state.StateKeeper;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessSet;
 import org.slf4j.Logger;
@@ -84,6 +85,7 @@ public final class QuorumLossRecovery {
 
   private final LogContext core;
   private final LogRegion region;
+  private final StateKeeper keeper;
   private final Leadership leadership;
   private final CatchUp catchUp;
   private final Memories memories;
@@ -133,12 +135,14 @@ public final class QuorumLossRecovery {
   public QuorumLossRecovery(
       LogContext core,
       LogRegion region,
+      StateKeeper keeper,
       Leadership leadership,
       CatchUp catchUp,
       Memories memories,
       Appends appends) {
     this.core = core;
     this.region = region;
+    this.keeper = keeper;
     this.leadership = leadership;
     this.catchUp = catchUp;
     this.memories = memories;
@@ -208,6 +212,17 @@ public final class QuorumLossRecovery {
    * record of that is lost if all memories have lost their contents since, one after the other.
    */
   public boolean mayBegin() {
+    if (keeper.isDamaged() && !acceptsBeginning) {
+      if (leavesSince == 0) {
+        leavesSince = core.process().clock().now();
+        LOG.warn(
+            "replica {} begins no new log: its damaged store shows that there was one, but no"
+                + " memory reports it. Start a member that still has its data, or restore a backup."
+                + " To begin an empty log instead, run: remora client accept-loss",
+            core.process().self());
+      }
+      return false;
+    }
     if (acceptsBeginning || !region.hasGrown() || !core.rules().growsOnce()) {
       return true;
     }
@@ -256,6 +271,7 @@ public final class QuorumLossRecovery {
   private void join() {
     if (!joined) {
       joined = true;
+      keeper.mayLackAnswered(!whole);
       LOG.warn(
           "replica {}: of the memories {}, a majority have lost their contents. The log "
               + "will continue from the state that the replicas hold, once replicas {} "

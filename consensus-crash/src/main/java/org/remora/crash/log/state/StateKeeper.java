@@ -55,6 +55,10 @@ public final class StateKeeper {
 
   private boolean recovers;
   private boolean lookSet;
+
+  /** Whether nothing suggests that this replica has answered commands in an earlier run. */
+  private boolean isFirstRun;
+
   private long noSnapshotUntil = Long.MIN_VALUE;
 
   /** Whether the archive lacks the entries of a snapshot that was installed here. */
@@ -67,6 +71,13 @@ public final class StateKeeper {
     this.core = core;
     this.owner = owner;
     this.archive = archive;
+    for (String damage : archive.damage()) {
+      LOG.warn(
+          "replica {} uses its store only up to the damage that it has found, and takes the rest"
+              + " from the memories and the other replicas: {}",
+          core.process().self(),
+          damage);
+    }
   }
 
   /** Restores the state that the previous run of this replica has left. */
@@ -86,6 +97,8 @@ public final class StateKeeper {
               }
             });
     recovers = false;
+    archive.markIncomplete(!archive.isWhole());
+    isFirstRun = last == 0 && !isDamaged();
     if (last > 0) {
       LOG.info("replica {} has loaded its state up to entry {}", core.process().self(), last);
     }
@@ -94,6 +107,21 @@ public final class StateKeeper {
   /** Whether the previous run has left its whole state. */
   public boolean isWhole() {
     return archive.isWhole();
+  }
+
+  /**
+   * Records whether this replica may lack commands that it has answered. A clean stop must not make
+   * the next run forget that: the log could continue without them, and nobody would have accepted
+   * the loss.
+   */
+  public void mayLackAnswered(boolean mayLack) {
+    isFirstRun = false;
+    archive.markIncomplete(mayLack);
+  }
+
+  /** Whether damaged files of the archive are kept. They prove that there was a log. */
+  public boolean isDamaged() {
+    return !archive.damage().isEmpty();
   }
 
   /** Whether the entries that are decided now come from the archive. */
@@ -108,6 +136,9 @@ public final class StateKeeper {
       // The leader stops appending if an archive lags by more than the ring (see FollowerProgress).
       archive.gatherAtMost(ring / 4);
     }
+    if (isFirstRun) {
+      mayLackAnswered(false);
+    }
     archive.append(index, batch);
     if (archive.wantsSnapshot()) {
       snapshot(index);
@@ -117,6 +148,9 @@ public final class StateKeeper {
 
   /** A snapshot of another replica was installed, with all entries up to this one. */
   void restored(long index) {
+    if (isFirstRun) {
+      mayLackAnswered(false);
+    }
     noSnapshotUntil = Long.MIN_VALUE;
     lacksSnapshot = archive != Archive.NONE;
     snapshot(index);

@@ -1,0 +1,91 @@
+package org.remora.memory.disk;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.List;
+import org.remora.memory.files.DirectorySync;
+
+/**
+ * Keeps the damaged files of a store. The Nth start that finds damage renames them to {@code
+ * damaged-N.NAME}, and writes its findings to {@code damaged-N.txt}. Only an operator deletes them.
+ */
+final class DamagedFiles {
+  private static final String PREFIX = "damaged-";
+
+  private DamagedFiles() {}
+
+  /**
+   * Moves aside what a check has found. A crash at any step loses nothing: the next start finds the
+   * rest of the damage.
+   */
+  static void keep(Path directory, StoreCheck check) throws IOException {
+    if (check.damage().isEmpty()) {
+      return;
+    }
+    int number = 1;
+    while (!named(directory, PREFIX + number + ".*").isEmpty()) {
+      number++;
+    }
+    String prefix = PREFIX + number + ".";
+    String findings = String.join("; ", check.damage());
+    Path note = directory.resolve(prefix + "txt");
+    Path partly = check.partlyUsable;
+    Path copy = partly == null ? note : directory.resolve(prefix + partly.getFileName());
+    try {
+      if (partly != null) {
+        ArchiveFiles.force(Files.copy(partly, copy));
+      }
+      String when = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
+      ArchiveFiles.force(Files.writeString(note, findings + " (found " + when + ")\n"));
+      DirectorySync.force(directory);
+    } catch (IOException e) {
+      // Otherwise each attempt to start would leave more of them on a disk that is full.
+      Files.deleteIfExists(copy);
+      Files.deleteIfExists(note);
+      throw new IOException(
+          findings + ". Keeping a copy failed, so nothing was changed: " + FileArchive.reason(e),
+          e);
+    }
+    for (Path file : check.unusable) {
+      Files.move(file, directory.resolve(prefix + file.getFileName()));
+    }
+    // Once the file is cut, its end looks like a skip, and a start would delete the later files.
+    // So those must have their new names first.
+    DirectorySync.force(directory);
+    if (partly != null) {
+      try (FileChannel file = FileChannel.open(partly, StandardOpenOption.WRITE)) {
+        file.truncate(check.usableBytes).force(true);
+      }
+    }
+  }
+
+  /** The findings of each start that has moved files aside, with the names of those files. */
+  static List<String> notes(Path directory) throws IOException {
+    List<String> notes = new ArrayList<>();
+    for (Path note : named(directory, PREFIX + "*.txt")) {
+      notes.add(
+          new String(Files.readAllBytes(note), UTF_8).strip()
+              + ". The files are kept as "
+              + note.toString().replaceFirst("txt$", "*"));
+    }
+    return List.copyOf(notes);
+  }
+
+  private static List<Path> named(Path directory, String glob) throws IOException {
+    List<Path> found = new ArrayList<>();
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, glob)) {
+      files.forEach(found::add);
+    }
+    found.sort(null);
+    return found;
+  }
+}

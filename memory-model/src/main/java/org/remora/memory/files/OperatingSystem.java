@@ -1,0 +1,16 @@
+package org.remora.memory.files;
+
+/** Recognizes the systems whose files behave differently from those of Linux. */
+public final class OperatingSystem {
+  private OperatingSystem() {}
+
+  /** Windows cannot force a directory, or shorten, replace or delete a file that is mapped. */
+  public static boolean isWindows() {
+    return System.getProperty("os.name", "").startsWith("Windows");
+  }
+
+  /** On macOS, forcing a mapping does not empty the drive's cache. Forcing a channel does. */
+  public static boolean isMac() {
+    return System.getProperty("os.name", "").startsWith("Mac");
+  }
+}

@@ -1,0 +1,55 @@
+package org.remora.socket.journal;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.remora.memory.Value;
+import org.remora.memory.files.OperatingSystem;
+import org.remora.memory.remote.Authentication;
+
+/** An identifier of this start of the operating system. */
+final class BootId {
+  static final int BYTES = 16;
+
+  private static final Value CURRENT =
+      OperatingSystem.isMac()
+          ? of(() -> output("/usr/sbin/sysctl", "-n", "kern.bootsessionuuid"))
+          : of(() -> Files.newInputStream(Path.of("/proc/sys/kernel/random/boot_id")));
+
+  /** Opens the system's own identifier, as text. */
+  interface Source {
+    InputStream open() throws IOException;
+  }
+
+  private BootId() {}
+
+  static Value current() {
+    return CURRENT;
+  }
+
+  static InputStream output(String... command) throws IOException {
+    return new ProcessBuilder(command)
+        .redirectError(ProcessBuilder.Redirect.DISCARD)
+        .start()
+        .getInputStream();
+  }
+
+  static Value of(Source source) {
+    String text;
+    try (InputStream in = source.open()) {
+      text = new String(in.readAllBytes(), UTF_8).strip();
+    } catch (IOException unknown) {
+      text = "";
+    }
+    // Without an id no restart of the system can be detected. So every JVM counts as another start:
+    // a random number never occurs again.
+    Value id =
+        text.isEmpty()
+            ? Authentication.nonce()
+            : Value.of(Authentication.hmac(new byte[1], text.getBytes(UTF_8)));
+    return id.slice(0, BYTES);
+  }
+}
