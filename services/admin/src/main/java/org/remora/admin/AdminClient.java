@@ -601,8 +601,13 @@ public final class AdminClient {
                     : BodyPublishers.ofByteArray(body)));
   }
 
-  /** Compose permits names with an underscore, but {@link URI} does not. So the address is used. */
-  private static String forUri(InetSocketAddress address) throws UnknownHostException {
+  /**
+   * As {@link #authority}, but with the IP address in place of a name that has an underscore.
+   * Compose permits such names, and {@link URI} does not.
+   *
+   * @throws UnknownHostException if such a name is unresolved, and looking it up fails
+   */
+  public static String forUri(InetSocketAddress address) throws UnknownHostException {
     String host = address.getHostString();
     if (host.indexOf('_') < 0) {
       return authority(address);

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.UnknownHostException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -172,8 +173,8 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
     var unused =
         exchange(
                 replica,
-                request(replica, ByzantineStoreServer.PATH)
-                    .POST(BodyPublishers.ofByteArray(request.toBytes())))
+                ByzantineStoreServer.PATH,
+                HttpRequest.newBuilder().POST(BodyPublishers.ofByteArray(request.toBytes())))
             .thenAcceptAsync(answer, thread)
             .exceptionally(
                 failure -> {
@@ -193,7 +194,13 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
    * The body of one replica's answer. A Byzantine replica may never finish its answers, while the
    * others let the client go on at full speed. So the open exchanges are limited in number, too.
    */
-  private CompletableFuture<Value> exchange(int replica, HttpRequest.Builder request) {
+  private CompletableFuture<Value> exchange(int replica, String path, HttpRequest.Builder request) {
+    try {
+      String authority = AdminClient.forUri(replicas.get(replica - 1));
+      request.uri(URI.create(security.scheme() + "://" + authority + path));
+    } catch (UnknownHostException e) {
+      return CompletableFuture.failedFuture(e);
+    }
     Set<CompletableFuture<?>> open = exchanges.get(replica - 1);
     if (open.size() >= EXCHANGES_MAX) {
       return CompletableFuture.failedFuture(
@@ -254,13 +261,10 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
    */
   public KeyValueStore.Summary summary(int replica)
       throws StoreClient.NoAnswerException, InterruptedException {
-    HttpRequest.Builder get = request(replica, ByzantineStoreServer.SUMMARY_PATH);
-    return await(() -> exchange(replica, get).thenApply(KeyValueStore.Summary::decode));
-  }
-
-  private HttpRequest.Builder request(int replica, String path) {
-    String authority = StoreClient.authority(replicas.get(replica - 1));
-    return HttpRequest.newBuilder(URI.create(security.scheme() + "://" + authority + path));
+    return await(
+        () ->
+            exchange(replica, ByzantineStoreServer.SUMMARY_PATH, HttpRequest.newBuilder())
+                .thenApply(KeyValueStore.Summary::decode));
   }
 
   @Override
