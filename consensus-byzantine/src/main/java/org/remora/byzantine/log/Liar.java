@@ -50,6 +50,11 @@ public enum Liar {
   CENSORS,
   /** Orders requests that their senders have not signed. */
   FORGES_REQUESTS,
+  /**
+   * Orders commands and changes of clients that it has signed with its own key, in the names of
+   * clients.
+   */
+  POSES_AS_CLIENTS,
   /** Signs and offers false states, and claims that the others are far behind. */
   FORGES_CHECKPOINTS,
   /** Wishes for epoch 2⁶⁰. */
@@ -76,8 +81,12 @@ public enum Liar {
    */
   public Function<Value, CompletableFuture<Value>> start(
       ByzantineLog log, ProcessContext process, Supplier<? extends StateMachine> machines) {
-    List<ByzantineReplica> replicas =
-        replicas(log, process, machines, () -> ByzantineLogRules.KEPT);
+    return answers(process, replicas(log, process, machines, () -> ByzantineLogRules.KEPT));
+  }
+
+  /** The answers of this behaviour to clients, from its {@link #replicas}. */
+  Function<Value, CompletableFuture<Value>> answers(
+      ProcessContext process, List<ByzantineReplica> replicas) {
     Calls calls = new Calls(process, why -> {}, Status::stopped);
     return switch (this) {
       case SILENT, CENSORS -> request -> new CompletableFuture<>();
@@ -164,7 +173,12 @@ public enum Liar {
                     }
                     return message;
                   }));
-      case CENSORS, FORGES_REQUESTS, FORGES_CHECKPOINTS, WISHES_FAR, LIES_TO_CLIENTS ->
+      case CENSORS,
+          FORGES_REQUESTS,
+          POSES_AS_CLIENTS,
+          FORGES_CHECKPOINTS,
+          WISHES_FAR,
+          LIES_TO_CLIENTS ->
           List.of(process);
     };
   }
@@ -174,6 +188,7 @@ public enum Liar {
     switch (this) {
       case TWINS, FORGES_CHECKPOINTS -> repeat(core, () -> Forgeries.showFalseState(core));
       case FORGES_REQUESTS -> repeat(core, () -> Forgeries.orderFalseRequest(core));
+      case POSES_AS_CLIENTS -> repeat(core, () -> Forgeries.orderAsClient(core));
       case WISHES_FAR -> core.votes.want(FAR_EPOCH);
       case CENSORS -> {
         for (int p = 1; p <= core.context.config().processes(); p++) {

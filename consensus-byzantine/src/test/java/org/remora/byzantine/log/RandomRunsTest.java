@@ -1,9 +1,9 @@
 package org.remora.byzantine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -19,42 +19,50 @@ import org.remora.tests.support.Seeds;
 class RandomRunsTest {
   private static final long EVENTS_OF_MUTANT = 4_000;
 
-  /** Half of the liars are twins, which find the most. */
-  private static final List<Liar> LIARS =
-      Stream.of(Liar.values()).flatMap(liar -> Stream.of(Liar.TWINS, liar)).toList();
-
-  private static void run(int processes, int runs, List<Liar> liars) {
-    Trials.of(Seeds.SEED, runs)
-        .check(ReplicasProgram.trial(processes, ByzantineLogRules.KEPT, liars));
+  private static void run(int processes, int runs) {
+    assertThat(new Executions(processes, ByzantineLogRules.KEPT).run(Seeds.SEED, runs, System.out))
+        .isEmpty();
   }
 
   @ParameterizedTest(name = "{0} processes")
   @CsvSource({"3, 40", "5, 10", "7, 3"})
   void correctReplicasAgreeAndAnswerWhateverOthersDo(int processes, int runs) {
-    run(processes, runs, LIARS);
+    run(processes, runs);
   }
 
   @ParameterizedTest
   @EnumSource(Liar.class)
   void noLiarBreaksOrStopsTheLog(Liar liar) {
-    run(3, 4, List.of(liar));
+    Trials.of(Seeds.SEED, 4).check(ReplicasProgram.trial(3, ByzantineLogRules.KEPT, List.of(liar)));
   }
 
   @ParameterizedTest(name = "{0} processes")
   @CsvSource({"3, 20", "5, 5"})
   void limitsInBytesDoNotStopTheLog(int processes, int runs) {
-    Trials.of(Seeds.SEED, runs)
-        .check(ReplicasProgram.trial(processes, ByzantineLogRules.KEPT, LIARS, true));
+    Trial trial = ReplicasProgram.trial(processes, ByzantineLogRules.KEPT, Executions.LIARS);
+    Trials.of(Seeds.SEED, runs).check(trial.worlds(trial.worlds().setting("large", 1, 1)));
   }
 
   /**
-   * {@code remora.test.seed} sets the first seed, {@code remora.campaign.schedules} their number.
+   * {@code remora.test.seed} sets the first seed, {@code remora.runs} their number, and {@code
+   * remora.campaign.replicas} selects sizes, as in {@code 3,5}.
    */
   @Search
   @ParameterizedTest(name = "{0} processes")
   @CsvSource({"3, 10000", "5, 3000", "7, 300"})
   void campaign(int processes, int runs) {
-    run(processes, Integer.getInteger("remora.campaign.schedules", runs), LIARS);
+    assumeTrue(System.getProperty("remora.campaign.replicas", "3,5,7").contains("" + processes));
+    run(
+        processes,
+        Integer.getInteger("remora.runs", Integer.getInteger("remora.campaign.schedules", runs)));
+  }
+
+  @Search
+  @ParameterizedTest
+  @EnumSource(names = {"APPLY_FOR_STRANGERS", "BELIEVE_ONE_ANSWER", "REKEY_ENDS_SESSIONS"})
+  void aBrokenRuleOfClientsIsFound(BrokenRule rule) {
+    assertThat(new Executions(3, rule.rules()).findsViolation(1, 500, 3 * EVENTS_OF_MUTANT))
+        .isTrue();
   }
 
   /** The other rules have tests of their own: these runs rarely or never depend on them. */

@@ -2,12 +2,10 @@ package org.remora.byzantine.log;
 
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.contenders.LogWorlds;
@@ -37,12 +35,18 @@ import org.remora.testing.Trial;
 /**
  * The replicas of the Byzantine log, as a program of the testing kit. Each replica appends and
  * reads. In the first part of a run, correct replicas time out at random, so an epoch may end at
- * any step. After that, every request must be answered.
+ * any step. After that, every request must be answered. {@link #OPTIONS} add to a plan.
  */
 final class ReplicasProgram implements Program {
   private static final int RESTLESS_EVENTS = 8_000;
   private static final int CALM_EVENTS_MAX = 600_000;
   private static final int LARGE_BYTES = 1_000;
+
+  /**
+   * The settings that a plan may have or lack. With {@code clients}, the last processes are {@link
+   * ChangingClients}. With {@code large}, bytes limit the log, and not only numbers of entries.
+   */
+  static final List<String> OPTIONS = List.of("clients", "large");
 
   static final Requirement SAFETY =
       Requirement.of(
@@ -56,18 +60,12 @@ final class ReplicasProgram implements Program {
   private Set<Integer> liars;
   private final List<ByzantineReplica> correct = new ArrayList<>();
   private final List<Journal> journals = new ArrayList<>();
-  private final Set<String> asked = new HashSet<>();
 
-  /** The open commands and reads of correct replicas, named {@code process.start.count}. */
-  private final Set<String> unanswered = new TreeSet<>();
+  /** The requests of correct replicas are named {@code process.start.count}. */
+  private final Ledger ledger = new Ledger();
 
+  private @Nullable ChangingClients clients;
   private int starts;
-
-  /** The highest number of applied commands that a correct replica has answered with. */
-  private long answered;
-
-  /** A read whose answer missed something; empty if there was none. */
-  private String stale = "";
 
   /** The state after an entry, as the first correct replica had it. */
   private final Map<Long, Checkpoint> states = new HashMap<>();
@@ -101,23 +99,17 @@ final class ReplicasProgram implements Program {
 
   private boolean calm;
 
-  /** Whether commands are so large that bytes limit the log, and not only numbers of entries. */
-  private final boolean large;
+  private boolean large;
 
-  private ReplicasProgram(ByzantineLogRules rules, boolean large) {
+  private ReplicasProgram(ByzantineLogRules rules) {
     this.rules = rules;
-    this.large = large;
   }
 
   /** The trial in which each Byzantine replica behaves as one of {@code kinds}. */
   static Trial trial(int processes, ByzantineLogRules rules, List<Liar> kinds) {
-    return trial(processes, rules, kinds, false);
-  }
-
-  /** The same, with large commands if {@code large}. */
-  static Trial trial(int processes, ByzantineLogRules rules, List<Liar> kinds, boolean large) {
     List<Behaviour> behaviours = kinds.stream().<Behaviour>map(Lying::new).toList();
-    return Trial.of(() -> new ReplicasProgram(rules, large))
+    return Trial.of(() -> new ReplicasProgram(rules))
+        .settings(OPTIONS.toArray(String[]::new))
         .worlds(
             LogWorlds.of(processes, 3, (processes - 1) / 2, behaviours)
                 .setting("slow-checkpoints", 0, 1)
@@ -141,7 +133,15 @@ final class ReplicasProgram implements Program {
 
   @Override
   public void define(Plan plan, Machine machine) {
-    log = LogWorlds.configured(ByzantineLog.of(0, plan.processes()), plan);
+    large = plan.settings().containsKey("large");
+    boolean hasClients = plan.settings().containsKey("clients");
+    log =
+        hasClients
+            ? ByzantineLog.of(0, plan.processes() - ChangingClients.PROCESSES)
+                .withClients(ChangingClients.FOUNDERS)
+                .withAdministrator(1)
+            : ByzantineLog.of(0, plan.processes());
+    log = LogWorlds.configured(log, plan);
     if (large) {
       int every = 4 * log.checkpointEvery();
       log =
@@ -150,6 +150,7 @@ final class ReplicasProgram implements Program {
               .withCheckpointBytes(LARGE_BYTES)
               .withChunkBytes(8 * log.chunkBytes());
     }
+    clients = hasClients ? new ChangingClients(log, rules, ledger) : null;
     liars = plan.byzantine().keySet();
     slowCheckpoints =
         plan.number("slow-checkpoints") == 0
@@ -165,12 +166,16 @@ final class ReplicasProgram implements Program {
 
   @Override
   public void start(ProcessContext process, Value input, Consumer<Value> decide) {
+    if (process.self() > log.processes()) {
+      clients.start(process);
+      return;
+    }
     int earlier = correct.stream().map(ByzantineReplica::process).toList().indexOf(process.self());
     if (earlier >= 0) {
       correct.remove(earlier);
-      journals.remove(earlier);
+      compare(process.self(), journals.remove(earlier));
       seen.remove(earlier);
-      unanswered.removeIf(command -> command.startsWith(process.self() + "."));
+      ledger.abandon(process.self() + ".");
     }
     Journal journal = new Journal();
     Clock clock = process.clock();
@@ -185,11 +190,26 @@ final class ReplicasProgram implements Program {
           }
           return late ? null : message;
         };
-    ByzantineReplica replica = log.join(new MessageInterceptor(process, script), journal, rules);
+    ByzantineReplica replica =
+        log.join(new MessageInterceptor(member(process), script), journal, rules);
     journals.add(journal);
     correct.add(invariants.watch(replica));
     seen.add(new Seen(replica.core));
+    if (clients != null) {
+      ClientLinks.serve(process, replica::answer);
+    }
     live(replica, clock, coin);
+  }
+
+  private ProcessContext member(ProcessContext process) {
+    return clients == null ? process : ClientLinks.member(process, log.processes());
+  }
+
+  private void compare(int replica, Journal journal) {
+    ledger.compare(
+        replica,
+        journal.applied,
+        command -> liars.stream().anyMatch(liar -> command.startsWith(liar + ".")));
   }
 
   private Value padded(String command, Coin coin) {
@@ -211,17 +231,8 @@ final class ReplicasProgram implements Program {
           public void run() {
             if (count++ < most && correct.contains(replica)) {
               String command = self + "." + start + "." + count;
-              asked.add(command);
-              unanswered.add(command);
-              var unused =
-                  replica
-                      .append(padded(command, coin))
-                      .thenAccept(
-                          place -> {
-                            answered = Math.max(answered, place.word());
-                            unanswered.remove(command);
-                          });
-              read(replica, command);
+              ledger.append(command, replica.append(padded(command, coin)), why -> false);
+              ledger.read(command, replica.read(Value.EMPTY), why -> false);
               clock.after(coin.below(pace), this);
             }
           }
@@ -240,27 +251,6 @@ final class ReplicasProgram implements Program {
         });
   }
 
-  /**
-   * Reads how many commands are applied. That number only grows, so the answer must not be below
-   * any that was given before the read began.
-   */
-  private void read(ByzantineReplica replica, String name) {
-    long before = answered;
-    String question = name + " read";
-    unanswered.add(question);
-    var unused =
-        replica
-            .read(Value.EMPTY)
-            .thenAccept(
-                count -> {
-                  if (count.word() < before) {
-                    stale = question + " found " + count.word() + " commands of " + before;
-                  }
-                  answered = Math.max(answered, count.word());
-                  unanswered.remove(question);
-                });
-  }
-
   /** The liar's own rules: some liars append entries without a limit. */
   private ByzantineLogRules lawless(Coin coin) {
     return rules == ByzantineLogRules.KEPT && coin.flip()
@@ -271,12 +261,22 @@ final class ReplicasProgram implements Program {
   private void lie(ProcessContext process, Liar liar) {
     Coin coin = process.coin();
     int face = 0;
-    for (ByzantineReplica replica :
-        liar.replicas(log, process, Journal::new, () -> lawless(coin))) {
+    List<ByzantineReplica> faces =
+        liar.replicas(log, member(process), Journal::new, () -> lawless(coin));
+    if (clients != null) {
+      var answers = liar.answers(process, faces);
+      LyingMouth mouth = new LyingMouth(coin);
+      ClientLinks.serve(
+          process,
+          liar == Liar.TWINS
+              ? answers.andThen(answer -> answer.thenApply(mouth::answer))
+              : answers);
+    }
+    for (ByzantineReplica replica : faces) {
       face++;
       for (int i = 1; i <= 6; i++) {
         String command = process.self() + "." + face + "." + i;
-        asked.add(command);
+        ledger.ask(command);
         process
             .clock()
             .after(
@@ -298,7 +298,13 @@ final class ReplicasProgram implements Program {
   }
 
   private @Nullable String stall() {
-    return isDone() ? null : unanswered + " are not answered, " + progress(correct);
+    return isDone()
+        ? null
+        : ledger.unanswered()
+            + " are not answered, or some of "
+            + ledger.length()
+            + " commands not applied, "
+            + progress(correct);
   }
 
   /**
@@ -325,7 +331,7 @@ final class ReplicasProgram implements Program {
         }
       }
     }
-    return !broken.isEmpty();
+    return !broken.isEmpty() || ledger.wrong() != null;
   }
 
   /** Which bound on what a replica keeps does not hold; empty if all do. */
@@ -353,7 +359,9 @@ final class ReplicasProgram implements Program {
   }
 
   private boolean isDone() {
-    return unanswered.isEmpty()
+    return ledger.unanswered().isEmpty()
+        && correct.stream().allMatch(replica -> replica.core.requests.since() == Long.MAX_VALUE)
+        && journals.get(0).applied.size() >= ledger.length()
         && journals.stream().mapToInt(j -> j.applied.size()).distinct().count() == 1;
   }
 
@@ -371,8 +379,11 @@ final class ReplicasProgram implements Program {
   }
 
   private Optional<String> violation(SimWorld world) {
-    if (!stale.isEmpty()) {
-      return Optional.of(stale);
+    for (int i = 0; i < correct.size(); i++) {
+      compare(correct.get(i).process(), journals.get(i));
+    }
+    if (ledger.wrong() != null) {
+      return Optional.of(ledger.wrong());
     }
     if (!broken.isEmpty()) {
       return Optional.of(broken);
@@ -398,15 +409,6 @@ final class ReplicasProgram implements Program {
         }
       }
     }
-    for (Journal journal : journals) {
-      if (new HashSet<>(journal.applied).size() < journal.applied.size()
-          && liars.stream().noneMatch(l -> repeated(journal).startsWith(l + "."))) {
-        return Optional.of("applied twice: " + repeated(journal));
-      }
-      if (!asked.containsAll(journal.applied)) {
-        return Optional.of("nobody asked for something in " + journal.applied);
-      }
-    }
     for (int memory = 1; memory <= world.memories(); memory++) {
       long epoch = world.epoch(memory, log.region());
       if (correct.stream().noneMatch(r -> r.core.votes.own() >= epoch)) {
@@ -414,10 +416,5 @@ final class ReplicasProgram implements Program {
       }
     }
     return Optional.empty();
-  }
-
-  private static String repeated(Journal journal) {
-    Set<String> once = new HashSet<>();
-    return journal.applied.stream().filter(c -> !once.add(c)).findFirst().orElse("");
   }
 }

@@ -6,11 +6,14 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Statement;
+import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.Checkpoint;
+import org.remora.byzantine.log.format.ClientChange;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RequestSignature;
 import org.remora.byzantine.log.format.Snapshot;
@@ -65,6 +68,27 @@ public final class Forgeries {
     liar.requests.order(
         request(victim, liar.executor.appliedUpTo(victim) + 1, signature),
         new CompletableFuture<>());
+  }
+
+  /**
+   * Orders a request with a valid signature by the liar's own key, in the name of the
+   * administrator, another client, or one that does not exist. The liar passes it on unless it
+   * leads.
+   */
+  public static void orderAsClient(Core liar) {
+    Config config = liar.context.config();
+    ProcessContext process = liar.context.process();
+    int sender = config.processes() + 1 + (int) process.coin().below(config.clients() + 2L);
+    Value addition = new ClientChange(ClientChange.Kind.ADD, 0, process.signer().key()).encode();
+    Operation operation =
+        process.coin().flip()
+            ? new Operation(Operation.Kind.COMMAND, Value.of("forged"))
+            : new Operation(Operation.Kind.CLIENTS, addition);
+    Proofs proofs =
+        new Proofs(config, sender, process.signer(), liar.history.identity(), liar.context.rules());
+    Request request =
+        new Request(sender, process.coin().below(8), 1, 0, operation.encode(), Value.EMPTY);
+    liar.requests.order(proofs.sign(request), new CompletableFuture<>());
   }
 
   /**

@@ -1,0 +1,117 @@
+package org.remora.byzantine.log;
+
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.testing.Counterexample;
+import org.remora.testing.Plan;
+import org.remora.testing.Run;
+import org.remora.testing.Trial;
+import org.remora.testing.Trials;
+import org.remora.testing.Worlds;
+
+/**
+ * The random executions of the Byzantine log with every liar and every fault. A seed determines the
+ * plan, and the plan alone determines the execution.
+ */
+final class Executions {
+  /** Half of the liars are twins, which find the most. */
+  static final List<Liar> LIARS =
+      Stream.of(Liar.values()).flatMap(liar -> Stream.of(Liar.TWINS, liar)).toList();
+
+  private static final int PROGRESS_EVERY = 10_000;
+
+  private final int replicas;
+  private final Trial trial;
+
+  Executions(int replicas, ByzantineLogRules rules) {
+    this.replicas = replicas;
+    trial = ReplicasProgram.trial(replicas, rules, LIARS);
+  }
+
+  /** Generates the plan of a seed. */
+  Plan draw(long seed) {
+    SplittableRandom random = new SplittableRandom(~seed);
+    Worlds worlds = trial.worlds();
+    if (random.nextInt(8) == 0) {
+      worlds = worlds.setting("large", 1, 1);
+    }
+    if (random.nextBoolean()) {
+      worlds = worlds.clients(ChangingClients.PROCESSES).setting("clients", 1, 1);
+    }
+    return worlds.draw(seed);
+  }
+
+  /** Whether one of these seeds breaks safety. */
+  boolean findsViolation(long from, int runs, long eventsMax) {
+    Trial safety = trial.require(ReplicasProgram.SAFETY).eventsMax(eventsMax);
+    for (long seed = from; seed < from + runs; seed++) {
+      if (safety.counterexample(draw(seed)).isPresent()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Runs consecutive seeds, and goes on after a failure. It prints a line that replays each
+   * failure, and the counts of all faults. With the property {@code remora.plan} it runs that plan
+   * instead.
+   *
+   * @return the lines of the failures
+   */
+  List<String> run(long from, long runs, PrintStream out) {
+    if (System.getProperty(Counterexample.PLAN_PROPERTY) != null) {
+      Trials.of(from, runs).check(trial);
+      return List.of();
+    }
+    List<String> failures = new ArrayList<>();
+    Map<String, Long> counts = new TreeMap<>();
+    long began = System.nanoTime();
+    long events = 0;
+    for (long done = 1; done <= runs; done++) {
+      Plan plan = draw(from + done - 1);
+      Run run = trial.run(plan);
+      events += run.world().events();
+      kinds(plan).distinct().forEach(kind -> counts.merge(kind, 1L, Long::sum));
+      trial
+          .counterexample(run)
+          .ifPresent(
+              found -> {
+                String line =
+                    "%s is broken: %s; replay with -D%s='%s'"
+                        .formatted(
+                            found.requirement(), found.wrong(), Counterexample.PLAN_PROPERTY, plan);
+                failures.add(line);
+                out.println(line);
+              });
+      if (done % PROGRESS_EVERY == 0 || done == runs) {
+        out.printf(
+            Locale.ROOT,
+            "n = %d: %,d executions from seed %d, %,d failed, %,d events, %.1f s%n",
+            replicas,
+            done,
+            from,
+            failures.size(),
+            events,
+            (System.nanoTime() - began) / 1e9);
+      }
+    }
+    out.println("executions with " + counts);
+    return failures;
+  }
+
+  private static Stream<String> kinds(Plan plan) {
+    return Stream.of(
+            plan.faults().stream().map(fault -> fault.getClass().getSimpleName()),
+            plan.byzantine().values().stream().map(liar -> "liar " + liar.name()),
+            plan.settings().keySet().stream().filter(ReplicasProgram.OPTIONS::contains))
+        .flatMap(kinds -> kinds);
+  }
+}
