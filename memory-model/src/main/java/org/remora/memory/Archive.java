@@ -65,10 +65,24 @@ public interface Archive extends AutoCloseable {
 
   /**
    * The last record up to which everything survives a crash of this process and, if the archive
-   * forces its writes to the disk, of its machine. Grows soon after {@link #append}, without a
-   * notification.
+   * forces its writes to the disk, of its machine. Grows soon after {@link #append}.
    */
   long kept();
+
+  /**
+   * Sets a listener that runs after {@link #kept} has grown. It runs on any thread, and must not
+   * block. Only speed may depend on it: by default it never runs, so callers also poll.
+   */
+  default void onKept(Runnable listener) {}
+
+  /**
+   * Runs long work on a state, such as hashing it, on another thread. Jobs run one at a time, in
+   * the order of these calls, and must not throw. They may call {@link #stage}. By default a job
+   * runs at once, on the calling thread.
+   */
+  default void offload(Runnable job) {
+    job.run();
+  }
 
   /** Whether a new snapshot is due, for example because the records take too much space. */
   boolean wantsSnapshot();
@@ -101,6 +115,17 @@ public interface Archive extends AutoCloseable {
 
     /** Returns all parts, to be iterated over once; nothing may be added afterwards. */
     Iterator<Value> parts();
+
+    /**
+     * Returns one part, by its number from 0, and keeps it. Once all parts are added, several
+     * threads may call this. It must not be mixed with {@link #parts}.
+     *
+     * @throws java.io.UncheckedIOException if the part cannot be read
+     * @throws UnsupportedOperationException by default
+     */
+    default Value part(int number) {
+      throw new UnsupportedOperationException("this archive cannot read single parts of a state");
+    }
 
     /** Frees the room. Parts that were not yet taken are lost. */
     @Override

@@ -1,14 +1,14 @@
 package org.remora.memory;
 
-import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Iterator;
-import java.util.Queue;
+import java.util.List;
+import java.util.NoSuchElementException;
 
-/**
- * Buffers the parts of an incoming snapshot on the heap. Each part is freed once it has been read.
- */
+/** Buffers the parts of a snapshot on the heap. Iterating over the parts frees them. */
 final class StagedInMemory implements Archive.Staging {
-  private final Queue<Value> parts = new ArrayDeque<>();
+  private final List<Value> parts = new ArrayList<>();
+  private int taken;
 
   @Override
   public void add(Value part) {
@@ -20,14 +20,22 @@ final class StagedInMemory implements Archive.Staging {
     return new Iterator<>() {
       @Override
       public boolean hasNext() {
-        return !parts.isEmpty();
+        return taken < parts.size();
       }
 
       @Override
       public Value next() {
-        return parts.remove();
+        if (!hasNext()) {
+          throw new NoSuchElementException();
+        }
+        return parts.set(taken++, Value.EMPTY);
       }
     };
+  }
+
+  @Override
+  public Value part(int number) {
+    return parts.get(number);
   }
 
   @Override

@@ -107,6 +107,70 @@ public enum BrokenRule {
           return 1;
         }
       }),
+  /** An active signs entries that are not on its disk yet. */
+  SIGN_BEFORE_KEPT(
+      new ByzantineLogRules() {
+        @Override
+        public boolean signsOnlyKept() {
+          return false;
+        }
+      }),
+  /** The leader's signature goes out before the entry is on its disk. */
+  LEAD_BEFORE_KEPT(
+      new ByzantineLogRules() {
+        @Override
+        public boolean leadsOnlyKept() {
+          return false;
+        }
+      }),
+  /** The beginning of an epoch is signed before it is on the disk. */
+  BEGIN_BEFORE_KEPT(
+      new ByzantineLogRules() {
+        @Override
+        public boolean beginsOnlyKept() {
+          return false;
+        }
+      }),
+  /** A replica signs after a state transfer, although its disk lacks that state. */
+  SIGN_BEFORE_INSTALLED(
+      new ByzantineLogRules() {
+        @Override
+        public boolean keepsInstalled() {
+          return false;
+        }
+      }),
+  /** A checkpoint is signed before its entries and their decision are on the disk. */
+  CHECKPOINT_BEFORE_KEPT(
+      new ByzantineLogRules() {
+        @Override
+        public boolean checkpointsOnlyKept() {
+          return false;
+        }
+      }),
+  /** A state that is not stable replaces the older records on the disk. */
+  REPLACE_BY_UNSTABLE(
+      new ByzantineLogRules() {
+        @Override
+        public boolean replacesByStableOnly() {
+          return false;
+        }
+      }),
+  /** A snapshot on the disk leaves out the signed entries that are not decided yet. */
+  DROP_SIGNED_TAIL(
+      new ByzantineLogRules() {
+        @Override
+        public boolean keepsSignedTail() {
+          return false;
+        }
+      }),
+  /** A restarted replica applies all entries on its disk, decided or not. */
+  APPLY_ALL_KEPT(
+      new ByzantineLogRules() {
+        @Override
+        public boolean appliesOnlyDecided() {
+          return false;
+        }
+      }),
   /** Chunks of a state are accepted without a check. */
   TAKE_ANY_CHUNK(
       new ByzantineLogRules() {

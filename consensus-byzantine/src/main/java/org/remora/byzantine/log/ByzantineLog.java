@@ -13,6 +13,7 @@ import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.ClientTable;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.crash.log.StateMachine;
+import org.remora.memory.Archive;
 import org.remora.memory.Machine;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
@@ -387,6 +388,14 @@ public record ByzantineLog(
   }
 
   /**
+   * Prepares the replica of one process, for more choices than {@link #join} offers, such as a
+   * disk.
+   */
+  public ReplicaBuilder replica(ProcessContext process, StateMachine machine) {
+    return new ReplicaBuilder(this, process, machine);
+  }
+
+  /**
    * Starts a replica that breaks one safety rule. For testing checkers only.
    *
    * @deprecated Use {@link BrokenRule#join}.
@@ -401,6 +410,14 @@ public record ByzantineLog(
     return join(process, machine, rules, null);
   }
 
+  ByzantineReplica join(
+      ProcessContext process,
+      StateMachine machine,
+      ByzantineLogRules rules,
+      @Nullable FinalState beginning) {
+    return join(process, machine, rules, beginning, Archive.NONE);
+  }
+
   /**
    * Starts a replica.
    *
@@ -410,7 +427,8 @@ public record ByzantineLog(
       ProcessContext process,
       StateMachine machine,
       ByzantineLogRules rules,
-      @Nullable FinalState beginning) {
+      @Nullable FinalState beginning,
+      Archive archive) {
     if (process.processes() != processes) {
       throw new IllegalArgumentException(
           "the log is configured for "
@@ -442,7 +460,15 @@ public record ByzantineLog(
     RequestExecutor.Predecessor state = beginning == null ? null : beginning.state();
     return new ByzantineReplica(
         process,
-        new Core(config(), identity, process, rules, machine, ByzantineReplica.FAILURES, state));
+        new Core(
+            config(),
+            identity,
+            process,
+            rules,
+            machine,
+            archive,
+            ByzantineReplica.FAILURES,
+            state));
   }
 
   /**

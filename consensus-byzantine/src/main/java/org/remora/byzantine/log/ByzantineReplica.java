@@ -116,6 +116,32 @@ public final class ByzantineReplica {
   }
 
   /**
+   * Whether this replica is one of the f for now: it has started without a complete disk, and may
+   * have signed entries that it no longer has. That ends when it has {@linkplain #hasRejoined
+   * rejoined}.
+   */
+  public boolean countsAsFaulty() {
+    return core.status.countsAsFaulty();
+  }
+
+  /**
+   * Whether this replica has stored the history of a certificate from a later epoch than any in
+   * which an earlier run may have signed. Wait for this before you restart the next replica: it
+   * also covers an old copy of a disk, which the replica cannot notice.
+   */
+  public boolean hasRejoined() {
+    return core.status.hasRejoined();
+  }
+
+  /**
+   * Why the archive cannot be written now; empty if it can. The replica signs nothing that it
+   * cannot store, and continues by itself once the cause is gone.
+   */
+  public String diskTrouble() {
+    return core.disk.trouble();
+  }
+
+  /**
    * The processes that this replica has proven to be Byzantine, each with the kind of violation.
    */
   public CompletableFuture<List<Finding>> findings() {

@@ -365,6 +365,7 @@ final class HealthMonitor {
     return switch (health) {
       case UP, ENDED -> "";
       case DEGRADED -> String.join("; ", weaknesses());
+      case DISK_FAILS -> core.disk.trouble();
       case BEHIND -> core.missingEntries();
       case CUT_OFF ->
           hasSigners()

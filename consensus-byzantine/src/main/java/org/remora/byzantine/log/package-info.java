@@ -12,7 +12,7 @@
  *
  * <ol>
  *   <li>{@code format}, {@code rules}, {@code state}: the bytes, the safety rules, the applied log;
- *   <li>{@code context}: a replica's epoch, links and keys;
+ *   <li>{@code context}: a replica's epoch, links and keys; {@code disk}: its archive;
  *   <li>{@code catchup}, {@code memory}, {@code request}, {@code epoch}: the parts of a replica;
  *   <li>{@code core}: their wiring and their invariants. Start to read here;
  *   <li>{@code liars}: Byzantine behaviour, for tests.

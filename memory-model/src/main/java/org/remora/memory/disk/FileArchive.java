@@ -8,6 +8,9 @@ import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
@@ -44,6 +47,11 @@ public final class FileArchive implements Archive {
   private final SpareFiles spares = new SpareFiles();
   private final boolean whole;
   private final List<String> damage;
+
+  /** Runs the jobs of {@link #offload}. Its thread exists only while there are jobs. */
+  private final ThreadPoolExecutor jobs =
+      new ThreadPoolExecutor(
+          0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), FileArchive::jobThread);
 
   /** The newest complete snapshot at the start; −1 for none. */
   private final long recoveredSnapshot;
@@ -258,6 +266,22 @@ public final class FileArchive implements Archive {
     return records.kept();
   }
 
+  @Override
+  public void onKept(Runnable listener) {
+    records.onKept(listener);
+  }
+
+  @Override
+  public void offload(Runnable job) {
+    jobs.execute(job);
+  }
+
+  private static Thread jobThread(Runnable work) {
+    Thread thread = new Thread(work, "remora-archive-jobs");
+    thread.setDaemon(true);
+    return thread;
+  }
+
   /**
    * Asks for a snapshot once the records take more than so many bytes, and more than twice the last
    * snapshot; 64 MiB by default. Call it before a replica gets this archive.
@@ -329,6 +353,7 @@ public final class FileArchive implements Archive {
 
   @Override
   public void close() {
+    jobs.setKeepAliveTime(1, TimeUnit.NANOSECONDS); // A replica that stops may still add jobs.
     snapshots.close();
     records.close();
     spares.refuse();

@@ -91,6 +91,7 @@ final class RecordWriter {
   private volatile long kept;
   private volatile boolean incomplete;
   private volatile String trouble = "";
+  private volatile Runnable keptListener = () -> {};
 
   // Used by the thread only.
   private @Nullable FileChannel channel;
@@ -128,6 +129,10 @@ final class RecordWriter {
 
   long kept() {
     return kept;
+  }
+
+  void onKept(Runnable listener) {
+    keptListener = listener;
   }
 
   String trouble() {
@@ -205,6 +210,7 @@ final class RecordWriter {
       gap = false;
     }
     kept = Math.max(kept, gap ? number : Math.max(number, written));
+    keptListener.run();
   }
 
   synchronized void hurry() {
@@ -334,6 +340,7 @@ final class RecordWriter {
       drop();
     } else {
       wrote(items.get(next - 1).number);
+      keptListener.run();
     }
     return next;
   }

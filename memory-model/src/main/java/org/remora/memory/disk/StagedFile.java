@@ -9,9 +9,9 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Iterator;
-import java.util.Queue;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
@@ -34,18 +34,24 @@ final class StagedFile implements Archive.Staging {
 
   private final @Nullable RandomAccessFile file;
 
-  /** How many parts are in the file; the others are in memory. */
-  private long inFile;
+  /** The positions of the parts that are in the file; later parts are in memory. */
+  private final List<Long> starts = new ArrayList<>();
+
+  private long end;
+
+  /** How many of those parts {@link #parts} has returned. */
+  private int taken;
 
   private boolean failed;
-  private final Queue<Value> inMemory = new ArrayDeque<>();
+  private final Archive.Staging inMemory = Archive.Staging.inMemory();
 
   StagedFile(Path directory) {
     file = create(directory);
     failed = file == null;
   }
 
-  private static @Nullable RandomAccessFile create(Path directory) {
+  /** Synchronized, because all these files have the same name for a moment. */
+  private static synchronized @Nullable RandomAccessFile create(Path directory) {
     Path path =
         ArchiveFiles.unfinished(
             ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, NO_NUMBER));
@@ -64,11 +70,12 @@ final class StagedFile implements Archive.Staging {
   }
 
   @Override
-  public void add(Value part) {
+  public synchronized void add(Value part) {
     if (file != null && !failed) {
       try {
         write(file, part);
-        inFile++;
+        starts.add(end);
+        end += Integer.BYTES + (part.isBottom() ? 0L : part.length());
         return;
       } catch (IOException noRoom) {
         failed = true; // as above
@@ -91,20 +98,44 @@ final class StagedFile implements Archive.Staging {
     return new Parts();
   }
 
+  @Override
+  public synchronized Value part(int number) {
+    if (file == null || number >= starts.size()) {
+      return inMemory.part(number - starts.size());
+    }
+    try {
+      file.seek(starts.get(number));
+      int length = file.readInt();
+      if (length < -1 || length > end) {
+        throw new IOException("its length is damaged");
+      }
+      byte[] bytes = new byte[Math.max(0, length)];
+      file.readFully(bytes);
+      return length < 0 ? Value.BOTTOM : Value.of(bytes);
+    } catch (IOException e) {
+      throw unreadable(e);
+    }
+  }
+
+  private static UncheckedIOException unreadable(IOException e) {
+    return new UncheckedIOException("cannot read a snapshot part from its temporary file", e);
+  }
+
   private final class Parts implements Iterator<Value> {
+    private final Iterator<Value> rest = inMemory.parts();
     private @Nullable DataInputStream in;
 
     @Override
     public boolean hasNext() {
-      return inFile > 0 || !inMemory.isEmpty();
+      return taken < starts.size() || rest.hasNext();
     }
 
     @Override
     public Value next() {
-      if (file == null || inFile == 0) {
-        return inMemory.remove();
+      if (file == null || taken >= starts.size()) {
+        return rest.next();
       }
-      inFile--;
+      taken++;
       try {
         if (in == null) {
           file.seek(0);
@@ -114,15 +145,15 @@ final class StagedFile implements Archive.Staging {
         }
         return ArchiveFiles.readPart(in, in.readInt());
       } catch (IOException e) {
-        throw new UncheckedIOException("cannot read a snapshot part from its temporary file", e);
+        throw unreadable(e);
       }
     }
   }
 
   @Override
-  public void close() {
-    inFile = 0;
-    inMemory.clear();
+  public synchronized void close() {
+    starts.clear();
+    inMemory.close();
     if (file != null) {
       try {
         file.close();

@@ -94,6 +94,20 @@ class FileArchiveTest {
     }
   }
 
+  @Test
+  void stagedPartsCanBeReadInAnyOrder() {
+    List<Value> parts =
+        List.of(Value.of("a"), Value.BOTTOM, Value.of(new byte[300_000]), Value.EMPTY);
+    for (Path directory : List.of(folder, folder.resolve("missing"))) {
+      try (Archive.Staging staged = new StagedFile(directory)) {
+        parts.forEach(staged::add);
+        for (int number : List.of(3, 0, 2, 1, 2)) {
+          assertThat(staged.part(number)).isEqualTo(parts.get(number));
+        }
+      }
+    }
+  }
+
   /** The event loop may run on an application's thread. */
   @Test
   void anInterruptLosesNoStagedPart() {

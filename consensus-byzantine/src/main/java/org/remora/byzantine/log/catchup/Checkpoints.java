@@ -1,7 +1,9 @@
 package org.remora.byzantine.log.catchup;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
@@ -12,6 +14,7 @@ import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
@@ -39,6 +42,9 @@ import org.remora.memory.Value;
  * whichever is larger. So the snapshots that the size limit triggers never cost much more than the
  * entries between them. Both triggers depend only on the log, so all replicas make their
  * checkpoints at the same entries.
+ *
+ * <p>A replica with a disk learns the size of a snapshot only when another thread has hashed it
+ * ({@link States}). Until then it applies entries only as far as that size cannot matter.
  */
 public final class Checkpoints {
   private final Config config;
@@ -51,7 +57,9 @@ public final class Checkpoints {
   private final History history;
   private final Decider decider;
   private final RequestExecutor executor;
+  private final Disk disk;
   private final LongConsumer stabilized;
+  private final Runnable resumed;
 
   /**
    * The newest known stable checkpoint, whether or not its state is held here; null if there is
@@ -69,7 +77,19 @@ public final class Checkpoints {
    * By index: states that may become stable, the stable one, and older ones that others are
    * fetching.
    */
-  private final TreeMap<Long, Snapshot> snapshots = new TreeMap<>();
+  private final States snapshots;
+
+  /** The index of the last captured state while its size is unknown; else 0. */
+  private long unsized;
+
+  /** The proof of the state that is being hashed, if that has become stable meanwhile. */
+  private Value hashingProof = Value.EMPTY;
+
+  /** This process's checkpoints that wait for its disk, each with the record that it waits for. */
+  private final Queue<Unsigned> unsigned = new ArrayDeque<>();
+
+  /** The earliest time at which signatures are sent again. */
+  private long repeatsAt = Long.MIN_VALUE;
 
   /**
    * By process and index, the signed checkpoint. Signatures are checked only when enough processes
@@ -100,13 +120,16 @@ public final class Checkpoints {
    * The checkpoints of a replica that has applied nothing.
    *
    * @param stabilized gets the index of each newer stable checkpoint
+   * @param resumed runs when another thread has hashed a state, which may make room for entries
    */
   public Checkpoints(
       Context context,
       History history,
       Decider decider,
       RequestExecutor executor,
-      LongConsumer stabilized) {
+      Disk disk,
+      LongConsumer stabilized,
+      Runnable resumed) {
     config = context.config();
     clock = context.clock();
     rules = context.rules();
@@ -117,7 +140,10 @@ public final class Checkpoints {
     this.history = history;
     this.decider = decider;
     this.executor = executor;
+    this.disk = disk;
     this.stabilized = stabilized;
+    this.resumed = resumed;
+    snapshots = new States(context, executor, disk, this::hashed);
     interval = config.checkpointBytes();
     for (int p = 0; p <= config.processes(); p++) {
       signed.add(new TreeMap<>());
@@ -128,6 +154,8 @@ public final class Checkpoints {
   }
 
   private record Signed(Checkpoint checkpoint, Value signature) {}
+
+  private record Unsigned(Checkpoint checkpoint, long record) {}
 
   /** The newest stable checkpoint; null if there is none. */
   public @Nullable Checkpoint stable() {
@@ -172,24 +200,35 @@ public final class Checkpoints {
 
   /** The newest state that this process has made or fetched; null if there is none. */
   public @Nullable Snapshot newest() {
-    return snapshots.isEmpty() ? null : snapshots.lastEntry().getValue();
+    return snapshots.newest();
   }
 
   /** Keeps a state, and serves its chunks to other processes. */
   public void keep(Snapshot snapshot) {
-    snapshots.put(snapshot.checkpoint.index(), snapshot);
+    snapshots.keep(snapshot);
   }
 
   /** This process continues from a state of other replicas, and holds no entries. */
   public void installed(Snapshot snapshot) {
     stableBytes = 0;
-    reached(snapshot);
+    appliedBytes = 0;
+    keep(snapshot);
+    sized(snapshot);
   }
 
-  private void reached(Snapshot snapshot) {
-    keep(snapshot);
-    appliedBytes = 0;
+  private void sized(Snapshot snapshot) {
+    unsized = 0;
     interval = Math.max(config.checkpointBytes(), snapshot.bytes());
+  }
+
+  /**
+   * Whether the next decided entry may be applied now. It may not while an unknown size decides
+   * whether a checkpoint follows it: all replicas must make their checkpoints at the same entries.
+   */
+  public boolean mayApply(Node node) {
+    return unsized == 0
+        || node.index <= index()
+        || appliedBytes + node.entry.length() < config.checkpointBytes();
   }
 
   /** This process has applied all entries up to this one. */
@@ -205,27 +244,83 @@ public final class Checkpoints {
     if (!isDue || status.isStopped()) {
       return;
     }
+    appliedBytes = 0;
     if (node.index < index()) {
       // Nobody needs a state older than the stable one, nor the entries before it.
-      appliedBytes = 0;
       forgetBefore(node.index);
       return;
     }
-    Snapshot snapshot;
-    try {
-      snapshot = Snapshot.of(node.index, node.hash, executor.capture(), config.chunkBytes());
-    } catch (Throwable thrown) { // user code: without snapshots the log cannot continue
-      status.stop(new IllegalStateException("the state machine failed to make a snapshot", thrown));
-      return;
+    unsized = node.index;
+    snapshots.capture(node);
+  }
+
+  private void hashed(Snapshot snapshot) {
+    Checkpoint checkpoint = snapshot.checkpoint;
+    if (checkpoint.index() == unsized) {
+      sized(snapshot);
     }
-    reached(snapshot);
     if (!rules.forgetsOnlyStable()) {
-      history.forget(node.index);
+      history.forget(checkpoint.index());
     }
-    if (node.index > index()) {
-      Value signature = proofs.sign(snapshot.checkpoint);
-      peers.broadcast(Message.of(Kind.CHECKPOINT, 0, snapshot.checkpoint.encode(), signature));
-      add(self, snapshot.checkpoint, signature);
+    if (!rules.replacesByStableOnly()) {
+      disk.offer(snapshot, Value.EMPTY);
+    }
+    if (checkpoint.index() > index()) {
+      unsigned.add(new Unsigned(checkpoint, disk.flush()));
+      signKept();
+    } else {
+      due = true;
+      // A replica that always finishes after the next checkpoint must shorten its records, too.
+      if (checkpoint.index() < index() && checkpoint.equals(proofs.stable(hashingProof))) {
+        disk.offer(snapshot, hashingProof);
+      }
+      discardOldStates(checkpoint.index());
+    }
+    if (disk.exists()) {
+      resumed.run();
+    }
+  }
+
+  /** The replica has read its disk, or the disk has made progress. */
+  public void kept() {
+    snapshots.hashNext();
+    signKept();
+    offerStable();
+  }
+
+  private void signKept() {
+    // The others may discard their entries once this signature makes the checkpoint stable. This
+    // process must then be able to make the state again, whenever it crashes.
+    while (!unsigned.isEmpty()
+        && (disk.has(unsigned.element().record) || !rules.checkpointsOnlyKept())) {
+      Checkpoint checkpoint = unsigned.remove().checkpoint;
+      Signed own = new Signed(checkpoint, proofs.sign(checkpoint));
+      send(own);
+      add(self, checkpoint, own.signature);
+    }
+  }
+
+  private void send(Signed own) {
+    peers.broadcast(Message.of(Kind.CHECKPOINT, 0, own.checkpoint.encode(), own.signature));
+  }
+
+  /**
+   * Sends the stable checkpoint and this process's later signatures again, at most twice per
+   * timeout. Links lose messages when they break, and a restarted process has lost all. Without
+   * these messages the log would stop at its limit for good.
+   */
+  public void repeat() {
+    if (clock.now() >= repeatsAt) {
+      repeatsAt = clock.now() + config.patienceNanos() / 2;
+      showAll();
+      signed.get(self).values().forEach(this::send);
+    }
+  }
+
+  private void offerStable() {
+    Snapshot own = snapshots.get(index());
+    if (stable == null || (own != null && own.checkpoint.equals(stable))) {
+      disk.offer(own, proof);
     }
   }
 
@@ -321,7 +416,13 @@ public final class Checkpoints {
     stable = checkpoint;
     proof = Value.of(proven.toBytes()); // A copy, because the value may be part of a long message.
     due = true;
-    showAll(); // A Byzantine process may have sent its signature to this process alone.
+    disk.stable(proof);
+    hashingProof = snapshots.hashing() == checkpoint.index() ? proof : hashingProof;
+    snapshots.skipBefore(checkpoint.index());
+    unsigned.removeIf(each -> each.checkpoint.index() <= checkpoint.index());
+    if (!disk.isRecovering()) {
+      showAll(); // A Byzantine process may have sent its signature to this process alone.
+    }
     for (int p = 1; p < signed.size(); p++) {
       Signed other = signed.get(p).get(checkpoint.index());
       if (other != null
@@ -361,11 +462,22 @@ public final class Checkpoints {
                   + " state machine and its snapshots are deterministic"));
       return;
     }
+    discardOldStates(newest.index() - 1);
+    forgetBefore(newest.index());
+    offerStable();
+  }
+
+  /** Discards the states up to an index that are older than the stable one, and not fetched. */
+  private void discardOldStates(long last) {
     // A replica that fetches a state asks the others in turns, and returns to this one after them.
     long round = config.processes() * config.turnNanos();
     long since = clock.now() - Math.max(config.patienceNanos(), round);
-    snapshots.headMap(newest.index()).keySet().removeIf(index -> !isFetched(index, since));
-    forgetBefore(newest.index());
+    snapshots.discardBefore(Math.min(last + 1, index()), index -> isFetched(index, since));
+  }
+
+  /** The replica has stopped. Frees the room of its states. */
+  public void close() {
+    snapshots.discardBefore(Long.MAX_VALUE, index -> false);
   }
 
   /**
@@ -408,13 +520,28 @@ public final class Checkpoints {
         || newest.index() < executor.end()
         || number < 0
         || number > newest.chunks()) {
+      if (executor.successor() != null) {
+        repeat(); // No request waits after the end, so no timeout does this.
+      }
       return Value.EMPTY;
     }
-    return number == 0 ? proof : snapshot.proven(number - 1);
+    return number == 0 ? proof : proven(snapshot, number - 1);
   }
 
-  /** Sends a chunk of a state; an empty one if that state is not kept. */
-  public void serve(int from, Message wanted) {
+  private Value proven(Snapshot snapshot, int chunk) {
+    try {
+      return snapshot.proven(chunk);
+    } catch (RuntimeException unreadable) { // a restart makes the state again
+      status.stop(
+          new IllegalStateException(
+              "the disk has failed: " + unreadable.getMessage() + ": " + unreadable.getCause(),
+              unreadable));
+      return Value.EMPTY;
+    }
+  }
+
+  /** Sends a chunk of a state; an empty one if that state is not kept. Returns its bytes. */
+  public int serve(int from, Message wanted) {
     Snapshot snapshot = snapshots.get(wanted.index());
     long number = wanted.epoch();
     Value body = Value.EMPTY;
@@ -423,11 +550,12 @@ public final class Checkpoints {
         && number < snapshot.checkpoint.chunks()) {
       fetched[from] = wanted.index();
       asked[from] = clock.now();
-      body = snapshot.proven((int) number);
+      body = proven(snapshot, (int) number);
     } else {
       show(from);
     }
     peers.send(
         from, new Message(Kind.CHUNK, number, wanted.index(), wanted.hash(), body, Value.EMPTY));
+    return body.length();
   }
 }

@@ -61,6 +61,15 @@ public abstract class ChunkFetcher {
    */
   protected abstract void refused(boolean lied);
 
+  /**
+   * The next chunk has arrived and is right.
+   *
+   * @return what stands for it in the list of {@link #fetched}; by default the chunk itself
+   */
+  protected Value arrived(Value chunk) {
+    return chunk;
+  }
+
   /** All chunks have arrived. */
   protected abstract void fetched(Checkpoint checkpoint, List<Value> all);
 
@@ -144,7 +153,7 @@ public abstract class ChunkFetcher {
     }
     turns = 0;
     silentTurns = 0;
-    chunks.add(chunk);
+    chunks.add(arrived(chunk));
     proceed();
   }
 

@@ -8,9 +8,12 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Peers;
+import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Message;
@@ -29,6 +32,11 @@ import org.remora.memory.ValueWriter;
  * Entries arrive in reverse order. The hash of a history covers its last entry and the hash of the
  * preceding history, so each entry can be checked on arrival. One process is asked at a time. After
  * a timeout or a wrong answer, the next process is asked for the remaining entries.
+ *
+ * <p>Entries can be added to the history only once they reach back to one that is held. Two rules
+ * limit what waits until then. A process {@linkplain #follow follows} one certificate at a time.
+ * And a request takes no more entries from before the stable checkpoint than a correct process
+ * keeps: the state of that checkpoint replaces them.
  */
 public final class HistoryFetcher {
   /** The most bytes of entries in an answer. A single entry may be larger. */
@@ -42,14 +50,21 @@ public final class HistoryFetcher {
   private final int self;
   private final History history;
   private final LongSupplier timeout;
+  private final Supplier<@Nullable Checkpoint> stable;
   private final IntConsumer discarded;
   private final Runnable unavailable;
   private final List<Want> wants = new ArrayList<>();
+
+  /** Whether a request of {@link #follow} is open, and the call that waits for its end. */
+  private boolean following;
+
+  private @Nullable Runnable followsNext;
 
   /**
    * A fetcher that adds entries to {@code history}, and serves those of it.
    *
    * @param timeout supplies the current timeout of the epoch
+   * @param stable supplies the newest stable checkpoint, if there is one
    * @param discarded gets a process that has asked for entries that are not held here
    * @param unavailable runs when a process has answered without entries
    */
@@ -57,6 +72,7 @@ public final class HistoryFetcher {
       Context context,
       History history,
       LongSupplier timeout,
+      Supplier<@Nullable Checkpoint> stable,
       IntConsumer discarded,
       Runnable unavailable) {
     config = context.config();
@@ -65,6 +81,7 @@ public final class HistoryFetcher {
     self = context.self();
     this.history = history;
     this.timeout = timeout;
+    this.stable = stable;
     this.discarded = discarded;
     this.unavailable = unavailable;
   }
@@ -73,13 +90,49 @@ public final class HistoryFetcher {
   public void clear() {
     wants.forEach(Want::end);
     wants.clear();
+    following = false;
+    followsNext = null;
+  }
+
+  /** The bytes of the entries that have arrived, and wait for earlier ones. */
+  public long waitingBytes() {
+    return wants.stream().flatMap(want -> want.entries.stream()).mapToLong(Value::length).sum();
+  }
+
+  /**
+   * As {@link #hold(LogHead, ProcessSet, Consumer)}, for the newest certified history. While the
+   * request of an earlier call is open, this call waits, and a later call replaces it. Otherwise a
+   * process that stays behind would fetch and keep the same entries once for each call.
+   */
+  public void follow(LogHead head, ProcessSet holders, Consumer<@Nullable Node> held) {
+    Node known = find(head);
+    if (known != null) {
+      held.accept(known);
+    } else if (following) {
+      followsNext = () -> follow(head, holders, held);
+    } else {
+      following = true;
+      hold(
+          head,
+          holders,
+          node -> {
+            Runnable next = followsNext;
+            following = false;
+            followsNext = null;
+            held.accept(node);
+            if (next != null) {
+              next.run();
+            }
+          });
+    }
   }
 
   /**
    * Passes on a history as soon as it is held, immediately if it already is. If nobody has it, the
    * attempts continue until {@link #clear}.
    *
-   * @param holders the processes that should have it
+   * @param holders the processes that should have it. If each has failed, all others are asked,
+   *     too: the holders may have lost their disks
    * @param held gets the history. If it is older than all that are held, it was decided or does not
    *     matter, and {@code held} gets the shortest one that is held. It gets null if the history
    *     contradicts the decided one
@@ -134,9 +187,9 @@ public final class HistoryFetcher {
 
   /**
    * Sends the last entries of a history to a process, back to the index from which that process has
-   * them.
+   * them. Returns the bytes of the answer.
    */
-  public void serve(int from, Message wanted) {
+  public int serve(int from, Message wanted) {
     List<Node> nodes = new ArrayList<>();
     int bytes = 0;
     Node node = history.find(wanted.hash());
@@ -161,6 +214,7 @@ public final class HistoryFetcher {
     peers.send(
         from,
         new Message(Kind.HISTORY, 0, wanted.index(), wanted.hash(), body.toValue(), Value.EMPTY));
+    return bytes;
   }
 
   /** A process has sent entries. They count only if it was asked for them. */
@@ -193,6 +247,12 @@ public final class HistoryFetcher {
     /** How often the time of a process has ended without an entry from it. */
     private int silentTurns;
 
+    /** How many turns have begun since the last entry arrived. */
+    private int turns;
+
+    /** The bytes of the arrived entries that a stable checkpoint covered when they arrived. */
+    private long coveredBytes;
+
     private Clock.@Nullable Timer timer;
 
     Want(LogHead head, long after) {
@@ -209,6 +269,9 @@ public final class HistoryFetcher {
     /** Asks the next process, for a bounded time: it may answer as slowly as it can. */
     void ask() {
       end();
+      if (turns++ >= holders.size()) {
+        IntStream.rangeClosed(1, config.processes()).filter(p -> p != self).forEach(holders::add);
+      }
       if (holders.isEmpty()) {
         return;
       }
@@ -248,7 +311,19 @@ public final class HistoryFetcher {
       return left() <= Math.max(after, history.root().index);
     }
 
+    /** Whether the missing entries lie further before the stable checkpoint than any are kept. */
+    private boolean isTooOld() {
+      Checkpoint newest = stable.get();
+      if (newest == null || newest.index() <= history.decided().index) {
+        return false;
+      }
+      long stateBytes = newest.chunks() * (config.chunkBytes() + 1L);
+      return left() <= newest.index() - config.entriesMax()
+          || coveredBytes > 2 * Math.max(config.checkpointBytes(), stateBytes);
+    }
+
     void received(Value body) {
+      Checkpoint newest = stable.get();
       int before = entries.size();
       try {
         ValueReader reader = new ValueReader(body);
@@ -259,9 +334,12 @@ public final class HistoryFetcher {
           if (parent.length() != History.HASH_BYTES
               || entry.length() > config.entryBytes()
               || isComplete()
+              || isTooOld()
               || !History.hash(parent, entry).equals(missing)) {
             break;
           }
+          coveredBytes += newest != null && left() <= newest.index() ? entry.length() : 0;
+          turns = 0;
           // Copies, because the values share the memory of the whole message.
           entries.addFirst(Value.of(entry.toBytes()));
           missing = Value.of(parent.toBytes());
@@ -272,7 +350,7 @@ public final class HistoryFetcher {
       if (isEnded()) {
         return;
       }
-      if (entries.size() > before) {
+      if (entries.size() > before && !isTooOld()) {
         askOn();
       } else {
         end();

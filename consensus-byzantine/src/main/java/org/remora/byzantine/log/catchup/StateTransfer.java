@@ -1,6 +1,7 @@
 package org.remora.byzantine.log.catchup;
 
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -16,11 +17,12 @@ import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.state.Decider;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
+import org.remora.memory.Archive;
 import org.remora.memory.Value;
 
 /**
  * Fetches the state of a stable checkpoint ({@link Checkpoints}) when the log entries before that
- * checkpoint are not available.
+ * checkpoint are not available. A replica with a disk collects the chunks in a temporary file.
  */
 public final class StateTransfer extends ChunkFetcher {
   private static final int DOUBLINGS_MAX = 5;
@@ -31,12 +33,17 @@ public final class StateTransfer extends ChunkFetcher {
   private final History history;
   private final Decider decider;
   private final Supplier<@Nullable Checkpoint> stable;
+  private final Supplier<Archive.Staging> room;
   private final Consumer<Snapshot> installer;
+
+  /** The chunks that have arrived; null before the first one. */
+  private Snapshot.@Nullable Builder chunks;
 
   /**
    * A transfer that is idle until {@link #begin}.
    *
    * @param stable supplies the newest stable checkpoint, if there is one
+   * @param room supplies room for the chunks of a state
    * @param installer gets the state once it is complete
    */
   public StateTransfer(
@@ -44,6 +51,7 @@ public final class StateTransfer extends ChunkFetcher {
       History history,
       Decider decider,
       Supplier<@Nullable Checkpoint> stable,
+      Supplier<Archive.Staging> room,
       Consumer<Snapshot> installer) {
     super(
         context.clock(),
@@ -56,6 +64,7 @@ public final class StateTransfer extends ChunkFetcher {
     this.history = history;
     this.decider = decider;
     this.stable = stable;
+    this.room = room;
     this.installer = installer;
   }
 
@@ -80,6 +89,7 @@ public final class StateTransfer extends ChunkFetcher {
     if (newest != null && !newest.equals(target())) {
       aimAt(newest);
       discard();
+      dropChunks();
     }
     return true;
   }
@@ -97,6 +107,7 @@ public final class StateTransfer extends ChunkFetcher {
     Checkpoint wanted = target();
     if (wanted == null || status.isStopped() || hasEntries(wanted)) {
       end();
+      dropChunks();
     } else {
       peers.send(
           source(),
@@ -127,10 +138,30 @@ public final class StateTransfer extends ChunkFetcher {
   }
 
   @Override
+  protected Value arrived(Value chunk) {
+    if (chunks == null) {
+      chunks = new Snapshot.Builder(room.get());
+    }
+    chunks.add(chunk);
+    return Value.EMPTY;
+  }
+
+  @Override
   protected void fetched(Checkpoint checkpoint, List<Value> all) {
     end();
-    if (!hasEntries(checkpoint)) {
-      installer.accept(Snapshot.of(checkpoint, all));
+    if (hasEntries(checkpoint)) {
+      dropChunks();
+      return;
+    }
+    Snapshot.Builder complete = Objects.requireNonNull(chunks);
+    chunks = null;
+    installer.accept(complete.build(checkpoint.index(), checkpoint.history()));
+  }
+
+  private void dropChunks() {
+    if (chunks != null) {
+      chunks.close();
+      chunks = null;
     }
   }
 
@@ -144,6 +175,6 @@ public final class StateTransfer extends ChunkFetcher {
     if (node != null) {
       decider.decide(node);
     }
-    return history.decided().index >= wanted.index();
+    return node != null || history.decided().index >= wanted.index();
   }
 }

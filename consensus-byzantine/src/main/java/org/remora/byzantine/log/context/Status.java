@@ -26,6 +26,9 @@ public final class Status {
 
   private volatile @Nullable Throwable failure;
 
+  private volatile boolean keptItsDisk;
+  private volatile boolean rejoined;
+
   Status(int self, ActiveSets sets, Consumer<Throwable> listener) {
     this.self = self;
     this.sets = sets;
@@ -90,6 +93,33 @@ public final class Status {
    */
   public boolean maySignIn(long number) {
     return number > signedBefore;
+  }
+
+  /** The replica has found a disk that is complete, as far as it can tell. */
+  public void keptItsDisk() {
+    keptItsDisk = true;
+  }
+
+  /** The signatures of earlier runs no longer depend on what those runs have stored. */
+  public void rejoined() {
+    rejoined = true;
+  }
+
+  /**
+   * Whether this replica holds the history of a certificate from a later epoch than any in which an
+   * earlier run may have signed. That makes even an unnoticed old copy of its disk harmless. For
+   * any thread.
+   */
+  public boolean hasRejoined() {
+    return rejoined;
+  }
+
+  /**
+   * Whether this replica is one of the f, because it has started without a complete disk and has
+   * not {@linkplain #hasRejoined rejoined}. For any thread.
+   */
+  public boolean countsAsFaulty() {
+    return !keptItsDisk && !rejoined;
   }
 
   /**

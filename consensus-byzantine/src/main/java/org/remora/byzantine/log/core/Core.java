@@ -1,8 +1,9 @@
 package org.remora.byzantine.log.core;
 
-import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
+import org.remora.byzantine.log.catchup.AnswerLimits;
 import org.remora.byzantine.log.catchup.Checkpoints;
 import org.remora.byzantine.log.catchup.CommitVotes;
 import org.remora.byzantine.log.catchup.HistoryFetcher;
@@ -10,6 +11,9 @@ import org.remora.byzantine.log.catchup.StateTransfer;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.disk.Disk;
+import org.remora.byzantine.log.disk.Rejoining;
+import org.remora.byzantine.log.disk.Replay;
 import org.remora.byzantine.log.epoch.EarlyMessages;
 import org.remora.byzantine.log.epoch.Epoch;
 import org.remora.byzantine.log.epoch.EpochTimer;
@@ -34,6 +38,7 @@ import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.crash.log.StateMachine;
+import org.remora.memory.Archive;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.slf4j.Logger;
@@ -83,6 +88,9 @@ public final class Core {
   /** The entries that are held. */
   public final History history;
 
+  /** The archive, and which histories it has. */
+  public final Disk disk;
+
   /** The state after the decided entries. */
   public final RequestExecutor executor;
 
@@ -113,8 +121,12 @@ public final class Core {
   /** The application's state machine, for backups. */
   public final StateMachine machine;
 
+  /** Fetches entries. */
+  public final HistoryFetcher fetcher;
+
   private final EpochTimer timer;
-  private final HistoryFetcher fetcher;
+  private final AnswerLimits answers;
+  private final Rejoining rejoining;
   private final CommitVotes commits;
   private final EarlyMessages early;
   private final Epoch.Parts parts;
@@ -129,6 +141,12 @@ public final class Core {
   private int timeoutsWithoutState;
 
   private Epoch epoch;
+
+  /** Whether the disk had entries or a state at the start. */
+  private boolean hasRecovered;
+
+  /** A decided history whose entries wait until a state is hashed; null if none does. */
+  private @Nullable Node deferred;
 
   /** The state with which the log begins; null if there is none, and once it was restored. */
   private RequestExecutor.@Nullable Predecessor beginning;
@@ -145,6 +163,7 @@ public final class Core {
       ProcessContext process,
       ByzantineLogRules rules,
       StateMachine machine,
+      Archive archive,
       Failures failures,
       RequestExecutor.@Nullable Predecessor beginning) {
     this.beginning = beginning;
@@ -156,8 +175,14 @@ public final class Core {
     peers = context.peers();
     executor = new RequestExecutor(config, rules, process.signer(), machine, new Results());
     context.proofs().useTable(executor::knows);
-    checkpoints = new Checkpoints(context, history, decider, executor, this::stabilized);
-    transfer = new StateTransfer(context, history, decider, checkpoints::stable, this::install);
+    disk = new Disk(context, history, archive, this::kept);
+    rejoining = new Rejoining(context, history, disk);
+    checkpoints =
+        new Checkpoints(context, history, decider, executor, disk, this::stabilized, this::resume);
+    transfer =
+        new StateTransfer(
+            context, history, decider, checkpoints::stable, disk::stage, this::install);
+    answers = new AnswerLimits(context);
     votes = new EpochVotes(context, this::enter);
     FencedWriter writer = new FencedWriter(context, votes::ask);
     mark = new CertificateWriter(context, history, decider, checkpoints, writer, this::marked);
@@ -168,13 +193,20 @@ public final class Core {
     timer = new EpochTimer(context, history, requests::since, mark::covered, new Timeouts());
     speed = new LeaderSpeed(context, requests::since, requests::spread, votes::leave);
     fetcher =
-        new HistoryFetcher(context, history, timer::nanos, checkpoints::show, transfer::begin);
+        new HistoryFetcher(
+            context,
+            history,
+            timer::nanos,
+            checkpoints::stable,
+            checkpoints::show,
+            transfer::begin);
     commits = new CommitVotes(context, history, decider, timer::expectsDecided);
     early = new EarlyMessages(config);
     arrived = new long[config.processes() + 1];
     parts =
         new Epoch.Parts(
             history,
+            disk,
             decider,
             checkpoints,
             fetcher,
@@ -232,6 +264,7 @@ public final class Core {
     public void late() {
       epoch.signatures.show();
       requests.spread();
+      checkpoints.repeat();
     }
 
     @Override
@@ -241,6 +274,40 @@ public final class Core {
     }
   }
 
+  private final class Recovered implements Replay.Listener {
+    @Override
+    public void install(Snapshot snapshot) {
+      Core.this.install(snapshot);
+    }
+
+    @Override
+    public void stable(Value proof) {
+      checkpoints.found(proof);
+    }
+
+    @Override
+    public void decide(Node node) {
+      Core.this.decide(node);
+    }
+  }
+
+  private void kept() {
+    epoch.kept();
+    checkpoints.kept();
+    rejoining.check(mark.shown());
+    observer.run();
+  }
+
+  /** A state was hashed. Continues with what has waited for it. */
+  private void resume() {
+    Node node = deferred;
+    if (node != null) {
+      decide(node);
+    }
+    checkpoints.forget();
+    epoch.decided();
+  }
+
   private void stabilized(long index) {
     timer.expectsDecided(index);
     epoch.stable();
@@ -248,12 +315,16 @@ public final class Core {
 
   private void marked(int memory) {
     epoch.marked(memory);
+    rejoining.check(mark.shown());
     observer.run();
   }
 
   private void stopped(Throwable why) {
     requests.fail(Status.stopped(why));
     reads.fail(Status.stopped(why));
+    if (disk.exists()) {
+      checkpoints.close();
+    }
     observer.run();
   }
 
@@ -287,7 +358,7 @@ public final class Core {
         + applied
         + (applied > 0
             ? ""
-            : ". If all replicas were restarted, their state is lost, and this log cannot continue");
+            : ". If all replicas were restarted without their disks, their state is lost, and this log cannot continue");
   }
 
   /** The role of this process in the current epoch. */
@@ -305,13 +376,49 @@ public final class Core {
       return;
     }
     requests.begin();
+    disk.recover(new Recovered());
+    if (status.isStopped()) {
+      return;
+    }
+    hasRecovered = history.size() > 1 || history.decided().index > 0;
+    if (disk.isComplete()) {
+      status.keptItsDisk();
+    }
+    if (history.decided().index > 0) {
+      tellDecided(history.decided());
+      checkpoints.showAll();
+    }
+    checkpoints.kept();
     timer.entered();
-    votes.findEpoch(
-        highest -> {
-          status.signedUpTo(highest);
-          votes.want(Math.max(1, highest));
-          epoch.maySign();
-        });
+    votes.findEpoch(this::found);
+  }
+
+  /** No earlier run of this process has signed anything in a higher epoch than this one. */
+  private void found(long highest) {
+    if (status.isStopped()) {
+      return;
+    }
+    if (highest == 0 && hasRecovered && context.rules().forgoesEarlierEpochs()) {
+      // Epoch 1 would begin again with the empty history, and could decide other entries.
+      status.stop(
+          new IllegalStateException(
+              "the store of replica "
+                  + context.self()
+                  + " has entries of this log, but the memories know nothing of it. Start the"
+                  + " memories with their stores"));
+      return;
+    }
+    status.signedUpTo(highest);
+    rejoining.found(highest);
+    // This run signs nothing in that epoch, so it need not wait for a timeout.
+    boolean leaves = disk.exists() && highest > 0;
+    votes.want(leaves ? highest + 1 : Math.max(1, highest));
+    epoch.maySign();
+    if (leaves && context.sets().actives(highest).contains(context.self())) {
+      // The others leave the epoch only if something waits. An idle log must not stay without a
+      // signer, and this replica has rejoined only in the next epoch.
+      requests.append(Value.BOTTOM, new CompletableFuture<>());
+    }
   }
 
   /** Enters an epoch that some memory has reached, if it is higher than the current one. */
@@ -352,7 +459,7 @@ public final class Core {
     return switch (kind) {
       case PROPOSE -> context.config().entryBytes();
       case INPUT, START -> context.config().reportsBytes();
-      case SIGNED, DECIDED -> 0;
+      case SIGNED, DECIDED, WANT, FETCH -> 0;
       default -> Integer.MAX_VALUE;
     };
   }
@@ -362,11 +469,11 @@ public final class Core {
       case WISH -> votes.told(from, message.epoch());
       case DECIDED -> commits.add(from, message.index(), message.hash());
       case REQUEST -> requests.received(from, message.body());
-      case WANT -> fetcher.serve(from, message);
+      case WANT -> answers.serve(from, () -> fetcher.serve(from, message));
       case HISTORY -> fetcher.received(from, message);
       case CHECKPOINT -> checkpoints.signed(from, message);
       case STABLE -> checkpoints.shown(from, message.body());
-      case FETCH -> checkpoints.serve(from, message);
+      case FETCH -> answers.serve(from, () -> checkpoints.serve(from, message));
       case CHUNK -> transfer.received(from, message);
       case INPUT, START, PROPOSE, SIGNED -> {
         if (message.epoch() == status.epoch()) {
@@ -390,10 +497,19 @@ public final class Core {
               "two conflicting histories were decided: too many replicas are faulty"));
       return;
     }
-    List<Node> entries = node.since(decided);
-    history.decide(node);
-    tellDecided();
-    for (Node entry : entries) {
+    Node waiting = deferred;
+    Node last = waiting != null && waiting.index >= node.index ? waiting : node;
+    deferred = null;
+    if (!disk.isRecovering() && (waiting == null || last.index > waiting.index)) {
+      tellDecided(last);
+    }
+    disk.decided(last);
+    for (Node entry : last.since(decided)) {
+      if (!checkpoints.mayApply(entry)) {
+        deferred = last;
+        break;
+      }
+      history.decide(entry);
       executor.apply(entry.index, entry.entry);
       if (!status.isStopped()) {
         checkpoints.applied(entry);
@@ -406,11 +522,11 @@ public final class Core {
     checkpoints.forget();
     reads.decided();
     epoch.decided();
+    rejoining.check(mark.shown());
     observer.run();
   }
 
-  private void tellDecided() {
-    Node decided = history.decided();
+  private void tellDecided(Node decided) {
     peers.broadcast(
         new Message(Kind.DECIDED, 0, decided.index, decided.hash, Value.EMPTY, Value.EMPTY));
     timer.decided();
@@ -423,9 +539,14 @@ public final class Core {
     }
     Checkpoint checkpoint = snapshot.checkpoint;
     history.restart(checkpoint.index(), checkpoint.history());
+    deferred = null;
+    disk.installed(snapshot);
     checkpoints.installed(snapshot);
     checkpoints.forget();
-    tellDecided();
+    if (disk.isRecovering()) {
+      return;
+    }
+    tellDecided(history.decided());
     requests.restored();
     fetcher.retry();
     epoch.proposals.retry();

@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.epoch;
 
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
@@ -8,6 +9,7 @@ import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.EpochReport;
 import org.remora.byzantine.log.format.LogHead;
@@ -40,12 +42,19 @@ final class Cosigner {
   private final SignatureCollector signatures;
   private final Proposals proposals;
   private final Checkpoints checkpoints;
+  private final Disk disk;
   private @Nullable Message start;
   private boolean arrived;
   private boolean checking;
 
   /** The last history that this process signed in this epoch. */
   private @Nullable Node signed;
+
+  /** The history with which the epoch begins, while it waits for the disk. */
+  private @Nullable Node unsignedBeginning;
+
+  /** The last proposal whose requests were found to be proven. */
+  private @Nullable Node proven;
 
   /** The leader's proposal with the highest index. */
   private @Nullable Node newest;
@@ -62,7 +71,8 @@ final class Cosigner {
       NewEpoch newEpoch,
       SignatureCollector signatures,
       Proposals proposals,
-      Checkpoints checkpoints) {
+      Checkpoints checkpoints,
+      Disk disk) {
     config = context.config();
     process = context.process();
     rules = context.rules();
@@ -75,6 +85,7 @@ final class Cosigner {
     this.signatures = signatures;
     this.proposals = proposals;
     this.checkpoints = checkpoints;
+    this.disk = disk;
   }
 
   @Nullable Node lastSigned() {
@@ -126,8 +137,19 @@ final class Cosigner {
     }
     epoch.beginsAt(beginning.index);
     signatures.add(epoch.leader, head, proposed.signature());
-    sign(beginning);
-    proposals.retry();
+    unsignedBeginning = beginning;
+    disk.keep(beginning);
+    kept();
+  }
+
+  /** More is on the disk. Signs what has waited for that. */
+  void kept() {
+    Node beginning = unsignedBeginning;
+    if (beginning != null && (disk.has(beginning) || !rules.beginsOnlyKept())) {
+      unsignedBeginning = null;
+      sign(beginning);
+      proposals.retry();
+    }
     retry();
   }
 
@@ -177,22 +199,34 @@ final class Cosigner {
     if (full) {
       return;
     }
-    List<Node> nodes = node.since(last);
-    for (Node each : nodes) {
+    disk.keep(node); // First, so that the disk works while the requests are checked.
+    Node checked = proven;
+    boolean continues = checked != null && checked.index > last.index && node.continues(checked);
+    for (Node each : node.since(checked != null && continues ? checked : last)) {
       if (!proofs.isProven(each.entry, epoch.leader)) {
         peers.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
         return;
       }
     }
+    proven = node;
+    List<Node> ready = new ArrayList<>();
+    for (Node each : node.since(last)) {
+      // This process may be the only correct signer, so its disk must have the history. A missing
+      // signature proves no lie: the leader may wait for its disk, or a later proposal may have
+      // overtaken this one. The signature over a later history covers this one.
+      if ((disk.has(each) || !rules.signsOnlyKept())
+          && signatures.signature(epoch.leader, head(each)) != null) {
+        ready.add(each);
+      }
+    }
     // With more than two actives every index is signed, because a certificate needs signatures for
     // the same index.
-    for (Node each : config.faults() == 1 ? List.of(node) : nodes) {
-      LogHead head = new LogHead(epoch.number, each.index, each.hash);
+    int skipped = config.faults() == 1 ? Math.max(0, ready.size() - 1) : 0;
+    for (Node each : ready.subList(skipped, ready.size())) {
+      LogHead head = head(each);
       Value proposed = signatures.signature(epoch.leader, head);
       if (proposed == null) {
-        // No proof of a lie: a later proposal may have overtaken this one, if its entry was held
-        // from an earlier epoch. The signature over the later history covers it.
-        continue;
+        continue; // The previous signature has completed a certificate, which moved the window.
       }
       if (!proofs.isSigned(epoch.leader, head, proposed)) {
         peers.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
@@ -202,9 +236,13 @@ final class Cosigner {
     }
   }
 
+  private LogHead head(Node node) {
+    return new LogHead(epoch.number, node.index, node.hash);
+  }
+
   private void sign(Node node) {
     signed = node;
-    LogHead head = new LogHead(epoch.number, node.index, node.hash);
+    LogHead head = head(node);
     Value signature = proofs.sign(head);
     peers.broadcast(Message.about(Kind.SIGNED, head, Value.EMPTY, signature));
     signatures.add(self, head, signature);

@@ -9,6 +9,7 @@ import org.remora.byzantine.log.catchup.HistoryFetcher;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.memory.CertificateWriter;
@@ -31,6 +32,7 @@ public final class Epoch {
    */
   public record Parts(
       History history,
+      Disk disk,
       Decider decider,
       Checkpoints checkpoints,
       HistoryFetcher fetcher,
@@ -83,6 +85,7 @@ public final class Epoch {
                 newEpoch,
                 signatures,
                 history,
+                parts.disk,
                 parts.decider,
                 parts.checkpoints,
                 parts.mark,
@@ -92,7 +95,8 @@ public final class Epoch {
             : null;
     cosigner =
         leading == null && state.actives.contains(self)
-            ? new Cosigner(context, state, newEpoch, signatures, proposals, parts.checkpoints)
+            ? new Cosigner(
+                context, state, newEpoch, signatures, proposals, parts.checkpoints, parts.disk)
             : null;
   }
 
@@ -224,8 +228,11 @@ public final class Epoch {
         }
       }
       case SIGNED -> {
-        if (state.actives.contains(from) && from != state.leader) {
+        if (state.actives.contains(from) && (from != state.leader || leading == null)) {
           signatures.add(from, message.head(), message.signature());
+          if (from == state.leader && cosigner != null) {
+            cosigner.retry();
+          }
         }
       }
       default ->
@@ -241,6 +248,16 @@ public final class Epoch {
     }
     if (cosigner != null) {
       cosigner.retry();
+    }
+  }
+
+  /** More is on this replica's disk, so signatures may leave. */
+  public void kept() {
+    if (leading != null) {
+      leading.kept();
+    }
+    if (cosigner != null) {
+      cosigner.kept();
     }
   }
 

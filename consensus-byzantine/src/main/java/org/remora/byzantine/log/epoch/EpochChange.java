@@ -161,7 +161,7 @@ final class EpochChange {
   }
 
   private void follow(Certificate certificate, LogHead head) {
-    fetcher.hold(
+    fetcher.follow(
         head,
         epoch.actives,
         node -> {

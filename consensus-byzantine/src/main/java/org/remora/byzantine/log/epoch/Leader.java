@@ -1,7 +1,9 @@
 package org.remora.byzantine.log.epoch;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -14,6 +16,7 @@ import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Entry;
 import org.remora.byzantine.log.format.EpochReport;
@@ -36,6 +39,9 @@ import org.remora.memory.Value;
  * report what earlier epochs have left in the memories. Each report is an {@link EpochReport}. From
  * these reports the leader computes the prefix of the log with which the epoch begins. It then
  * appends entries, each with one write to every memory.
+ *
+ * <p>A leader with a disk proposes an entry at once, and sends its signature when the entry is on
+ * that disk. So the leader and the other actives force their disks at the same time.
  */
 final class Leader {
   /**
@@ -55,6 +61,7 @@ final class Leader {
   private final NewEpoch newEpoch;
   private final SignatureCollector signatures;
   private final History history;
+  private final Disk disk;
   private final Decider decider;
   private final Checkpoints checkpoints;
   private final CertificateWriter mark;
@@ -77,6 +84,14 @@ final class Leader {
   /** Entries not yet known to be at a majority of the memories, by index. */
   private final TreeMap<Long, Node> underWay = new TreeMap<>();
 
+  /** The message that begins the epoch, while it waits for the disk. */
+  private @Nullable Message start;
+
+  private record Signed(Node node, LogHead head, Value signature) {}
+
+  /** The proposed entries whose signatures wait for the disk, in order. */
+  private final Queue<Signed> unsent = new ArrayDeque<>();
+
   /**
    * The leader of one epoch.
    *
@@ -89,6 +104,7 @@ final class Leader {
       NewEpoch newEpoch,
       SignatureCollector signatures,
       History history,
+      Disk disk,
       Decider decider,
       Checkpoints checkpoints,
       CertificateWriter mark,
@@ -106,6 +122,7 @@ final class Leader {
     this.newEpoch = newEpoch;
     this.signatures = signatures;
     this.history = history;
+    this.disk = disk;
     this.decider = decider;
     this.checkpoints = checkpoints;
     this.mark = mark;
@@ -169,15 +186,35 @@ final class Leader {
     epoch.beginsAt(node.index);
     checkpoints.showAll();
     LogHead head = new LogHead(epoch.number, node.index, node.hash);
-    Value signature = proofs.sign(head);
-    Message start = Message.about(Kind.START, head, EpochReport.encode(chosen), signature);
+    start = Message.about(Kind.START, head, EpochReport.encode(chosen), proofs.sign(head));
+    disk.keep(node);
+    kept();
+  }
+
+  /** Sends the signatures whose histories are on the disk. */
+  void kept() {
+    // With this signature the other actives can make a certificate. They may all be Byzantine, so
+    // this disk may be the only place where the next epoch finds the history.
+    Message first = start;
+    if (first != null && beginning != null && (disk.has(beginning) || !rules.beginsOnlyKept())) {
+      start = null;
+      begin(first);
+    }
+    while (!unsent.isEmpty() && (disk.has(unsent.element().node) || !rules.leadsOnlyKept())) {
+      Signed next = unsent.remove();
+      peers.broadcast(Message.about(Kind.SIGNED, next.head, Value.EMPTY, next.signature));
+      write(next);
+    }
+  }
+
+  private void begin(Message first) {
     epoch.actives.stream()
         .filter(active -> active != self)
-        .forEach(active -> peers.send(active, start));
+        .forEach(active -> peers.send(active, first));
     ring.begin(epoch.number, this::acknowledged);
-    signatures.add(self, head, signature);
+    signatures.add(self, first.head(), first.signature());
     if (!rules.marksFirst()) {
-      last = node;
+      last = beginning;
       append();
     }
   }
@@ -237,14 +274,31 @@ final class Leader {
       last = node;
       underWay.put(node.index, node);
       LogHead head = new LogHead(epoch.number, node.index, node.hash);
-      Value signature = proofs.sign(head);
-      peers.broadcast(
-          new Message(Kind.PROPOSE, epoch.number, node.index, before.hash, node.entry, signature));
-      ring.write(
-          node.index, new RingEntry(epoch.number, node.index, node.entry, signature).encode());
-      proposed.accept(node.index);
-      signatures.add(self, head, signature);
+      if (disk.exists()) {
+        disk.keep(node);
+        propose(before, node, Value.EMPTY);
+        proposed.accept(node.index);
+        unsent.add(new Signed(node, head, proofs.sign(head)));
+        kept();
+      } else {
+        Signed signed = new Signed(node, head, proofs.sign(head));
+        propose(before, node, signed.signature);
+        write(signed);
+        proposed.accept(node.index);
+      }
     }
+  }
+
+  private void propose(Node before, Node node, Value signature) {
+    peers.broadcast(
+        new Message(Kind.PROPOSE, epoch.number, node.index, before.hash, node.entry, signature));
+  }
+
+  private void write(Signed signed) {
+    Node node = signed.node;
+    ring.write(
+        node.index, new RingEntry(epoch.number, node.index, node.entry, signed.signature).encode());
+    signatures.add(self, signed.head, signed.signature);
   }
 
   private boolean mayAppend(Node node) {

@@ -100,7 +100,9 @@ public final class Proposals {
     LogHead head = new LogHead(epoch.number, node.index, node.hash);
     accepted.headMap(history.decided().index, true).clear();
     accepted.put(node.index, head);
-    signatures.add(epoch.leader, head, proposal.signature());
+    if (proposal.signature().length() > 0) { // A leader with a disk sends it later.
+      signatures.add(epoch.leader, head, proposal.signature());
+    }
     listener.accept(node);
   }
 

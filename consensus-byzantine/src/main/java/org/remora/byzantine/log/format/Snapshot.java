@@ -5,6 +5,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.Archive;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -23,18 +24,55 @@ public final class Snapshot {
   /** Identifies this state. Replicas sign it. */
   public final Checkpoint checkpoint;
 
-  private final List<Value> chunks;
+  private final Archive.Staging chunks;
+  private final long bytes;
   private final HashTree tree;
 
-  private Snapshot(long index, Value history, List<Value> chunks) {
-    this.chunks = chunks;
-    tree = new HashTree(chunks.stream().map(HashTree::leaf).toList());
-    checkpoint = new Checkpoint(index, history, chunks.size(), tree.root());
+  private Snapshot(long index, Value history, Builder from) {
+    chunks = from.chunks;
+    bytes = from.bytes;
+    tree = new HashTree(from.leaves);
+    checkpoint = new Checkpoint(index, history, from.leaves.size(), tree.root());
   }
 
-  /** Makes a snapshot of a state that is given in parts. */
+  /** Collects the chunks of a snapshot. Only their hashes need to be on the heap. */
+  public static final class Builder {
+    private final Archive.Staging chunks;
+    private final List<Value> leaves = new ArrayList<>();
+    private long bytes;
+
+    /** A builder that keeps the chunks in {@code room}, which must be empty. */
+    public Builder(Archive.Staging room) {
+      chunks = room;
+    }
+
+    /** Adds the next chunk. */
+    public void add(Value chunk) {
+      chunks.add(chunk);
+      leaves.add(HashTree.leaf(chunk));
+      bytes += chunk.length();
+    }
+
+    /** The state after a history. At least one chunk must have been added. */
+    public Snapshot build(long index, Value history) {
+      return new Snapshot(index, history, this);
+    }
+
+    /** Frees the room of a snapshot that will not be built. */
+    public void close() {
+      chunks.close();
+    }
+  }
+
+  /** Makes a snapshot of a state that is given in parts, on the heap. */
   public static Snapshot of(long index, Value history, Iterator<Value> parts, int chunkBytes) {
-    List<Value> chunks = new ArrayList<>();
+    return of(index, history, parts, chunkBytes, Archive.Staging.inMemory());
+  }
+
+  /** Makes a snapshot of a state that is given in parts, and keeps its chunks in {@code room}. */
+  public static Snapshot of(
+      long index, Value history, Iterator<Value> parts, int chunkBytes, Archive.Staging room) {
+    Builder chunks = new Builder(room);
     while (parts.hasNext()) {
       Value part = parts.next();
       int from = 0;
@@ -49,22 +87,34 @@ public final class Snapshot {
         from += bytes;
       } while (from < part.length());
     }
-    return new Snapshot(index, history, chunks);
+    return chunks.build(index, history);
   }
 
   /** Makes the snapshot of a checkpoint from all its chunks. */
   public static Snapshot of(Checkpoint checkpoint, List<Value> chunks) {
-    return new Snapshot(checkpoint.index(), checkpoint.history(), List.copyOf(chunks));
+    Builder builder = new Builder(Archive.Staging.inMemory());
+    chunks.forEach(builder::add);
+    return builder.build(checkpoint.index(), checkpoint.history());
   }
 
   /** The size of the state. It is the same at all replicas. */
   public long bytes() {
-    return chunks.stream().mapToLong(Value::length).sum();
+    return bytes;
+  }
+
+  /** A chunk, by its number from 0. For any thread. */
+  public Value chunk(int number) {
+    return chunks.part(number);
+  }
+
+  /** Frees the room of the chunks. They cannot be read afterwards. */
+  public void close() {
+    chunks.close();
   }
 
   /** A chunk with its path in the hash tree, which proves it. */
   public Value proven(int number) {
-    Value chunk = chunks.get(number);
+    Value chunk = chunk(number);
     Value path = tree.path(number);
     return new ValueWriter(ValueWriter.sizeOf(chunk) + ValueWriter.sizeOf(path))
         .putValue(chunk)
@@ -99,24 +149,22 @@ public final class Snapshot {
 
       @Override
       public boolean hasNext() {
-        return next < chunks.size();
+        return next < checkpoint.chunks();
       }
 
       @Override
       public Value next() {
-        int end = next;
-        int bytes = 0;
+        List<Value> pieces = new ArrayList<>();
+        int length = 0;
         boolean last;
         do {
-          Value chunk = chunks.get(end++);
-          bytes = Math.addExact(bytes, chunk.length() - 1);
+          Value chunk = chunk(next++);
+          pieces.add(chunk.slice(1, chunk.length() - 1));
+          length = Math.addExact(length, chunk.length() - 1);
           last = chunk.byteAt(0) == LAST;
-        } while (!last && end < chunks.size());
-        ValueWriter part = new ValueWriter(bytes);
-        while (next < end) {
-          Value chunk = chunks.get(next++);
-          part.putBytes(chunk.slice(1, chunk.length() - 1));
-        }
+        } while (!last && hasNext());
+        ValueWriter part = new ValueWriter(length);
+        pieces.forEach(part::putBytes);
         return part.toValue();
       }
     };

@@ -152,6 +152,70 @@ public class ByzantineLogRules {
     return all;
   }
 
+  /**
+   * Whether an active signs entries only once they are on its disk. It may be the only correct
+   * signer of the certificate, and the next epoch cannot begin without that history.
+   */
+  public boolean signsOnlyKept() {
+    return true;
+  }
+
+  /**
+   * Whether the leader's signature over an entry leaves it only once the entry is on its disk.
+   * Otherwise Byzantine actives can complete a certificate whose history no correct replica has.
+   */
+  public boolean leadsOnlyKept() {
+    return true;
+  }
+
+  /**
+   * Whether the beginning of an epoch is signed only once it is on the disk. Its certificate lets
+   * the ring be overwritten, which may have had the only other copy of the adopted entries.
+   */
+  public boolean beginsOnlyKept() {
+    return true;
+  }
+
+  /**
+   * Whether a fetched state is on the disk before anything later is signed. The records after a
+   * state cannot be applied without it.
+   */
+  public boolean keepsInstalled() {
+    return true;
+  }
+
+  /**
+   * Whether a checkpoint is signed only once its entries, and a note of their decision, are on the
+   * disk. The only correct signer of a stable checkpoint must be able to make its state again.
+   */
+  public boolean checkpointsOnlyKept() {
+    return true;
+  }
+
+  /**
+   * Whether only a stable state replaces older records on the disk. Other replicas accept no state
+   * without a proof, so they need the entries before it.
+   */
+  public boolean replacesByStableOnly() {
+    return true;
+  }
+
+  /**
+   * Whether a snapshot on the disk includes the undecided entries that were stored before it. The
+   * replica has signed them, and the snapshot replaces their records.
+   */
+  public boolean keepsSignedTail() {
+    return true;
+  }
+
+  /**
+   * Whether a restarted replica applies only the stored entries that it had noted as decided. A
+   * later epoch may have dropped the others.
+   */
+  public boolean appliesOnlyDecided() {
+    return true;
+  }
+
   /** Whether a chunk of a state is checked against the signed root. */
   public boolean checksChunks() {
     return true;

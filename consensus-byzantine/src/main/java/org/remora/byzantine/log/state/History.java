@@ -1,6 +1,7 @@
 package org.remora.byzantine.log.state;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -84,6 +85,11 @@ public final class History {
     return byHash.size();
   }
 
+  /** All histories that are held, each after its prefixes. */
+  public Collection<Node> held() {
+    return Collections.unmodifiableCollection(byHash.values());
+  }
+
   /** The hash of the empty history. */
   public Value identity() {
     return identity;
@@ -108,6 +114,9 @@ public final class History {
 
     /** The bytes of all entries since the last {@link History#restart}. */
     public final long bytes;
+
+    /** The number of the record that has this history on the replica's disk; 0 for none. */
+    public long record;
 
     private Node(long index, Value hash, @Nullable Node parent, Value entry) {
       this.index = index;

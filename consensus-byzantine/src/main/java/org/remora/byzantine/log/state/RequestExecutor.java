@@ -1,6 +1,5 @@
 package org.remora.byzantine.log.state;
 
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -14,6 +13,7 @@ import org.remora.byzantine.log.format.ClientChange;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Entry;
 import org.remora.byzantine.log.format.Operation;
+import org.remora.byzantine.log.format.Parts;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RequestId;
@@ -177,10 +177,7 @@ public final class RequestExecutor {
     budget.forEach(
         (id, size) ->
             writer.putInt(id.sender()).putLong(id.session()).putLong(id.number()).putInt(size));
-    List<Value> parts = new ArrayList<>();
-    parts.add(writer.toValue());
-    machine.capture().forEachRemaining(parts::add);
-    return parts.iterator();
+    return Parts.concat(List.of(List.of(writer.toValue()).iterator(), machine.capture()));
   }
 
   private void putSessions(ValueWriter writer, int sender) {

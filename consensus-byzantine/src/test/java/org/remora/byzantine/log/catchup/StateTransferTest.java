@@ -14,6 +14,7 @@ import org.remora.byzantine.log.context.Rig;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.Snapshot;
+import org.remora.memory.Archive;
 import org.remora.memory.Value;
 
 /** Tests {@link StateTransfer} and its {@link ChunkFetcher} alone. Process 1 fetches. */
@@ -30,7 +31,13 @@ class StateTransferTest {
   private final List<String> requests = new ArrayList<>();
 
   private final StateTransfer transfer =
-      new StateTransfer(context, rig.history, node -> {}, () -> STATE.checkpoint, installed::add);
+      new StateTransfer(
+          context,
+          rig.history,
+          node -> {},
+          () -> STATE.checkpoint,
+          Archive.Staging::inMemory,
+          installed::add);
 
   /** Lets a process answer each request with the chunk that {@code chunks} names; none if −1. */
   private void serve(int process, IntUnaryOperator chunks) {

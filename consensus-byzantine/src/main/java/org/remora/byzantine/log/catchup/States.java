@@ -1,0 +1,138 @@
+package org.remora.byzantine.log.catchup;
+
+import java.util.Iterator;
+import java.util.List;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.disk.Disk;
+import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.state.History.Node;
+import org.remora.byzantine.log.state.RequestExecutor;
+import org.remora.memory.Archive;
+import org.remora.memory.Value;
+
+/**
+ * Makes and keeps the states of checkpoints. A replica with a disk only captures a state on the
+ * event loop. Another thread then takes its parts one by one, hashes them, and writes them to a
+ * temporary file. A replica without a disk does all of this at once, on the heap.
+ */
+final class States {
+  private final Context context;
+  private final Status status;
+  private final RequestExecutor executor;
+  private final Disk disk;
+  private final Consumer<Snapshot> listener;
+
+  private record Capture(long index, Value history, Iterator<Value> parts) {}
+
+  /** The captured states that wait to be hashed, by index. */
+  private final TreeMap<Long, Capture> waiting = new TreeMap<>();
+
+  /** The index of the state that is being hashed; 0 if none is. */
+  private long hashing;
+
+  private final TreeMap<Long, Snapshot> kept = new TreeMap<>();
+
+  /** No states yet. {@code listener} gets each captured state once it is hashed and kept. */
+  States(Context context, RequestExecutor executor, Disk disk, Consumer<Snapshot> listener) {
+    this.context = context;
+    status = context.status();
+    this.executor = executor;
+    this.disk = disk;
+    this.listener = listener;
+  }
+
+  /** Captures the current state, which is that after a history. */
+  void capture(Node node) {
+    try {
+      waiting.put(node.index, new Capture(node.index, node.hash, executor.capture()));
+    } catch (Throwable thrown) { // user code: without snapshots the log cannot continue
+      failed(thrown);
+    }
+    hashNext();
+  }
+
+  /** Hashes the next captured state. A recovery defers that, because it will drop most of them. */
+  void hashNext() {
+    if (hashing > 0 || waiting.isEmpty() || disk.isRecovering() || status.isStopped()) {
+      return;
+    }
+    Capture capture = waiting.pollFirstEntry().getValue();
+    hashing = capture.index;
+    if (disk.exists()) {
+      disk.offload(() -> context.process().execute(hash(capture)));
+    } else {
+      hash(capture).run();
+    }
+  }
+
+  /** Runs on any thread. Returns what remains to be done on the event loop. */
+  private Runnable hash(Capture capture) {
+    Archive.Staging room = disk.stage();
+    try {
+      int chunkBytes = context.config().chunkBytes();
+      Snapshot state = Snapshot.of(capture.index, capture.history, capture.parts, chunkBytes, room);
+      return () -> hashed(state);
+    } catch (Throwable thrown) { // user code, as above
+      room.close();
+      return () -> failed(thrown);
+    }
+  }
+
+  private void hashed(Snapshot state) {
+    hashing = 0;
+    if (status.isStopped()) {
+      disk.release(state);
+      return;
+    }
+    keep(state);
+    listener.accept(state);
+    hashNext();
+  }
+
+  private void failed(Throwable thrown) {
+    status.stop(new IllegalStateException("the state machine failed to make a snapshot", thrown));
+  }
+
+  long hashing() {
+    return hashing;
+  }
+
+  void keep(Snapshot state) {
+    Snapshot before = kept.put(state.checkpoint.index(), state);
+    if (before != null) {
+      disk.release(before);
+    }
+  }
+
+  @Nullable Snapshot get(long index) {
+    return kept.get(index);
+  }
+
+  @Nullable Snapshot newest() {
+    return kept.isEmpty() ? null : kept.lastEntry().getValue();
+  }
+
+  int size() {
+    return kept.size() + waiting.size();
+  }
+
+  /** Gives up hashing the states before an index. */
+  void skipBefore(long index) {
+    waiting.headMap(index).clear();
+  }
+
+  /** Discards the states before an index, except those that {@code needed} accepts by index. */
+  void discardBefore(long index, LongPredicate needed) {
+    for (long older : List.copyOf(kept.headMap(index).keySet())) {
+      if (!needed.test(older)) {
+        disk.release(Objects.requireNonNull(kept.remove(older)));
+      }
+    }
+  }
+}
