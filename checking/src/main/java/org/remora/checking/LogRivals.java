@@ -252,9 +252,13 @@ public record LogRivals(
     return (process, replica, seen) -> {
       if (process.self() == 1) {
         replica.change(new Change(Change.Kind.ADD_MEMORY, 2));
-        replica.change(new Change(Change.Kind.REMOVE_MEMORY, 1));
+        var unused =
+            replica
+                .change(new Change(Change.Kind.REMOVE_MEMORY, 1))
+                .thenRun(() -> append(process, replica, 1));
+      } else {
+        append(process, replica, 1);
       }
-      append(process, replica, 1);
     };
   }
 

@@ -70,7 +70,6 @@ public final class MemoryHost implements Host {
   private final int number;
   private final Security security;
   private final boolean durable;
-  private final long incarnation;
   private final HostState state;
   private final Endpoint endpoint;
   private final ServerSocketChannel listener;
@@ -92,6 +91,7 @@ public final class MemoryHost implements Host {
     number = settings.number;
     security = settings.security;
     listener = settings.listen.listen();
+    long incarnation;
     try {
       memory = load(settings);
     } catch (IOException | RuntimeException e) {
@@ -178,10 +178,12 @@ public final class MemoryHost implements Host {
     return endpoint;
   }
 
-  /** The number of this incarnation of the memory. It changes when the contents are lost. */
+  /**
+   * The number of this incarnation of the memory. It changes when contents are lost, all or some.
+   */
   @Override
   public long incarnation() {
-    return incarnation;
+    return state.incarnation();
   }
 
   /**

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.Omega;
 import org.remora.crash.log.catchup.CatchUp;
+import org.remora.crash.log.client.ChangeGuard;
 import org.remora.crash.log.client.HealthCheck;
 import org.remora.crash.log.client.Requests;
 import org.remora.crash.log.client.Resizing;
@@ -69,6 +70,7 @@ final class LogCore
   final CatchUp catchUp;
   final QuorumLossRecovery recovery;
   final Resizing resizing;
+  final ChangeGuard guard;
   final StatusProbe statusProbe;
   final LossSurvey lossSurvey;
   final HealthCheck health;
@@ -109,6 +111,7 @@ final class LogCore
         new QuorumLossRecovery(
             this, region, state.keeper(), leadership, catchUp, memories, requests.appends());
     resizing = new Resizing(this, requests, region, messenger, memories, requests.appends());
+    guard = new ChangeGuard(this, requests, memories);
     statusProbe = new StatusProbe(this, leadership, this::status, memories);
     health = new HealthCheck(this, requests.reads(), state.keeper(), () -> status().summary());
     lossSurvey = new LossSurvey(this, requests, memories, recovery);
@@ -338,7 +341,7 @@ final class LogCore
 
   @Override
   public boolean isAdmitted() {
-    return admission == null || admission.mayLead(configuration().memories());
+    return admission == null || admission.mayLead(configuration().deciding());
   }
 
   @Override
@@ -445,7 +448,7 @@ final class LogCore
         recovery.received(from, answer);
       }
     } else if (message instanceof LogMessage.Entries entries) {
-      if (!statusProbe.received(from, entries)) {
+      if (!guard.received(from, entries) && !statusProbe.received(from, entries)) {
         catchUp.received(from, entries);
       }
     } else if (message != null) {
@@ -492,6 +495,7 @@ final class LogCore
   private void answerAll() {
     requests.fail();
     resizing.fail(closedException());
+    guard.fail(closedException());
     statusProbe.end();
     lossSurvey.fail(closedException());
     closing.forEach(each -> each.complete(null));

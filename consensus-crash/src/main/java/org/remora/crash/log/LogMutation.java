@@ -225,6 +225,51 @@ public enum LogMutation {
           return false;
         }
       }),
+  /** A memory that restarts with its incarnation is trusted without a check. */
+  TRUST_RESTARTED_MEMORY(
+      new LogRules() {
+        @Override
+        public boolean checksRestartedMemories() {
+          return false;
+        }
+      }),
+
+  /** A replica stops using a memory that went back, but later leaders do not learn of that. */
+  HIDE_ROLLBACK(
+      new LogRules() {
+        @Override
+        public boolean retiresMemories() {
+          return false;
+        }
+      }),
+
+  /** A memory that was added becomes a member before it is filled. */
+  JOIN_UNFILLED(
+      new LogRules() {
+        @Override
+        public boolean fillsJoiningMemories() {
+          return false;
+        }
+      }),
+
+  /** The acknowledgements of a memory count while it is being filled. */
+  COUNT_JOINING_MEMORY(
+      new LogRules() {
+        @Override
+        public boolean countsJoiningMemories() {
+          return true;
+        }
+      }),
+
+  /** The members change although too few of the remaining ones answer. */
+  CHANGE_UNGUARDED(
+      new LogRules() {
+        @Override
+        public boolean guardsChanges() {
+          return false;
+        }
+      }),
+
   /** A process begins a log after it has read only a majority of the memories. */
   BEGIN_WITHOUT_ALL(
       new LogRules() {

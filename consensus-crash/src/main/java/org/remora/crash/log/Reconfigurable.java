@@ -15,7 +15,14 @@ public interface Reconfigurable {
    * unless it is added again. A new member can be added only at a replica that knows its address. A
    * process that has no place in the log yet gets one first, as by {@link #resize}.
    *
-   * @return whether anything changed; completes as {@link Log#append} does
+   * <p>The replica first asks the members that would remain. It refuses the change unless a
+   * majority of these memories, or one of these replicas, answers within 20 {@code silenceNanos}.
+   * The changes of one replica are checked in turn; those that two replicas make at once are not
+   * checked together. A memory that is added counts only once the leader has filled it ({@link
+   * Configuration#deciding}).
+   *
+   * @return whether anything changed; completes as {@link Log#append} does, or exceptionally with
+   *     an {@link IllegalArgumentException} that gives the reason for a refusal
    */
   CompletableFuture<Boolean> change(Configuration.Change change);
 

@@ -121,11 +121,12 @@ public final class Replica
     check(command);
     int place = change.kind() == Configuration.Change.Kind.ADD_REPLICA ? change.number() : 1;
     return this.<Value>ask(
-            result ->
-                core.resizing.makeRoomFor(
-                    place,
-                    result,
-                    () -> core.requests.appends().append(Command.Kind.CONFIGURE, command, result)))
+            result -> {
+              Runnable append =
+                  () -> core.requests.appends().append(Command.Kind.CONFIGURE, command, result);
+              core.guard.check(
+                  request, result, () -> core.resizing.makeRoomFor(place, result, append));
+            })
         .thenApply(value -> value.word() == 1);
   }
 

@@ -12,6 +12,12 @@ import org.remora.memory.Value;
  * its transport needs.
  */
 public class Operation {
+  /**
+   * The register of the write that stands for {@link Memory#retire}; its value is the incarnation.
+   * Hosts of earlier releases refuse it like any register that does not exist.
+   */
+  public static final int RETIRE = -1;
+
   /** The kinds of operation. */
   public enum Kind {
     /** Reads {@link #register}. */

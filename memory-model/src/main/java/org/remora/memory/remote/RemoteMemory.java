@@ -76,6 +76,7 @@ public final class RemoteMemory implements Memory {
   private @Nullable RemoteConnection established;
 
   private long establishedAt;
+  private long connectionNumber = 1;
 
   /** Whether that connection has ended soon. */
   private boolean brief;
@@ -117,6 +118,22 @@ public final class RemoteMemory implements Memory {
   public boolean isReachable() {
     RemoteConnection now = connection;
     return now != null && now.isOpen();
+  }
+
+  @Override
+  public long connection() {
+    return connectionNumber;
+  }
+
+  @Override
+  public void retire(Region region) {
+    Completion none = outcome -> {};
+    Operation operation =
+        isDurable() ? add(Operation.Kind.WRITE, region, none, Value.ofWord(incarnation)) : null;
+    if (operation != null) {
+      operation.register = Operation.RETIRE;
+      send();
+    }
   }
 
   @Override
@@ -559,6 +576,7 @@ public final class RemoteMemory implements Memory {
   public void opened(RemoteConnection opened, long proven) {
     incarnation = proven;
     established = opened;
+    connectionNumber++;
     establishedAt = transport.clock().now();
     // A host may drop each connection for what it is sent. So the wait grows while connections end
     // soon.

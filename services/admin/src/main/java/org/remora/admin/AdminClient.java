@@ -221,6 +221,9 @@ public final class AdminClient {
    * Changes the members: add-replica, remove-replica, add-memory or remove-memory. Returns false if
    * the change was already made, or no member would be left. It was also already made if the first
    * answer got lost and this client asked again; {@link #status} has the members.
+   *
+   * @throws AdminException also if too few members would answer after the change; the message names
+   *     the silent ones
    */
   public boolean change(String kind, int number) throws AdminException, InterruptedException {
     return post("/members/" + kind + "/" + number).text.equals("changed");

@@ -87,7 +87,14 @@ final class LogRoutes {
       throw new HttpException(
           400, "invalid membership change in the request: " + String.join(" ", words));
     }
-    return members.change(change).thenApply(LogRoutes::changed);
+    return members.change(change).thenApply(LogRoutes::changed).exceptionally(LogRoutes::refused);
+  }
+
+  private static Response refused(Throwable why) {
+    if (why.getCause() instanceof IllegalArgumentException refused) {
+      return Response.text(400, String.valueOf(refused.getMessage()));
+    }
+    throw new CompletionException(why.getCause());
   }
 
   private static Response changed(boolean changed) {
@@ -116,13 +123,7 @@ final class LogRoutes {
                         numbers.getOrDefault("window", now.window()))
                     .withEntryBytes(numbers.getOrDefault("entry-bytes", now.entryBytes())))
         .thenApply(LogRoutes::changed)
-        .exceptionally(
-            why -> {
-              if (why.getCause() instanceof IllegalArgumentException refused) {
-                return Response.text(400, String.valueOf(refused.getMessage()));
-              }
-              throw new CompletionException(why.getCause());
-            });
+        .exceptionally(LogRoutes::refused);
   }
 
   private CompletableFuture<Response> acceptLoss(Request request) {

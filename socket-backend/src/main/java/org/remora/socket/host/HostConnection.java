@@ -10,6 +10,7 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
+import org.remora.memory.remote.Operation;
 import org.remora.socket.Identity;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.journal.FullException;
@@ -44,6 +45,9 @@ final class HostConnection extends Frames implements Runnable {
   private final HostState host;
   private final ServerHandshake handshake;
 
+  /** The incarnation that the handshake names. The connection ends with it. */
+  private final long incarnation;
+
   /** The seat of the process, once the process is authenticated. */
   private volatile HostState.@Nullable Seat seat;
 
@@ -64,8 +68,9 @@ final class HostConnection extends Frames implements Runnable {
   HostConnection(HostState host, SecuredSocket socket) {
     super(socket);
     this.host = host;
+    incarnation = host.incarnation();
     handshake =
-        new ServerHandshake(this, Identity.memory(host.number), Handshake.MEMORY, host.incarnation);
+        new ServerHandshake(this, Identity.memory(host.number), Handshake.MEMORY, incarnation);
     if (host.memory.journal != null) {
       handshake.announceDurability();
     }
@@ -122,6 +127,10 @@ final class HostConnection extends Frames implements Runnable {
    * Executes the received operations, as far as there is room for answers; true if some are left.
    */
   private boolean execute() {
+    if (incarnation != host.incarnation()) {
+      close("the incarnation was retired", null);
+      return false;
+    }
     HostState.Seat mine = seat;
     if (mine == null) {
       return take();
@@ -333,6 +342,12 @@ final class HostConnection extends Frames implements Runnable {
 
   private boolean write(
       int type, int process, long epoch, ByteBuffer in, int at, int valueAt, int bytes) {
+    if (in.getInt(at + 4) == Operation.RETIRE
+        && bytes == Long.BYTES
+        && host.retire(process, in.getInt(at), in.getLong(valueAt))) {
+      stalled = true; // the connection is closed, and nothing more of it is executed
+      return true;
+    }
     try {
       return answer(
           type,

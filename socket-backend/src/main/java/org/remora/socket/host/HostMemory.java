@@ -186,6 +186,15 @@ public final class HostMemory {
     }
   }
 
+  /** Whether the policy of a region lets this process become its sole writer. */
+  synchronized boolean mayAcquire(int process, int region) {
+    Value descriptor = descriptors.get(region);
+    return descriptor != null
+        && Wire.decodeRegion(descriptor).legalChange()
+            instanceof LegalChange.SoleWriterForOneself policy
+        && process <= policy.processes();
+  }
+
   /** The largest admitted run of a process. */
   Run run(int process) {
     return runs.getOrDefault(process, Run.UNNUMBERED);

@@ -16,6 +16,7 @@ import org.remora.memory.remote.LogThrottle;
 import org.remora.socket.HostCounts;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.journal.FullException;
+import org.remora.socket.journal.Journal;
 import org.remora.socket.wire.Handshake;
 import org.remora.socket.wire.SecuredSocket;
 import org.slf4j.Logger;
@@ -34,7 +35,7 @@ public final class HostState {
   private static final int PENDING_MIN = 8;
 
   final int number;
-  final long incarnation;
+  private volatile long incarnation;
   final HostMemory memory;
   final int frameBytesMax;
 
@@ -71,6 +72,35 @@ public final class HostState {
     this.frameBytesMax = frameBytesMax;
     this.definers = definers;
     this.throttle = throttle;
+  }
+
+  /** The present incarnation. */
+  public long incarnation() {
+    return incarnation;
+  }
+
+  /**
+   * Begins a new incarnation with the same contents, because a process has found that the present
+   * one went back, and closes all connections. The process must be trusted not to lie: it may
+   * define regions, or may acquire this region and could destroy its contents anyway.
+   *
+   * @return false if the request is refused
+   */
+  synchronized boolean retire(int process, int region, long retired) {
+    Journal journal = memory.journal;
+    boolean trusted =
+        definers == null || definers.contains(process) || memory.mayAcquire(process, region);
+    if (journal == null || retired != incarnation || !trusted) {
+      return false;
+    }
+    LOG.warn(
+        "memory {} went back: process {} misses writes that it had acknowledged. Its store is an"
+            + " older copy, or its disk lost writes. It continues as a new incarnation",
+        number,
+        process);
+    incarnation = journal.renew();
+    all().forEach(connection -> connection.close("the incarnation was retired", null));
+    return true;
   }
 
   /** The counters since the start of the host. */

@@ -81,7 +81,7 @@ public final class Journal {
   private final Path file;
   private final Durability.Policy policy;
   private final int number;
-  private final long incarnation;
+  private volatile long incarnation;
   private final Snapshot snapshot;
   private final JournalRules rules;
   private @Nullable JournalFile current;
@@ -248,6 +248,22 @@ public final class Journal {
 
   /** The incarnation of the contents: the recorded one, or a new one if they were lost. */
   public long incarnation() {
+    return incarnation;
+  }
+
+  /**
+   * Gives the contents a new incarnation, and returns it. Nothing is answered until the file has
+   * it, so that no later start can bring back the old one.
+   */
+  public synchronized long renew() {
+    incarnation = Authentication.unique();
+    try {
+      if (!closed) {
+        replace();
+      }
+    } catch (IOException e) {
+      fail("recording a new incarnation failed", e);
+    }
     return incarnation;
   }
 

@@ -200,7 +200,7 @@ class LogExplorationTest {
             .broken(LogMutation.KEEP_OLD_MEMBERS)
             .explorer(SEQUENCE)
             .expiriesMax(2, 2)
-            .after(LogRivals.schedule("p1 p1=m1:11")));
+            .after(LogRivals.schedule("p1 p1=m1:9 p1=m2:1 p1=m1:3 p1=m2:1 p1=m1:2")));
   }
 
   /**

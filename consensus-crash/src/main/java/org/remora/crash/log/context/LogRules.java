@@ -246,6 +246,47 @@ public class LogRules {
   }
 
   /**
+   * Whether a replica checks, after each new connection to a memory, that the memory still has what
+   * it had shown before. A memory that went back lacks decided entries, so a majority that includes
+   * it need not have them.
+   */
+  public boolean checksRestartedMemories() {
+    return true;
+  }
+
+  /**
+   * Whether a replica makes the host retire an incarnation that went back. Otherwise a later
+   * leader, which never saw the lost contents, would count that memory.
+   */
+  public boolean retiresMemories() {
+    return true;
+  }
+
+  /**
+   * Whether a memory that was added becomes a member only once it is filled ({@code
+   * JoiningMemories}). Otherwise one that is down enlarges the majority, and may stop the log.
+   */
+  public boolean fillsJoiningMemories() {
+    return true;
+  }
+
+  /**
+   * Whether the acknowledgements of a memory count while it is being filled. They must not: later
+   * leaders read a majority of the members only.
+   */
+  public boolean countsJoiningMemories() {
+    return false;
+  }
+
+  /**
+   * Whether a change of the members is refused if too few of the remaining ones answer ({@code
+   * ChangeGuard}). Otherwise the log stops, and cannot decide the entry that undoes the change.
+   */
+  public boolean guardsChanges() {
+    return true;
+  }
+
+  /**
    * Whether a process that has found nothing in a majority of the memories reads all of them before
    * it begins the log. This applies where memories can lose their contents: the majority may
    * consist of one that has lost them and others that never had any.

@@ -1,5 +1,7 @@
 package org.remora.crash.log.context;
 
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.format.Command;
@@ -34,6 +36,7 @@ public final class Memories {
   @Forgettable private ProcessSet emptiedBefore = ProcessSet.none();
 
   private boolean majorityLost;
+  private final List<WatchedMemory> watched = new ArrayList<>();
 
   /** Connects to no memory before it is asked for one. */
   public Memories(LogContext core) {
@@ -78,6 +81,9 @@ public final class Memories {
 
   /** Checks which members have restarted without their contents, and whether a majority has. */
   public void look() {
+    for (int i = 0; i < watched.size(); i++) {
+      watched.get(i).isTrusted(); // also checks a memory that this replica does not use at present
+    }
     if (Membership.isNamed(core.configuration()) && !majorityLost) {
       found = null;
     }
@@ -126,9 +132,34 @@ public final class Memories {
   /** The connection to a memory. */
   public Memory connection(int memory) {
     long incarnation = Membership.incarnation(members(), memory);
-    return incarnation == 0 || !core.rules().tellsIncarnationsApart()
-        ? newest(process.memory(memory))
-        : process.memory(memory, incarnation);
+    return watch(
+        incarnation == 0 || !core.rules().tellsIncarnationsApart()
+            ? newest(process.memory(memory))
+            : process.memory(memory, incarnation));
+  }
+
+  /** The one {@link WatchedMemory} of a client's incarnation, if that can go back at all. */
+  private Memory watch(Memory client) {
+    if (client.connection() == 0) {
+      return client;
+    }
+    for (int i = 0; i < watched.size(); i++) {
+      WatchedMemory known = watched.get(i);
+      if (known.number() == client.number() && known.incarnation() == client.incarnation()) {
+        if (known.successor() != null && client.successor() == null) {
+          watched.set(i, known.through(client)); // perhaps the same copy was restored again
+        }
+        return watched.get(i);
+      }
+    }
+    watched.removeIf(
+        known ->
+            known.successor() != null
+                && known.incarnation()
+                    != Membership.incarnation(core.configuration(), known.number()));
+    WatchedMemory made = new WatchedMemory(core, client, new Evidence());
+    watched.add(made);
+    return made;
   }
 
   /** The incarnation that answers now in place of this one, which may be itself. */

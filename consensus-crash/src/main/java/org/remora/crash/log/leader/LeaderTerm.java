@@ -99,6 +99,9 @@ public final class LeaderTerm {
 
     /** Whether this replica has stored the entry that {@code next} would overwrite. */
     boolean mayReuseRing(long next);
+
+    /** The last entry that this replica would find again after a crash. */
+    long kept();
   }
 
   /** The number b, which no other term has. */
@@ -108,6 +111,7 @@ public final class LeaderTerm {
   private final Owner owner;
   private final Memories memories;
   private final Replicators pool;
+  private final JoiningMemories joining;
   private final Configuration configuration;
 
   /**
@@ -208,6 +212,7 @@ public final class LeaderTerm {
     reads = new ReadBarrier(core, this, replicators, quorum);
     ring = new RingGuard(core, owner, this, progress);
     announcer = new CommitAnnouncer(core, this);
+    joining = new JoiningMemories(core, owner, this, pool, memories);
   }
 
   @SuppressWarnings({"unchecked", "rawtypes"}) // there are no arrays of generic types
@@ -217,7 +222,7 @@ public final class LeaderTerm {
 
   void begin() {
     memories.reachable(configuration).stream().forEach(memory -> replicators.add(pool.to(memory)));
-    replicators.forEach(replicator -> replicator.begin(this));
+    replicators.forEach(replicator -> replicator.begin(this, true));
   }
 
   /** Whether the term has ended; it never resumes. */
@@ -422,7 +427,7 @@ public final class LeaderTerm {
     if (!isLeading() || mends || change != 0) {
       return;
     }
-    List<Long> answering = pool.answering();
+    List<Long> answering = joining.members();
     if (!configuration.equals(Membership.with(configuration, answering, next))) {
       mends = true;
       Command named =
@@ -538,6 +543,7 @@ public final class LeaderTerm {
       for (int i = 0; i < replicators.size(); i++) {
         replicators.get(i).pump();
       }
+      joining.pump();
     }
   }
 

@@ -94,6 +94,9 @@ public final class MemoryReplicator {
 
   private boolean streaming;
 
+  /** Whether the term counts this memory in its majorities; see {@link JoiningMemories}. */
+  private boolean counts;
+
   /** The value of "from" in this process's slot here. */
   private long from;
 
@@ -147,7 +150,9 @@ public final class MemoryReplicator {
           while (low < next && cell(low).acked && cell(low).index == low) {
             low++;
           }
-          current.acked(index);
+          if (counts) {
+            current.acked(index);
+          }
           pump();
         }
         case NAK -> current.giveUp();
@@ -161,8 +166,9 @@ public final class MemoryReplicator {
   }
 
   /** Takes the memory over for a term, as soon as no operation of an earlier one is in flight. */
-  void begin(LeaderTerm newTerm) {
+  void begin(LeaderTerm newTerm, boolean isMember) {
     streaming = false;
+    counts = isMember;
     Runnable first =
         () -> {
           waiting = null;
@@ -433,7 +439,23 @@ public final class MemoryReplicator {
 
   /** Writes the term's promise, which completes the takeover. */
   void promise(LeaderTerm current) {
-    slot(current, () -> current.prepared(this));
+    slot(
+        current,
+        () -> {
+          if (counts) {
+            current.prepared(this);
+          } else {
+            startWriting(0); // without probes
+            current.mend();
+          }
+        });
+  }
+
+  /** The memory has no region of this log. */
+  void refused(LeaderTerm current) {
+    if (counts) {
+      current.refused();
+    }
   }
 
   /** The number of the memory. */

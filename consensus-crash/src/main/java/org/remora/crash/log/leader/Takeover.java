@@ -162,7 +162,7 @@ final class Takeover {
               // Every process may acquire the permission, so there is no such region. The memory
               // has one with other settings in its place, and the log goes on with the other
               // memories.
-              case NAK -> current.refused();
+              case NAK -> replicator.refused(current);
               case UNKNOWN -> takePermission(in, then);
             }
           }

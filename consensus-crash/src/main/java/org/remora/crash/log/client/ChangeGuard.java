@@ -1,0 +1,231 @@
+package org.remora.crash.log.client;
+
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.Configuration;
+import org.remora.crash.log.Configuration.Change;
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.context.Memories;
+import org.remora.crash.log.format.LogMessage;
+import org.remora.crash.log.format.Membership;
+import org.remora.crash.log.leader.StatusProbe;
+import org.remora.memory.Clock;
+import org.remora.memory.Outcome;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
+
+/**
+ * Refuses a change of the members after which the log would stand still. A change that takes away
+ * the majority could not be undone, because that needs another entry.
+ *
+ * <p>The changes of this replica take turns. Each first waits, like a read, until this replica
+ * knows the present members. Then the replica asks those that would remain. The change is appended
+ * as soon as a majority of these memories, or one of these replicas, has answered. Only progress
+ * depends on this check: a member may still fail a moment later.
+ */
+public final class ChangeGuard {
+  /** How often the members are asked, once in each {@code silenceNanos}. */
+  private static final int ROUNDS = 20;
+
+  /** Replicas are asked as by a {@link StatusProbe}, whose numbers are lower. */
+  private static final long QUESTIONS = StatusProbe.FAR + StatusProbe.FAR / 4 * 3;
+
+  private final LogContext core;
+  private final Requests requests;
+  private final Memories memories;
+  private final Queue<Check> checks = new ArrayDeque<>();
+
+  /** A guard without pending changes. */
+  public ChangeGuard(LogContext core, Requests requests, Memories memories) {
+    this.core = core;
+    this.requests = requests;
+    this.memories = memories;
+  }
+
+  /**
+   * Runs {@code append} if the change passes, which must then complete {@code result}. Otherwise
+   * {@code result} fails, after a refusal with an {@link IllegalArgumentException}.
+   */
+  public void check(Membership.Request request, CompletableFuture<Value> result, Runnable append) {
+    if (requests.refuses(result)) {
+      return;
+    }
+    Check check = new Check(request, result, append);
+    checks.add(check);
+    var unused = result.whenComplete((value, failure) -> ended(check));
+    if (checks.peek() == check) {
+      check.begin();
+    }
+  }
+
+  private void ended(Check check) {
+    boolean wasFirst = checks.peek() == check;
+    checks.remove(check);
+    Check next = checks.peek();
+    if (wasFirst && next != null && !core.isClosed()) {
+      core.process().execute(next::begin);
+    }
+  }
+
+  /** Processes the answer of a replica; false if the message is none. */
+  public boolean received(int from, LogMessage.Entries answer) {
+    Check check = checks.peek();
+    if (check != null && answer.first() == check.question) {
+      check.answered(from);
+    }
+    return answer.first() >= QUESTIONS;
+  }
+
+  /** Fails all changes that are not answered yet. */
+  public void fail(RuntimeException why) {
+    List.copyOf(checks).forEach(check -> check.result.completeExceptionally(why));
+  }
+
+  private final class Check {
+    private final Membership.Request request;
+    private final Change change;
+    private final CompletableFuture<Value> result;
+    private final Runnable append;
+    private final boolean ofReplica;
+
+    /** The memories, or the replicas, that have answered. */
+    private ProcessSet live = ProcessSet.none();
+
+    private long question = -1;
+    private boolean passed;
+    private Clock.@Nullable Timer timer;
+
+    Check(Membership.Request request, CompletableFuture<Value> result, Runnable append) {
+      this.request = request;
+      this.result = result;
+      this.append = append;
+      change = request.change();
+      ofReplica = change.kind() == Change.Kind.REMOVE_REPLICA;
+    }
+
+    void begin() {
+      if (requests.refuses(result)) {
+        return;
+      }
+      if (change.kind() == Change.Kind.ADD_REPLICA
+          || change.number() < 1
+          || !core.rules().guardsChanges()) {
+        append.run();
+        return;
+      }
+      question = QUESTIONS + core.process().nonceBelow(StatusProbe.FAR / 4);
+      live = ofReplica ? ProcessSet.of(core.process().self()) : live;
+      CompletableFuture<Long> current = new CompletableFuture<>();
+      requests.reads().confirm(current);
+      var unused =
+          current.whenComplete(
+              (applied, failure) -> {
+                if (failure != null) {
+                  result.completeExceptionally(failure);
+                } else {
+                  core.process().execute(() -> ask(ROUNDS));
+                }
+              });
+    }
+
+    private void ask(int rounds) {
+      if (isSettled()) {
+        return;
+      }
+      if (rounds == 0) {
+        result.completeExceptionally(new IllegalArgumentException(refusal()));
+        return;
+      }
+      for (int member : remaining().without(live).stream().toArray()) {
+        if (ofReplica) {
+          core.send(member, new LogMessage.Fetch(question, 0, 0));
+        } else if (member <= core.process().memories()) {
+          memories
+              .connection(member)
+              .read(
+                  core.layout().region,
+                  0,
+                  (outcome, value) -> {
+                    if (outcome == Outcome.ACK) {
+                      answered(member);
+                    }
+                  });
+        }
+      }
+      timer = core.after(core.settings().timing().silenceNanos(), () -> ask(rounds - 1));
+    }
+
+    private void answered(int member) {
+      live = live.union(ProcessSet.of(member));
+      isSettled();
+    }
+
+    /** Appends the change if it passes now. Returns whether the check has ended. */
+    private boolean isSettled() {
+      if (!passed && !result.isDone() && (isPointless() || answering().size() >= needed())) {
+        passed = true;
+        if (timer != null) {
+          timer.cancel();
+        }
+        append.run();
+      }
+      return passed || result.isDone();
+    }
+
+    /** Whether the log will answer that nothing has changed. */
+    private boolean isPointless() {
+      Configuration now = core.configuration();
+      ProcessSet all = ofReplica ? now.replicas() : now.memories();
+      return !request.appliesTo(now)
+          || (change.kind() == Change.Kind.ADD_MEMORY
+              ? all.contains(change.number())
+              : !all.contains(change.number()) || all.size() == 1);
+    }
+
+    /** The replicas after the change, or the memories that count then. */
+    private ProcessSet remaining() {
+      Configuration now = core.configuration();
+      ProcessSet all = ofReplica ? now.replicas() : now.deciding();
+      ProcessSet one = ProcessSet.of(change.number());
+      return change.kind() == Change.Kind.ADD_MEMORY ? all.union(one) : all.without(one);
+    }
+
+    private ProcessSet answering() {
+      return remaining().without(remaining().without(live));
+    }
+
+    private int needed() {
+      return ofReplica || remaining().isEmpty() ? 1 : core.rules().quorum(remaining().size());
+    }
+
+    private String refusal() {
+      List<Integer> silent = remaining().without(live).stream().boxed().toList();
+      if (ofReplica) {
+        return String.format(
+            "cannot remove replica %d: none of the remaining replicas %s answers. Start one of"
+                + " them first; nothing was changed",
+            change.number(), silent);
+      }
+      String verb = change.kind() == Change.Kind.ADD_MEMORY ? "add" : "remove";
+      if (silent.isEmpty()) {
+        return String.format(
+            "cannot remove memory %d: the other memories have not been filled yet. Start them"
+                + " first; nothing was changed",
+            change.number());
+      }
+      return String.format(
+          "cannot %s memory %d: the log would need %d of the memories %s, but %s do not answer"
+              + " replica %d. Start %s first; nothing was changed",
+          verb,
+          change.number(),
+          needed(),
+          remaining().stream().boxed().toList(),
+          silent,
+          core.process().self(),
+          verb.equals("add") ? "them" : "or remove those");
+    }
+  }
+}

@@ -1,0 +1,192 @@
+package org.remora.crash.log.context;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.remora.crash.log.Replica;
+import org.remora.memory.ForwardingMemory;
+import org.remora.memory.Memory;
+import org.remora.memory.Outcome;
+import org.remora.memory.Permission;
+import org.remora.memory.Region;
+import org.remora.memory.Value;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The client of one incarnation of a memory, which notices if that memory has gone back: it has
+ * restarted from an older copy, or its disk has lost writes. Such a memory has broken its promises
+ * and lacks entries that were decided with its vote, so it must not count in a majority.
+ *
+ * <pre>
+ * with each answer: remember the newest promise and entries that the memory holds (Evidence)
+ * after each new connection:
+ *   hold back all answers, and read these registers again
+ *   if they hold the same or newer contents: report the held answers as UNKNOWN, and go on
+ *   else: ask the host to retire the incarnation, and report nothing more
+ * </pre>
+ *
+ * <p>A retired incarnation is lost for every replica, also for later leaders and for those of
+ * earlier releases. The log then replaces it like one that restarted empty ({@link Memories}).
+ *
+ * <p>The held answers are not passed on as they are. They are not part of the evidence yet, so a
+ * second rollback during the check could undo them unnoticed.
+ */
+final class WatchedMemory extends ForwardingMemory {
+  private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+
+  /** Further answers are dropped, as by a client whose memory is silent. */
+  private static final int HELD_MAX = 65_536;
+
+  private final LogContext core;
+  private final Evidence evidence;
+  private final List<Runnable> held = new ArrayList<>();
+
+  /** The last connection that passed the check, and the last whose check began; 0 for none. */
+  private long trusted;
+
+  private long examined;
+
+  /** How many reads the check of {@link #examined} still needs; negative if it has failed. */
+  private int unread;
+
+  WatchedMemory(LogContext core, Memory memory, Evidence evidence) {
+    super(memory);
+    this.core = core;
+    this.evidence = evidence;
+  }
+
+  /** Another client of the same incarnation, which has returned after it was lost. */
+  WatchedMemory through(Memory client) {
+    return new WatchedMemory(core, client, evidence);
+  }
+
+  @Override
+  public void write(Region region, int register, Value value, Completion completion) {
+    memory.write(
+        region,
+        register,
+        value,
+        outcome -> {
+          if (!isTrusted()) {
+            hold(() -> completion.completed(Outcome.UNKNOWN));
+            return;
+          }
+          if (outcome == Outcome.ACK) {
+            evidence.add(core.layout(), region, value);
+          }
+          completion.completed(outcome);
+        });
+  }
+
+  @Override
+  public void changePermission(Region region, Permission permission, Completion completion) {
+    memory.changePermission(
+        region,
+        permission,
+        outcome -> {
+          if (isTrusted()) {
+            completion.completed(outcome);
+          } else {
+            hold(() -> completion.completed(Outcome.UNKNOWN));
+          }
+        });
+  }
+
+  @Override
+  public void read(Region region, int register, ReadCompletion completion) {
+    readRange(
+        region,
+        register,
+        1,
+        (outcome, values) ->
+            completion.completed(outcome, values.isEmpty() ? Value.BOTTOM : values.get(0)));
+  }
+
+  @Override
+  public void readRange(Region region, int first, int count, RangeCompletion completion) {
+    readRangeFrom(0, region, first, count, completion);
+  }
+
+  @Override
+  public void readRangeFrom(
+      long least, Region region, int first, int count, RangeCompletion completion) {
+    memory.readRangeFrom(
+        least,
+        region,
+        first,
+        count,
+        (outcome, values) -> {
+          if (!isTrusted()) {
+            hold(() -> completion.completed(Outcome.UNKNOWN, List.of()));
+            return;
+          }
+          for (int i = 0; i < values.size(); i++) {
+            evidence.add(core.layout(), region, values.get(i));
+          }
+          completion.completed(outcome, values);
+        });
+  }
+
+  private void hold(Runnable answer) {
+    if (held.size() < HELD_MAX) {
+      held.add(answer);
+    }
+  }
+
+  /** Whether the present connection has passed the check. Begins the check if that is due. */
+  boolean isTrusted() {
+    long connection = memory.connection();
+    if (connection != trusted && connection != examined) {
+      examined = connection;
+      List<Evidence.Question> questions = evidence.questions();
+      if (questions.isEmpty() || !core.rules().checksRestartedMemories()) {
+        trusted = connection;
+      } else {
+        unread = questions.size();
+        questions.forEach(question -> ask(question, connection));
+      }
+    }
+    return connection == trusted;
+  }
+
+  private void ask(Evidence.Question question, long connection) {
+    memory.readRange(
+        question.region(),
+        question.first(),
+        question.count(),
+        (outcome, values) -> {
+          if (memory.connection() != connection) {
+            isTrusted();
+          } else if (unread < 0 || core.isClosed()) {
+            return;
+          } else if (outcome == Outcome.UNKNOWN) {
+            ask(question, connection);
+          } else {
+            // Every process may read, so a nak means that the copy is older than the region.
+            answered(question, outcome == Outcome.ACK ? question.lack().apply(values) : "the log");
+          }
+        });
+  }
+
+  private void answered(Evidence.Question question, String lack) {
+    if (!lack.isEmpty()) {
+      unread = -1;
+      LOG.warn(
+          "replica {}: memory {} went back: it lacks {}, which it had before its restart. It was"
+              + " restored from an older copy, or its disk lost writes. It counts as emptied, and"
+              + " is filled again once a majority of the memories has agreed to that. If its host"
+              + " runs an earlier release, restart it without its store",
+          core.process().self(),
+          number(),
+          lack);
+      if (core.rules().retiresMemories()) {
+        memory.retire(question.region());
+      }
+    } else if (--unread == 0) {
+      trusted = examined;
+      List<Runnable> answers = List.copyOf(held);
+      held.clear();
+      answers.forEach(Runnable::run);
+    }
+  }
+}
