@@ -17,11 +17,13 @@ import org.remora.crash.log.ReplicatedLog;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.Ownership;
 import org.remora.group.config.Starts;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
 import org.remora.memory.Archive;
 import org.remora.memory.Host;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
 import org.remora.memory.disk.FileArchive;
 import org.remora.socket.MemoryHost;
@@ -37,6 +39,7 @@ public final class MemberStarter {
   private boolean withMemory;
   private boolean callerRuns;
   private boolean forTests;
+  private boolean restores;
   private @Nullable ReplicaListener listener;
 
   MemberStarter(GroupFile group, int number) {
@@ -87,6 +90,15 @@ public final class MemberStarter {
     return this;
   }
 
+  /**
+   * Lets the member found a new log although the group has had one, because the application will
+   * fill it from a backup. It still founds none while another member has a log.
+   */
+  public MemberStarter forRestore() {
+    restores = true;
+    return this;
+  }
+
   /** Makes snapshots frequent, on the disk and between replicas, and the start quick. */
   MemberStarter forTests() {
     forTests = true;
@@ -129,11 +141,12 @@ public final class MemberStarter {
   }
 
   private Member startCrash(StateMachine machine, Resources held) throws IOException {
+    LogIdentity identity = Ownership.ofReplica(group, self);
     // The store comes first. Its lock refuses a second start of this member, before that one's
     // connections make the memories refuse the first.
     Archive archive = held.add(Starts.archive(group, self));
     startMemory(held);
-    Node node = held.add(Starts.process(group, self, null, callerRuns));
+    Node node = held.add(Starts.process(group, self, null, callerRuns, identity));
     held.watch(() -> node.failure().map(Throwable::toString));
     AtomicReference<@Nullable String> ended = new AtomicReference<>();
     held.watch(() -> Optional.ofNullable(ended.get()));
@@ -160,6 +173,7 @@ public final class MemberStarter {
             .heartbeats(group.heartbeats())
             .members(group.members())
             .archive(archive)
+            .identity(identity, restores ? "" : Ownership.foundedBefore(group))
             .listener(listener == null ? listeners : listeners.and(listener));
     Replica replica = (forTests ? starter : starter.rehearseTakeovers()).start();
     if (metrics != null) {

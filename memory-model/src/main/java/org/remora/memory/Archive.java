@@ -142,6 +142,13 @@ public interface Archive extends AutoCloseable {
    */
   default void gatherAtMost(int records) {}
 
+  /**
+   * Records which log the contents belong to. By default the call is ignored.
+   *
+   * @throws java.io.UncheckedIOException if the archive names another log, or cannot be written
+   */
+  default void identify(String log) {}
+
   /** The reason why nothing can be written now, as text for users; empty if there is none. */
   String trouble();
 

@@ -137,7 +137,7 @@ public final class Value {
   }
 
   /** Adds the bytes to a checksum. */
-  void addTo(Checksum checksum) {
+  public void addTo(Checksum checksum) {
     checksum.update(bytes, offset, length);
   }
 

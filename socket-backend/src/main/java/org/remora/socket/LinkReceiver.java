@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.Value;
 import org.remora.memory.remote.LinkInbox;
 import org.remora.socket.wire.Handshake;
@@ -53,6 +54,9 @@ final class LinkReceiver extends Connection {
     handshake =
         new ServerHandshake(
             this, Identity.process(process.self()), Handshake.LINK, process.session());
+    if (process.logCheck.isOn()) {
+      handshake.checkLog(process.logCheck::log);
+    }
   }
 
   boolean isOpen() {
@@ -142,6 +146,18 @@ final class LinkReceiver extends Connection {
     int number = hello.from().number();
     if (number > process.processes() || number == process.self() || hello.first() < 1) {
       return false;
+    }
+    long log = handshake.clientLog().orElse(process.logCheck.log());
+    if (log != process.logCheck.log()) { // before the run can replace another
+      handshake.refuseLog(process.logCheck.log());
+      if (!LogIdentity.admits(log, process.logCheck.log())
+          && !LogIdentity.admits(process.logCheck.log(), log)
+          && process.throttle().isDue("log of " + number)) {
+        LOG.warn("process {} refuses process {}: {}", process.self(), number, handshake.refusal());
+      }
+      flush();
+      close("refused", null);
+      return true;
     }
     Peer sender = process.peer(number);
     if (sender.inbox.refuses(hello.run())) {

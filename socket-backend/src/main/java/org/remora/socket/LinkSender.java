@@ -176,6 +176,7 @@ final class LinkSender implements Network.Ticking {
     LinkConnection(SecuredSocket socket) throws IOException {
       super(process.network().sockets, socket);
       handshake = new ClientHandshake(this, Identity.process(process.self()), Identity.process(to));
+      process.logCheck.prepare(handshake);
     }
 
     @Override
@@ -264,6 +265,8 @@ final class LinkSender implements Network.Ticking {
         }
       } else if (refusal == Handshake.Refusal.NOT_PROVEN) {
         process.warnOfMismatch("process " + to + " at " + destination);
+      } else if (refusal == Handshake.Refusal.OTHER_LOG) {
+        process.logCheck.refused("process " + to + " at " + destination, handshake);
       } else if (process.throttle().isDue("refusal " + to)) {
         LOG.warn(
             "process {}: the connection to process {} was refused: {}",

@@ -76,6 +76,7 @@ final class MemoryConnection extends Connection implements RemoteConnection {
     handshake =
         new ClientHandshake(
             this, Identity.process(process.self()), Identity.memory(memory.number()));
+    process.logCheck.prepare(handshake);
   }
 
   /** Begins the handshake, now or when the socket is connected. */
@@ -301,22 +302,40 @@ final class MemoryConnection extends Connection implements RemoteConnection {
         close("the host has not proven that it is memory " + memory.number(), null);
       } else if (handshake.isMistrusted()) {
         mistrusted();
-      } else {
+      } else if (!handshake.isOfOtherLog()) { // a foreign memory is no new incarnation of ours
         var unused = memory.admits(handshake.incarnation()); // closes this connection if not
       }
       return true;
     }
     if (type == Wire.READY && handshake.isChallenged() && to - from == Integer.BYTES) {
+      if (handshake.hasNamedOtherThan(process.logCheck.log())) {
+        memory.greetAgain();
+        return true;
+      }
       // Checked again: since the challenge, the process may have assigned this client to another
       // incarnation, whose contents this host does not have.
       if (memory.admits(handshake.incarnation())) {
         hostFrameBytesMax = in.getInt(from);
         open = true;
+        handshake.admitted();
         memory.opened(this, handshake.incarnation());
       }
       return true;
     }
     return false;
+  }
+
+  /**
+   * Repeats the handshake if the process has learned its log since, so that the memory joins it.
+   *
+   * @param asks also if the memory had no log then: it may have joined one since
+   */
+  void renameLog(boolean asks) {
+    if (isOpen()
+        && (handshake.hasNamedOtherThan(process.logCheck.log())
+            || (asks && handshake.isServerWithoutLog()))) {
+      memory.greetAgain();
+    }
   }
 
   /** Called when the host and this process do not have the same key. */
@@ -335,6 +354,11 @@ final class MemoryConnection extends Connection implements RemoteConnection {
     }
     if (refusal == Handshake.Refusal.NOT_PROVEN) {
       mistrusted();
+    }
+    if (refusal == Handshake.Refusal.OTHER_LOG) {
+      memory.explained();
+      process.logCheck.refused(
+          "memory " + memory.number() + " at " + transport.address(memory.number()), handshake);
     }
     close("the host refuses the connection: " + Handshake.reason(code), null);
   }

@@ -17,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Host;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.disk.IncarnationFile;
@@ -100,6 +101,9 @@ public final class MemoryHost implements Host {
     }
     try {
       incarnation = memory.journal == null ? Authentication.unique() : memory.journal.incarnation();
+      if (settings.group != null && settings.durability != null && memory.log() != 0) {
+        checkGroup(settings.group, settings.durability);
+      }
       // Before the first connection is served, so that no process can define one of them first.
       for (Region region : settings.regions) {
         keep(region);
@@ -125,6 +129,7 @@ public final class MemoryHost implements Host {
             settings.frameBytesMax,
             settings.definers,
             throttle);
+    state.restrictTo(settings.group == null ? 0 : LogIdentity.ofGroup(settings.group));
     thread = daemon(this::run, "remora-memory-" + number);
     threads =
         Executors.newCachedThreadPool(
@@ -154,6 +159,20 @@ public final class MemoryHost implements Host {
       loaded.recover(durability, settings.number);
     }
     return loaded;
+  }
+
+  private void checkGroup(int group, Durability durability) throws IOException {
+    if (LogIdentity.group(memory.log()) != group) {
+      throw new IOException(
+          "the store %s belongs to %s, but memory %d to %s. Move it away, or name another store"
+              .formatted(
+                  durability.file(),
+                  LogIdentity.describe(memory.log()),
+                  number,
+                  group == 0
+                      ? "a group without an id"
+                      : LogIdentity.describe(LogIdentity.ofGroup(group))));
+    }
   }
 
   private static Thread daemon(Runnable task, String name) {
@@ -321,6 +340,7 @@ public final class MemoryHost implements Host {
     private @Nullable Path incarnationFile;
     private List<Region> regions = List.of();
     private boolean replacesDamagedJournal;
+    private @Nullable Integer group;
 
     private Settings(int number, Endpoint listen, Security security) {
       this.number = Identity.memory(number).number();
@@ -377,6 +397,16 @@ public final class MemoryHost implements Host {
      */
     public Settings incarnationFile(Path file) {
       incarnationFile = Objects.requireNonNull(file);
+      return this;
+    }
+
+    /**
+     * The id of the memory's group, or 0 for a group without one; see {@link LogIdentity}. {@link
+     * #start} then fails on the journal of another group. With an id, the host also refuses the
+     * processes of other groups while it is empty.
+     */
+    public Settings group(int id) {
+      group = id;
       return this;
     }
 

@@ -20,6 +20,7 @@ import org.remora.memory.CostCounter;
 import org.remora.memory.Costs;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Links;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.Machine;
 import org.remora.memory.Memory;
@@ -76,6 +77,7 @@ public final class SocketProcess implements Node {
   private final Endpoint listening;
   private final SocketTransport transport;
   private final RemoteMemories memories;
+  final LogCheck logCheck;
 
   /** The sender to each process; null for this process itself. */
   private final List<@Nullable LinkSender> senders = new ArrayList<>();
@@ -93,6 +95,7 @@ public final class SocketProcess implements Node {
     self = settings.self;
     group = settings.group;
     transport = new SocketTransport(this, group.memories());
+    logCheck = new LogCheck(this, transport, settings.identity);
     network = new Network(self, settings.looks, transport::awaitsAnswer);
     loop = new EventLoop("remora-process-" + self, this::failed, network);
     network.listen(listener, this);
@@ -503,6 +506,7 @@ public final class SocketProcess implements Node {
     private final Security security;
     private @Nullable Long seed;
     private @Nullable Signer signer;
+    private @Nullable LogIdentity identity;
     private boolean callerRuns;
     private ProcessSet used;
     private EarlierRuns earlierRuns = EarlierRuns.UNKNOWN;
@@ -537,6 +541,15 @@ public final class SocketProcess implements Node {
      */
     public Settings onlyMemories(ProcessSet numbers) {
       used = RemoteMemories.checked(numbers, group.memories().size());
+      return this;
+    }
+
+    /**
+     * The log of the process, shared with its replica; by default connections name none. Members of
+     * other logs then refuse the process before it can replace a run, and it refuses them.
+     */
+    public Settings identity(LogIdentity shared) {
+      identity = Objects.requireNonNull(shared);
       return this;
     }
 

@@ -121,6 +121,11 @@ final class SocketTransport implements Transport, Network.Ticking {
     return false;
   }
 
+  /** As {@link MemoryConnection#renameLog}, for all memories. */
+  void renameLog(boolean asks) {
+    List.copyOf(connections).forEach(connection -> connection.renameLog(asks));
+  }
+
   void closed(MemoryConnection connection) {
     connections.remove(connection);
   }

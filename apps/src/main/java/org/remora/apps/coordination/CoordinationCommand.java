@@ -246,7 +246,8 @@ public final class CoordinationCommand implements Callable<Integer> {
           self,
           file.memories().size());
     }
-    return file.member(self).withMemory(withMemory);
+    MemberStarter starter = file.member(self).withMemory(withMemory);
+    return data.backup() == null ? starter : starter.forRestore();
   }
 
   private CoordinationService listen(CoordinationSettings settings) throws IOException {

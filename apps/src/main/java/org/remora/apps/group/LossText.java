@@ -28,8 +28,8 @@ final class LossText {
       }
       case LOG -> {
         text.append(
-            "The group file marks replicas as 'added', so they join an existing log. But no memory"
-                + " holds a log.\n");
+            "The group has had a log, or may have had one: the replicas' warnings say why. But no"
+                + " member memory holds a log.\n");
         members(report, text);
         text.append(
             "If you accept the loss, the log restarts empty: all acknowledged changes are lost.\n");

@@ -12,6 +12,7 @@ import org.remora.apps.common.Ending;
 import org.remora.apps.common.ExitCode;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Member;
+import org.remora.group.MemberStarter;
 import org.remora.group.config.GroupFile;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -37,6 +38,11 @@ public final class ReplicaProcess {
   public interface Opener {
     /** The state machine of the member, in its initial state. */
     StateMachine machine();
+
+    /** Whether the service will fill a new log from a backup. */
+    default boolean restores() {
+      return false;
+    }
 
     /** Starts the server of a member that has just been started with {@link #machine}. */
     Door open(Member member) throws IOException;
@@ -76,8 +82,10 @@ public final class ReplicaProcess {
           self,
           file.memories().size());
     }
+    MemberStarter starter = file.member(self).withMemory(withMemory);
     try (Ending ending = new Ending(spec);
-        Member member = file.member(self).withMemory(withMemory).start(service.machine());
+        Member member =
+            (service.restores() ? starter.forRestore() : starter).start(service.machine());
         Door door = service.open(member)) {
       int code = serve(ending, door, member::failure, started, untilInputEnds);
       // The server closes last, so that it passes on the answers to pending commands.

@@ -68,6 +68,11 @@ public final class StoreService implements ReplicaProcess.Opener {
   }
 
   @Override
+  public boolean restores() {
+    return restoration != null;
+  }
+
+  @Override
   public StateMachine machine() {
     return file.toleratesLies() ? KeyValueStore.forClientsOnly() : StoreServer.machine();
   }

@@ -142,6 +142,10 @@ record NewGroup(
   private String yaml() {
     StringBuilder text = new StringBuilder("# Every machine of the group has this same file.\n");
     text.append("# Paths are relative to it. OPERATING.md explains all settings.\n");
+    if (!isByzantine()) { // a Byzantine group is identified by its keys
+      int id = new SecureRandom().nextInt(1, Integer.MAX_VALUE);
+      text.append("id: \"%08x\" # never change it, and give it to no other group\n".formatted(id));
+    }
     text.append("service: ").append(service).append('\n');
     // Without ./ the name "none" would mean that nothing is kept.
     text.append("directory: ").append(scalar(data.equals("none") ? "./none" : data)).append('\n');

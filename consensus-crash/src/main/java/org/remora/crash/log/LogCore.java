@@ -22,8 +22,10 @@ import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.leader.QuorumMonitor;
 import org.remora.crash.log.leader.StatusProbe;
+import org.remora.crash.log.recovery.Founding;
 import org.remora.crash.log.recovery.LossSurvey;
 import org.remora.crash.log.recovery.QuorumLossRecovery;
+import org.remora.crash.log.state.HistoryComparison;
 import org.remora.crash.log.state.LogRegion;
 import org.remora.crash.log.state.ReplicatedState;
 import org.remora.crash.log.state.Sessions;
@@ -31,6 +33,7 @@ import org.remora.log.LeadershipListener.Reason;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.Clock;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
@@ -43,6 +46,7 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>{@link ReplicatedState} applies the decided entries.
+ *   <li>{@link HistoryComparison} stops the replica if its entries are not those of the others.
  *   <li>{@link Leadership} begins and ends this replica's terms.
  *   <li>{@link Requests} holds the pending commands and reads.
  *   <li>{@link CatchUp} learns the decisions of other leaders.
@@ -55,7 +59,12 @@ import org.slf4j.LoggerFactory;
  * otherwise from {@link CatchUp}. {@link Invariants} states what holds between two steps.
  */
 final class LogCore
-    implements LogContext, ReplicatedState.Owner, Leadership.Owner, Requests.Owner, CatchUp.Owner {
+    implements LogContext,
+        ReplicatedState.Owner,
+        Leadership.Owner,
+        Requests.Owner,
+        CatchUp.Owner,
+        HistoryComparison.Owner {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
   private final ProcessContext process;
@@ -65,6 +74,8 @@ final class LogCore
   private final Messenger messenger;
   private final Memories memories;
   final ReplicatedState state;
+  private final HistoryComparison comparison;
+  final Founding founding;
   final Leadership leadership;
   final Requests requests;
   final CatchUp catchUp;
@@ -102,6 +113,8 @@ final class LogCore
         new ReplicatedState(
             this, this, machine, settings, configuration, archive, CommandFailedException::new);
     region = state.region();
+    comparison = new HistoryComparison(this, this, state);
+    founding = new Founding(this, state);
     messenger = new Messenger(process, settings);
     memories = new Memories(this);
     leadership = new Leadership(this, this, omega, state, memories);
@@ -109,7 +122,7 @@ final class LogCore
     catchUp = new CatchUp(this, this, state, leadership, memories);
     recovery =
         new QuorumLossRecovery(
-            this, region, state.keeper(), leadership, catchUp, memories, requests.appends());
+            this, founding, state.keeper(), leadership, catchUp, memories, requests.appends());
     resizing = new Resizing(this, requests, region, messenger, memories, requests.appends());
     guard = new ChangeGuard(this, requests, memories);
     statusProbe = new StatusProbe(this, leadership, this::status, memories);
@@ -129,6 +142,7 @@ final class LogCore
     if (closed) {
       return; // the state machine threw on what the previous run had left
     }
+    comparison.start();
     messenger.onReceive(this::received);
     leadership.start();
     catchUp.follow();
@@ -147,6 +161,14 @@ final class LogCore
           leadership.stand();
           after(Admission.WAIT_NANOS, waiting::expired);
         });
+  }
+
+  /** Uses the identity that the connections of the process have; before {@link #start}. */
+  void share(LogIdentity identity) {
+    state.share(identity);
+    // In a task of its own, because the change may come in the middle of an entry.
+    identity.onChange(() -> process.execute(comparison::checkIdentity));
+    comparison.checkIdentity();
   }
 
   Admission admission() {
@@ -264,6 +286,7 @@ final class LogCore
   public void applied(long index) {
     requests.advanced();
     leadership.progress().applied(index);
+    comparison.advanced();
   }
 
   @Override
@@ -317,6 +340,7 @@ final class LogCore
     listener.restored(index);
     requests.advanced();
     leadership.progress().tell();
+    comparison.advanced();
   }
 
   @Override
@@ -395,6 +419,21 @@ final class LogCore
   }
 
   @Override
+  public boolean waitsToBegin() {
+    return recovery.waitsToBegin();
+  }
+
+  @Override
+  public long nameToGive(List<Long> incarnations) {
+    return comparison.nameToGive(incarnations);
+  }
+
+  @Override
+  public int leader() {
+    return leadership.leader();
+  }
+
+  @Override
   public boolean mayFound(long proposal) {
     return recovery.mayFound(proposal);
   }
@@ -431,7 +470,11 @@ final class LogCore
 
   private void received(int from, Value value) {
     LogMessage message = closed ? null : messenger.decode(from, value);
-    if (message instanceof LogMessage.Forward forward) {
+    if (message instanceof LogMessage.History history) {
+      comparison.received(from, history);
+    } else if (message == null || comparison.ignores(from)) {
+      return;
+    } else if (message instanceof LogMessage.Forward forward) {
       leadership.received(from, forward);
     } else if (message instanceof LogMessage.Report report) {
       leadership.received(from, report);
@@ -451,7 +494,7 @@ final class LogCore
       if (!guard.received(from, entries) && !statusProbe.received(from, entries)) {
         catchUp.received(from, entries);
       }
-    } else if (message != null) {
+    } else {
       catchUp.received(from, message);
     }
   }
@@ -461,6 +504,11 @@ final class LogCore
   @Override
   public void leave(String why, @Nullable Throwable cause) {
     leave(why, "Restart this replica, so that it fetches the state from the others", cause);
+  }
+
+  @Override
+  public void refuse(String why, String cure) {
+    leave(why, cure, null);
   }
 
   private void leave(String why, String cure, @Nullable Throwable cause) {
@@ -536,6 +584,11 @@ final class LogCore
 
   // ---- Status.
 
+  private String logName() {
+    long log = state.identity().value();
+    return LogIdentity.isLog(log) ? LogIdentity.text(log) : "";
+  }
+
   /** The status as far as it is known without asking anybody. */
   ReplicaStatus status() {
     return status(null);
@@ -572,6 +625,8 @@ final class LogCore
         acknowledged,
         ended,
         answered != null && answered.isWhole(),
-        memories.emptiedBefore().stream().boxed().toList());
+        memories.emptiedBefore().stream().boxed().toList(),
+        logName(),
+        comparison.agreedUpTo());
   }
 }

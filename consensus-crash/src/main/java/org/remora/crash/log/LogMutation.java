@@ -324,6 +324,30 @@ public enum LogMutation {
           return false;
         }
       }),
+  /** A replica founds a log although another member has named one. */
+  FOUND_AGAIN(
+      new LogRules() {
+        @Override
+        public boolean foundsOnce() {
+          return false;
+        }
+      }),
+  /** A replica takes part in a log that its state does not belong to. */
+  MIX_LOGS(
+      new LogRules() {
+        @Override
+        public boolean refusesOtherLogs() {
+          return false;
+        }
+      }),
+  /** A replica goes on although its history differs from that of the others. */
+  IGNORE_OTHER_HISTORY(
+      new LogRules() {
+        @Override
+        public boolean comparesHistories() {
+          return false;
+        }
+      }),
   /** A restarted replica waits for a notice from the leader. */
   AWAIT_NOTICE(
       new LogRules() {

@@ -15,6 +15,7 @@ import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.log.internal.Arguments;
 import org.remora.memory.Calls;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
@@ -324,7 +325,20 @@ public final class Replica
 
   /** Reports that a memory has accepted this replica's settings. */
   void acceptedAt(int memory) {
-    process.execute(() -> core.admission().accepted(memory));
+    process.execute(
+        () -> {
+          core.founding.answered(memory);
+          core.admission().accepted(memory);
+        });
+  }
+
+  /** As {@link ReplicaStarter#identity}; before the first {@link #acceptedAt}. */
+  void identify(LogIdentity identity, String founded) {
+    process.execute(
+        () -> {
+          core.founding.happened(founded);
+          core.share(identity);
+        });
   }
 
   /** Reports that a memory has refused this replica's settings. */

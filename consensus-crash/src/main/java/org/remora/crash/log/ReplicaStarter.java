@@ -13,6 +13,7 @@ import org.remora.crash.log.context.Memories;
 import org.remora.crash.log.format.Entry;
 import org.remora.crash.log.format.Layout;
 import org.remora.memory.Archive;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
 import org.remora.memory.OwnSlot;
 import org.remora.memory.Region;
@@ -38,6 +39,8 @@ public final class ReplicaStarter {
   private ReplicaListener listener;
   private Archive archive = Archive.NONE;
   private @Nullable Omega omega;
+  private @Nullable LogIdentity identity;
+  private String founded = "";
   private boolean rehearses;
   private boolean addsSessionLimits;
 
@@ -86,6 +89,19 @@ public final class ReplicaStarter {
    */
   public ReplicaStarter archive(Archive newArchive) {
     archive = Objects.requireNonNull(newArchive);
+    return this;
+  }
+
+  /**
+   * The identity that the connections of the process name, so that members of other logs refuse
+   * them. By default only the replicas compare their logs, after they have connected.
+   *
+   * @param foundedBefore the evidence that the group has had a log, for a warning; empty for none.
+   *     With it the replica founds no log before {@link Replica#acceptLoss}
+   */
+  public ReplicaStarter identity(LogIdentity ofProcess, String foundedBefore) {
+    identity = Objects.requireNonNull(ofProcess);
+    founded = Objects.requireNonNull(foundedBefore);
     return this;
   }
 
@@ -140,6 +156,9 @@ public final class ReplicaStarter {
         omega != null ? omega : HeartbeatOmega.start(node, heartbeats.grownFrom(first));
     Replica replica =
         ReplicatedLog.held(node, detector, machine, settings, members, listener, archive);
+    if (identity != null) {
+      replica.identify(identity, founded);
+    }
     if (rehearses) {
       node.execute(() -> WarmUp.start(node));
     }

@@ -38,6 +38,10 @@ import org.remora.log.LogStatus;
  *     still needs
  * @param emptiedMemories the memories that have lost their contents, and have not yet become
  *     members again
+ * @param log the identity of its log, as in {@link org.remora.memory.LogIdentity#text}; empty if it
+ *     knows none yet. A log on memories without incarnations has none
+ * @param agreedUpTo for each process, starting with process 1, the last entry up to which this
+ *     replica has found their histories equal. Empty while it cannot compare, during an upgrade
  */
 public record ReplicaStatus(
     int process,
@@ -55,14 +59,57 @@ public record ReplicaStatus(
     List<Long> acknowledgedAt,
     String ended,
     boolean mayRestartNext,
-    List<Integer> emptiedMemories) {
+    List<Integer> emptiedMemories,
+    String log,
+    List<Long> agreedUpTo) {
   /** Copies the lists. */
   public ReplicaStatus {
     silentMemories = List.copyOf(silentMemories);
     appliedBy = List.copyOf(appliedBy);
     acknowledgedAt = List.copyOf(acknowledgedAt);
     emptiedMemories = List.copyOf(emptiedMemories);
+    agreedUpTo = List.copyOf(agreedUpTo);
     Objects.requireNonNull(ended);
+    Objects.requireNonNull(log);
+  }
+
+  /** The status of a replica that names no log, and has compared no history. */
+  public ReplicaStatus(
+      int process,
+      boolean leads,
+      int leader,
+      long proposal,
+      long applied,
+      long decided,
+      boolean transferring,
+      boolean cutOff,
+      List<Integer> silentMemories,
+      int sessions,
+      Configuration configuration,
+      List<Long> appliedBy,
+      List<Long> acknowledgedAt,
+      String ended,
+      boolean mayRestartNext,
+      List<Integer> emptiedMemories) {
+    this(
+        process,
+        leads,
+        leader,
+        proposal,
+        applied,
+        decided,
+        transferring,
+        cutOff,
+        silentMemories,
+        sessions,
+        configuration,
+        appliedBy,
+        acknowledgedAt,
+        ended,
+        mayRestartNext,
+        emptiedMemories,
+        "",
+        List.of());
   }
 
   /** The status of a replica that has not stopped. */

@@ -58,5 +58,10 @@ public class StatefulReplica extends FakeReplica implements ReplicatedState.Owne
   }
 
   @Override
+  public void refuse(String why, String cure) {
+    leave(why, null);
+  }
+
+  @Override
   public void diskChanged() {}
 }

@@ -31,6 +31,7 @@ import org.remora.socket.SocketProcess;
 public final class GroupFile implements Group {
   private static final Set<String> KEYS =
       Set.of(
+          "id",
           "service",
           "directory",
           "key-file",
@@ -69,6 +70,7 @@ public final class GroupFile implements Group {
   private final Map<Integer, InetSocketAddress> clients = new HashMap<>();
   private final Map<Integer, InetSocketAddress> admins = new HashMap<>();
   private final @Nullable String service;
+  private final int id;
   private final Configuration members;
   private final LogSettings settings;
   private final HeartbeatOmega.Settings detector;
@@ -84,6 +86,7 @@ public final class GroupFile implements Group {
             ? option
             : top.has("transport") ? top.value("transport", Transport::parse) : Transport.SOCKETS;
     service = top.has("service") ? top.value("service", GroupFile::service) : null;
+    id = top.has("id") ? top.value("id", Ownership::parseId) : 0;
     Set<String> ofMemory = new TreeSet<>(MemorySettings.KEYS);
     ofMemory.addAll(List.of("listen", "spare"));
     List<Integer> firstMemories = new ArrayList<>();
@@ -332,6 +335,18 @@ public final class GroupFile implements Group {
 
   private static ProcessSet set(List<Integer> numbers) {
     return ProcessSet.of(numbers.stream().mapToInt(Integer::intValue).toArray());
+  }
+
+  /** The random id that {@code remora init} gave the group; 0 for none. */
+  int id() {
+    return id;
+  }
+
+  /** The directory of the stores, if the file does not name it; else null. */
+  @Nullable Path defaultDirectory() {
+    return top.isFile() && !top.has("directory") && beside("data").equals(directory)
+        ? directory
+        : null;
   }
 
   /** The transport between the members. */

@@ -9,6 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.Host;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Signer;
@@ -42,6 +43,7 @@ public final class Starts {
     Path journal = file.journalOf(number);
     if (journal != null && !new MemorySettings(sources).has("store")) {
       createDirectory(journal.resolveSibling(""));
+      Ownership.claimDefaultDirectory(file);
       sources.add(new SettingSource.Options().with("store", journal));
     }
     MemorySettings given = new MemorySettings(sources);
@@ -61,7 +63,7 @@ public final class Starts {
     boolean ownKeys = given.has("key-file") || given.has("tls-store");
     Security security = ownKeys ? given.security() : file.credentials().ofMemory(number);
     MemoryHost.Settings settings = MemoryHost.of(number, given.listen(), security);
-    given.complete(settings);
+    given.complete(settings.group(file.id()));
     ByzantineGroup byzantine = file.byzantine();
     if (byzantine != null) {
       // The host defines the region. Otherwise a liar could define it first, and differently.
@@ -92,11 +94,25 @@ public final class Starts {
    */
   public static Node process(GroupFile file, int self, @Nullable Signer signer, boolean callerRuns)
       throws IOException {
+    return process(file, self, signer, callerRuns, null);
+  }
+
+  /** As above, with the log that its connections name over sockets; null for none. */
+  public static Node process(
+      GroupFile file,
+      int self,
+      @Nullable Signer signer,
+      boolean callerRuns,
+      @Nullable LogIdentity identity)
+      throws IOException {
     if (file.transport() == Transport.RDMA) {
       return Rdma.process(file, self, signer);
     }
     SocketProcess.Settings settings =
         SocketProcess.of(self, file.group(), file.credentials().ofReplica(self));
+    if (identity != null) {
+      settings.identity(identity);
+    }
     if (callerRuns) {
       settings.callerRuns();
     }
@@ -119,6 +135,7 @@ public final class Starts {
     if (!file.impliesStore(self)) {
       if (!file.namesStore(self)) {
         createDirectory(store);
+        Ownership.claimDefaultDirectory(file);
       }
       return open(file, store);
     }

@@ -48,6 +48,7 @@ import org.remora.memory.files.DirectorySync;
  *   snapshot-N  's'   header | part ... | end mark (4) | checksum (4)
  *   closed      'c'   header; exists only after a clean shutdown
  *   forgotten         empty; if it exists, all other files count as deleted
+ *   identity          a line of text that names the log; see {@link IdentityFile}
  *   lock              empty
  *   damaged-N.*       see {@link DamagedFiles}
  * </pre>
@@ -94,7 +95,8 @@ final class ArchiveFiles {
   private static final String PART_OF_FILE = ".part";
   private static final Pattern OURS =
       Pattern.compile(
-          "(records|snapshot)-\\p{Nd}{19}(\\.part)?|closed|forgotten|lock|damaged-\\d+\\..+");
+          "(records|snapshot)-\\p{Nd}{19}(\\.part)?|identity(\\.part)?|closed|forgotten|lock"
+              + "|damaged-\\d+\\..+");
 
   /** The kind of a file. */
   enum Kind {

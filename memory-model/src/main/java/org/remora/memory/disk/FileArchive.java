@@ -329,6 +329,15 @@ public final class FileArchive implements Archive {
   }
 
   @Override
+  public void identify(String log) {
+    try {
+      IdentityFile.claim(directory, log);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e.getMessage(), e);
+    }
+  }
+
+  @Override
   public String trouble() {
     String ofRecords = records.trouble();
     return ofRecords.isEmpty() ? snapshots.trouble() : ofRecords;

@@ -653,14 +653,12 @@ public final class RemoteMemory implements Memory {
     var unused = transport.clock().after(retries.next(), this::connect);
   }
 
-  /** Connects again, because the process's run has a new epoch that the host has to admit. */
-  void greetAgain() {
+  /** Connects again without a warning, because the host has to admit a new epoch or a new log. */
+  public void greetAgain() {
     RemoteConnection former = connection;
     if (former != null) {
       connection = null;
-      former.close(
-          "an earlier run of this process is still registered at a memory;"
-              + " reconnecting with a higher epoch number to replace that run");
+      former.close("the process repeats its handshake");
       connectLater();
     }
   }

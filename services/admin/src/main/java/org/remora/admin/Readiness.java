@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The status reports of the replicas alone do not prove that: a memory that has just crashed
  * still counts as up to date until the next write. So the client first adds an entry to the log, by
- * opening a session. A replica or memory that has this entry was alive after the check began.
+ * opening a session. A replica or memory that has this entry was alive after the check began. Each
+ * replica must also have the same history as the leader, up to that entry.
  */
 final class Readiness {
   private final int asked;
@@ -62,6 +63,8 @@ final class Readiness {
         return "replica " + member + " is " + replica.get("health");
       } else if (number(replica, "applied") < entry) {
         return "replica " + member + " lacks entries";
+      } else if (!agree(leader, replica)) {
+        return "the history of replica " + member + " is not known to equal the leader's";
       }
     }
     List<Long> acknowledged = Json.numbers(leader, "acknowledgedAt");
@@ -75,5 +78,21 @@ final class Readiness {
       }
     }
     return null;
+  }
+
+  /** Whether one of two replicas has found their histories equal, up to the entry of this check. */
+  private boolean agree(Map<String, Object> one, Map<String, Object> other) {
+    return Math.max(agreed(one, other), agreed(other, one)) >= entry;
+  }
+
+  /** A replica of an earlier release cannot compare, and must not hold up its own upgrade. */
+  private static long agreed(Map<String, Object> replica, Map<String, Object> with) {
+    List<Long> all =
+        replica.containsKey("agreedUpTo") ? Json.numbers(replica, "agreedUpTo") : List.of();
+    if (all.isEmpty()) {
+      return Long.MAX_VALUE;
+    }
+    long number = number(with, "replica");
+    return number >= 1 && number <= all.size() ? all.get((int) number - 1) : 0;
   }
 }

@@ -49,6 +49,7 @@ final class StatusJson {
           json.writeNumberField("term", status.proposal());
           json.writeNumberField("applied", status.applied());
           json.writeNumberField("decided", status.decided());
+          json.writeStringField("log", status.log());
           Json.write(service, json);
           json.writeNumberField("sessions", status.sessions());
           json.writeBooleanField("mayRestartNext", status.mayRestartNext());
@@ -57,6 +58,7 @@ final class StatusJson {
           LossJson.write(
               "memories", status.configuration().deciding().stream().boxed().toList(), json);
           LossJson.write("appliedBy", status.appliedBy(), json);
+          LossJson.write("agreedUpTo", status.agreedUpTo(), json);
           LossJson.write("silentMemories", status.silentMemories(), json);
           LossJson.write("emptiedMemories", status.emptiedMemories(), json);
           LossJson.write("acknowledgedAt", status.acknowledgedAt(), json);

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Outcome;
 import org.remora.memory.Region;
@@ -71,6 +72,7 @@ final class HostConnection extends Frames implements Runnable {
     incarnation = host.incarnation();
     handshake =
         new ServerHandshake(this, Identity.memory(host.number), Handshake.MEMORY, incarnation);
+    handshake.checkLog(host::log);
     if (host.memory.journal != null) {
       handshake.announceDurability();
     }
@@ -240,7 +242,16 @@ final class HostConnection extends Frames implements Runnable {
       }
       case PROVEN -> {
         int process = handshake.hello().from().number();
-        Handshake.Refusal refusal = host.admit(this, process, handshake.hello().run());
+        OptionalLong log = handshake.clientLog();
+        Handshake.Refusal refusal = log.isEmpty() ? null : host.admit(log.getAsLong());
+        if (refusal == Handshake.Refusal.OTHER_LOG) {
+          handshake.refuseLog(host.log());
+          // A process without a store is refused until it has met most of its memories.
+          return refused(handshake.refusal(), !LogIdentity.admits(log.getAsLong(), host.log()));
+        }
+        if (refusal == null) {
+          refusal = host.admit(this, process, handshake.hello().run());
+        }
         if (refusal == Handshake.Refusal.REPLACED) {
           handshake.refuse(host.memory.run(process));
           return refused(refusal.reason);
@@ -266,8 +277,12 @@ final class HostConnection extends Frames implements Runnable {
 
   /** Sends the refusal that was put, and closes the connection. */
   private boolean refused(String why) {
+    return refused(why, true);
+  }
+
+  private boolean refused(String why, boolean warns) {
     host.counters.refused.increment();
-    if (host.throttle.isDue(handshake.claimed() + why)) {
+    if (warns && host.throttle.isDue(handshake.claimed() + why)) {
       LOG.warn("memory {} refuses {}: {}", host.number, handshake.claimed(), why);
     }
     try {

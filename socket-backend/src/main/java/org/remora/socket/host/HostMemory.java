@@ -195,6 +195,19 @@ public final class HostMemory {
         && process <= policy.processes();
   }
 
+  /**
+   * The identity of the log that this memory belongs to; 0 for none. It is kept as the run of
+   * process 0, which does not exist, so earlier releases still read the journal.
+   */
+  public long log() {
+    return run(0).session();
+  }
+
+  /** Remembers the log for as long as the contents. */
+  void join(long log) throws FullException {
+    admit(0, new Run(1, log));
+  }
+
   /** The largest admitted run of a process. */
   Run run(int process) {
     return runs.getOrDefault(process, Run.UNNUMBERED);

@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Run;
 import org.remora.memory.remote.LogThrottle;
@@ -46,6 +47,9 @@ public final class HostState {
   final LogThrottle throttle;
 
   private final int connectionsMax;
+
+  /** The identity of this memory until it belongs to a log. */
+  private volatile long group;
 
   /** All connections, the oldest first; guarded by itself. */
   private final Set<HostConnection> connections = new LinkedHashSet<>();
@@ -101,6 +105,39 @@ public final class HostState {
     incarnation = journal.renew();
     all().forEach(connection -> connection.close("the incarnation was retired", null));
     return true;
+  }
+
+  /** Admits only the logs of the group with this identity. Call it before the first connection. */
+  public void restrictTo(long identityOfGroup) {
+    group = identityOfGroup;
+  }
+
+  /** The identity of this memory; see {@link LogIdentity}. */
+  long log() {
+    long log = memory.log();
+    return log != 0 ? log : group;
+  }
+
+  /**
+   * Checks the log of a process, before its run can replace another. A memory without a log joins
+   * that of the first process that names one.
+   *
+   * @return why the connection is refused; null if it may go on
+   */
+  synchronized Handshake.@Nullable Refusal admit(long theirs) {
+    if (!LogIdentity.admits(log(), theirs)) {
+      return Handshake.Refusal.OTHER_LOG;
+    }
+    if (theirs != log() && LogIdentity.isLog(theirs)) {
+      try {
+        memory.join(theirs);
+      } catch (FullException full) {
+        warnOfFull(full);
+        return Handshake.Refusal.BUSY;
+      }
+      LOG.info("memory {} now belongs to {}", number, LogIdentity.describe(theirs));
+    }
+    return null;
   }
 
   /** The counters since the start of the host. */

@@ -1,7 +1,9 @@
 package org.remora.socket.wire;
 
 import java.nio.ByteBuffer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
@@ -27,6 +29,13 @@ public final class ClientHandshake {
   private boolean knowsFences;
   private boolean omitsOldValues;
   private boolean durable;
+  private @Nullable LogIdentity identity;
+  private LongSupplier clock = () -> 0;
+
+  /** The identities that the two ends have named; null if the server has named none. */
+  private @Nullable Logs logs;
+
+  private record Logs(long own, long theirs) {}
 
   /** Creates the handshake of {@code self}, which expects {@code peer} at the other end. */
   public ClientHandshake(Frames connection, Identity self, Identity peer) {
@@ -34,6 +43,42 @@ public final class ClientHandshake {
     security = connection.socket.security();
     this.self = self;
     this.peer = peer;
+  }
+
+  /**
+   * Makes the handshake name the process's log, and record the server's. Call it before greeting.
+   */
+  public void checkLog(LogIdentity ofProcess, LongSupplier nanos) {
+    identity = ofProcess;
+    clock = nanos;
+  }
+
+  /** Whether the ends have named their logs, and this end has named another one than this. */
+  public boolean hasNamedOtherThan(long log) {
+    return logs != null && logs.own != log;
+  }
+
+  /** Whether the server has named an identity, but no log. */
+  public boolean isServerWithoutLog() {
+    return logs != null && !LogIdentity.isLog(logs.theirs) && !LogIdentity.isLog(logs.own);
+  }
+
+  /**
+   * Why the server refuses this process's log, to follow the server's name in a warning. Empty if
+   * one end is only about to learn its log, as at every start without a store.
+   */
+  public String otherLog() {
+    if (logs == null || identity == null) {
+      return "";
+    }
+    boolean passes =
+        LogIdentity.admits(logs.theirs, logs.own)
+            || (LogIdentity.admits(logs.own, logs.theirs)
+                && !identity.isOverdue(clock.getAsLong()));
+    return passes
+        ? ""
+        : "belongs to %s, but this process to %s. Check its address in the group file, and its store"
+            .formatted(LogIdentity.describe(logs.theirs), LogIdentity.describe(logs.own));
   }
 
   /** The server's incarnation; 0 until the server has proven its identity. */
@@ -75,7 +120,7 @@ public final class ClientHandshake {
                 security instanceof TlsSecurity,
                 self,
                 peer,
-                Handshake.nonce(run),
+                identity == null ? Handshake.nonce(run) : Handshake.nonceForLog(run),
                 run.session(),
                 first)
             .encode();
@@ -91,24 +136,29 @@ public final class ClientHandshake {
     if (challenged || mistrusted) {
       return false;
     }
+    int proofBytes = security instanceof PreSharedKeys ? Handshake.PROOF_BYTES : 0;
+    int bytes = Handshake.NONCE_BYTES + Long.BYTES + proofBytes;
+    LogIdentity own = to - from == bytes + Long.BYTES ? identity : null;
+    long theirs = own == null ? 0 : in.getLong(from + bytes);
+    Value covered = own == null ? hello : Handshake.withLog(hello, theirs);
     Handshake.Challenge challenge;
     try {
-      challenge = Handshake.Challenge.decode(Value.copyOf(in, from, to - from));
+      challenge =
+          Handshake.Challenge.decode(Value.copyOf(in, from, own == null ? to - from : bytes));
     } catch (MalformedValueException malformed) {
       return false;
     }
-    Value proof = Value.EMPTY;
+    byte @Nullable [] key = null;
     if (security instanceof PreSharedKeys) {
-      byte @Nullable [] key = connection.socket.key(self, peer);
+      key = connection.socket.key(self, peer);
       if (key == null
           || !Authentication.matches(
-              Handshake.serverProof(key, hello, challenge.nonce(), challenge.incarnation()),
+              Handshake.serverProof(key, covered, challenge.nonce(), challenge.incarnation()),
               challenge.proof())) {
         mistrusted = true;
         connection.send(Wire.PROOF, 0, Value.of(new byte[Handshake.PROOF_BYTES]));
         return true;
       }
-      proof = Handshake.clientProof(key, hello, challenge.nonce(), challenge.incarnation());
     } else if (!peer.equals(connection.socket.certified())) {
       return false;
     }
@@ -117,7 +167,38 @@ public final class ClientHandshake {
     omitsOldValues = challenge.omitsOldValues();
     durable = challenge.isDurable();
     challenged = true;
-    connection.send(Wire.PROOF, 0, proof);
+    if (own != null) {
+      met(own, theirs); // the process may adopt the server's log here
+      logs = new Logs(own.value(), theirs);
+      covered = Handshake.withLog(covered, own.value());
+    } else if (identity != null && peer.kind() == Identity.Kind.MEMORY) {
+      identity.metEarlierMemory();
+    }
+    Value proof =
+        key == null
+            ? Value.EMPTY
+            : Handshake.clientProof(key, covered, challenge.nonce(), incarnation);
+    connection.send(Wire.PROOF, 0, own == null ? proof : Handshake.withLog(proof, own.value()));
     return true;
+  }
+
+  private void met(LogIdentity own, long theirs) {
+    if (peer.kind() == Identity.Kind.MEMORY) {
+      own.metMemory(peer.number(), theirs, clock.getAsLong());
+    } else {
+      own.metProcess(peer.number(), theirs, clock.getAsLong());
+    }
+  }
+
+  /** Records that a memory has admitted this process, and so belongs to the log that it named. */
+  public void admitted() {
+    if (identity != null && logs != null && LogIdentity.isLog(logs.own)) {
+      met(identity, logs.own);
+    }
+  }
+
+  /** Whether the server has named an identity that excludes this process. */
+  public boolean isOfOtherLog() {
+    return logs != null && !LogIdentity.admits(logs.theirs, logs.own);
   }
 }

@@ -26,6 +26,10 @@ import org.remora.socket.TlsSecurity;
  *
  * <p>The incarnation number changes when a memory restarts without its contents.
  *
+ * <p>A client that checks {@linkplain org.remora.memory.LogIdentity logs} says so in its nonce. A
+ * server that checks them too then appends its identity to CHALLENGE, and the client appends its
+ * own to PROOF. Earlier releases neither ask for that nor answer it.
+ *
  * <p>A proof is an HMAC-SHA256 under the key that the client and the server share. The input of the
  * HMAC is the role of the prover (client or server), the HELLO, and the part of the CHALLENGE
  * before the server's proof. This input contains both nonces, so no proof can be used twice. It
@@ -51,6 +55,9 @@ public final class Handshake {
   /** The next bytes, if the host is durable. Earlier releases take them for random ones. */
   private static final int DURABLE_MAGIC = 0x4b455054; // KEPT
 
+  /** The bytes after the epoch in the nonce of a client that checks logs. */
+  private static final Value LOG_MAGIC = Value.of("LOG1");
+
   private static final int PROCESS_KIND = 1;
   private static final int MEMORY_KIND = 2;
   private static final byte[] CLIENT = "remora client".getBytes(StandardCharsets.UTF_8);
@@ -69,7 +76,9 @@ public final class Handshake {
     /** There are too many connections, or there is no room to remember the run of this one. */
     BUSY(4, "the server has no room for another connection"),
     /** A newer run of the process was admitted before. Its epoch follows the code. */
-    REPLACED(5, "a newer instance of the connecting process has already connected");
+    REPLACED(5, "a newer instance of the connecting process has already connected"),
+    /** The two ends do not belong to the same log. */
+    OTHER_LOG(6, "the two ends belong to different logs");
 
     /** The number on the wire. */
     public final int code;
@@ -120,6 +129,11 @@ public final class Handshake {
     /** The run that the client belongs to. */
     public Run run() {
       return Run.ofGreeting(nonce, session);
+    }
+
+    /** Whether the client asks for the server's log, and will name its own. */
+    boolean checksLog() {
+      return nonce.slice(Run.GREETING_BYTES, LOG_MAGIC.length()).equals(LOG_MAGIC);
     }
 
     /** The protocol version of a HELLO. This part is the same in every version. */
@@ -201,6 +215,16 @@ public final class Handshake {
   /** The nonce of a client's HELLO, of which 16 bytes are random. */
   public static Value nonce(Run run) {
     return Authentication.nonce(run.greeting());
+  }
+
+  /** The nonce of a client that checks logs, of which 12 bytes are random. */
+  static Value nonceForLog(Run run) {
+    return Authentication.nonce(run.greeting(), LOG_MAGIC);
+  }
+
+  /** The bytes of a frame, or those that a proof covers, followed by the identity of a log. */
+  static Value withLog(Value bytes, long log) {
+    return new ValueWriter().putBytes(bytes).putLong(log).toValue();
   }
 
   /** The nonce of a memory host. It names the host's features; at least 16 bytes are random. */

@@ -2,7 +2,10 @@ package org.remora.socket.wire;
 
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
@@ -42,7 +45,18 @@ public final class ServerHandshake {
 
   private String refusal = "";
 
-  private Value proof = Value.EMPTY;
+  /** The key of the pair; null under TLS. */
+  private byte @Nullable [] key;
+
+  private Value nonce = Value.EMPTY;
+
+  /** The HELLO, and the identity that was appended to the CHALLENGE. */
+  private Value covered = Value.EMPTY;
+
+  /** The identity of this server's log; null if it checks none. */
+  private @Nullable LongSupplier log;
+
+  private OptionalLong clientLog = OptionalLong.empty();
 
   /** Creates the handshake of a server that offers {@code service} and no other. */
   public ServerHandshake(Frames connection, Identity self, int service, long incarnation) {
@@ -56,6 +70,25 @@ public final class ServerHandshake {
   /** Tells the client that this server is a memory host that keeps its contents on disk. */
   public void announceDurability() {
     durable = true;
+  }
+
+  /** Makes the handshake exchange the identities of the logs with a client that asks for that. */
+  public void checkLog(LongSupplier own) {
+    log = own;
+  }
+
+  /** The identity that the proven client has named; empty if one end does not check logs. */
+  public OptionalLong clientLog() {
+    return clientLog;
+  }
+
+  /** Puts the refusal of the client's log. {@link #refusal} then names both. */
+  public void refuseLog(long own) {
+    var unused = refuse(Handshake.Refusal.OTHER_LOG);
+    refusal =
+        "it belongs to %s, but %s to %s"
+            .formatted(
+                LogIdentity.describe(clientLog.orElseThrow()), self, LogIdentity.describe(own));
   }
 
   /** The client's HELLO, once it has been accepted. Its contents may not be proven yet. */
@@ -99,11 +132,26 @@ public final class ServerHandshake {
       }
     }
     if (hello != null && type == Wire.PROOF) {
-      return Authentication.matches(proof, body)
-          ? Step.PROVEN
-          : refuse(Handshake.Refusal.NOT_PROVEN);
+      return isProof(body) ? Step.PROVEN : refuse(Handshake.Refusal.NOT_PROVEN);
     }
     return Step.MALFORMED;
+  }
+
+  private boolean isProof(Value body) {
+    if (log == null || !hello().checksLog()) {
+      return Authentication.matches(proof(covered), body);
+    }
+    if (body.length() < Long.BYTES) {
+      return false;
+    }
+    long named = body.slice(body.length() - Long.BYTES, Long.BYTES).word();
+    clientLog = OptionalLong.of(named);
+    return Authentication.matches(
+        Handshake.withLog(proof(Handshake.withLog(covered, named)), named), body);
+  }
+
+  private Value proof(Value over) {
+    return key == null ? Value.EMPTY : Handshake.clientProof(key, over, nonce, incarnation);
   }
 
   private Step greet(Handshake.Hello said, Value bytes) {
@@ -115,22 +163,24 @@ public final class ServerHandshake {
         || said.tls() != tls) {
       return refuse(Handshake.Refusal.WRONG_PLACE);
     }
-    Value nonce =
-        service == Handshake.MEMORY ? Handshake.nonceOfHost(durable) : Authentication.nonce();
+    Long named = log != null && said.checksLog() ? log.getAsLong() : null;
+    covered = named == null ? bytes : Handshake.withLog(bytes, named);
+    nonce = service == Handshake.MEMORY ? Handshake.nonceOfHost(durable) : Authentication.nonce();
     Value own = Value.EMPTY;
     if (security instanceof PreSharedKeys) {
-      byte @Nullable [] key = connection.socket.key(self, said.from());
+      key = connection.socket.key(self, said.from());
       if (key == null) {
         return refuse(Handshake.Refusal.NOT_PROVEN);
       }
-      own = Handshake.serverProof(key, bytes, nonce, incarnation);
-      proof = Handshake.clientProof(key, bytes, nonce, incarnation);
+      own = Handshake.serverProof(key, covered, nonce, incarnation);
     } else if (!said.from().equals(connection.socket.certified())) {
       // The certificate names another member than the client claims to be.
       return refuse(Handshake.Refusal.NOT_PROVEN);
     }
     hello = said;
-    connection.send(Wire.CHALLENGE, 0, new Handshake.Challenge(nonce, incarnation, own).encode());
+    Value challenge = new Handshake.Challenge(nonce, incarnation, own).encode();
+    connection.send(
+        Wire.CHALLENGE, 0, named == null ? challenge : Handshake.withLog(challenge, named));
     return Step.GOES_ON;
   }
 

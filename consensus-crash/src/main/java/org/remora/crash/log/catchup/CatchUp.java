@@ -165,6 +165,11 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
           "the snapshot of entry " + index + " is not readable: " + notOurs.getMessage());
       return false;
     }
+    String foreign = parts == null ? "" : state.otherLog(decoded);
+    if (!foreign.isEmpty()) {
+      transfer.noSnapshot("the snapshot of entry " + index + " " + foreign);
+      return false;
+    }
     boolean installed = state.install(index, decoded, parts);
     if (installed) {
       owner.installed(index);

@@ -243,7 +243,7 @@ final class TransferSource {
     }
     LegacySnapshot next;
     try {
-      next = new LegacySnapshot(core.decided(), state.frame(), state.snapshot(), now);
+      next = new LegacySnapshot(core.decided(), state.frameOfWhole(), state.snapshot(), now);
     } catch (Throwable thrown) { // the user's code: affects only the replica that asked
       refuse("the state machine's snapshot code threw " + Thrown.text(thrown), thrown);
       return;

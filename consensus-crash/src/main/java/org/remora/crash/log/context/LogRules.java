@@ -304,6 +304,30 @@ public class LogRules {
   }
 
   /**
+   * Whether a replica does not found a log if it knows of one ({@code Founding}). The group would
+   * have two logs, and each would deny the other's commands.
+   */
+  public boolean foundsOnce() {
+    return true;
+  }
+
+  /**
+   * Whether a replica ignores replicas of another log, and stops if they are most of its group. It
+   * would otherwise apply their entries to a state that they were not made for.
+   */
+  public boolean refusesOtherLogs() {
+    return true;
+  }
+
+  /**
+   * Whether a replica stops if its history differs from that of the others ({@code
+   * HistoryComparison}). It would otherwise give other answers than they do, for good.
+   */
+  public boolean comparesHistories() {
+    return true;
+  }
+
+  /**
    * Whether all replicas are asked before the log goes on after the loss of a majority of the
    * memories. A replica that is not asked may have answered a command that no other one knows.
    */

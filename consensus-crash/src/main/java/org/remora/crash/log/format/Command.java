@@ -20,7 +20,7 @@ import org.remora.memory.ValueWriter;
  *
  * @param kind what the command does
  * @param session the id of its session; for {@link Kind#OPEN} a random number by which the sender
- *     recognizes its new session
+ *     recognizes its new session; for {@link Kind#MEMORIES} see {@link #logNamedBy}
  * @param sequence the number of the command in its session, from 1
  * @param answeredBelow all commands of the session with a sequence number below this value have
  *     been answered, and none of them will be sent again
@@ -148,6 +148,16 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
   /** Whether a batch names the memories' incarnations. */
   public static boolean isMemories(Value batch) {
     return is(batch, Kind.MEMORIES);
+  }
+
+  /**
+   * The identity that a batch gives the log; 0 if it gives none. It is the {@code session} of a
+   * {@link Kind#MEMORIES} command, which earlier releases ignore.
+   */
+  public static long logNamedBy(Value batch) {
+    return isMemories(batch) && batch.length() >= HEADER_BYTES
+        ? batch.slice(1, Long.BYTES).word()
+        : 0;
   }
 
   /** Whether a batch opens the session with this number. */

@@ -126,6 +126,20 @@ public sealed interface LogMessage {
    */
   record Gathered(long number, long decided, long members, boolean whole) implements LogMessage {}
 
+  /**
+   * The sender's history; see {@code HistoryComparison}. Earlier releases ignore it.
+   *
+   * @param log the identity of its log; 0 if its state names none
+   * @param last the last entry that it has applied
+   * @param members the index of the entry that set its members
+   * @param incarnations a digest of the incarnations of those members
+   * @param asks whether the receiver is to answer with its own history
+   * @param hashes after consecutive entries, up to {@code last}; none if the sender has no hash
+   */
+  record History(
+      long log, long last, long members, long incarnations, boolean asks, List<Long> hashes)
+      implements LogMessage {}
+
   /** The message as a value. */
   default Value encode() {
     if (this instanceof Notice m) {
@@ -187,6 +201,18 @@ public sealed interface LogMessage {
     } else if (this instanceof Failed m) {
       ValueWriter writer = new ValueWriter().putByte(9).putInt(m.changes.size());
       m.changes.forEach(c -> writer.putLong(c.position()).putLong(c.before()).putLong(c.after()));
+      return writer.toValue();
+    } else if (this instanceof History m) {
+      ValueWriter writer =
+          new ValueWriter()
+              .putByte(14)
+              .putLong(m.log)
+              .putLong(m.last)
+              .putLong(m.members)
+              .putLong(m.incarnations)
+              .putByte(m.asks ? 1 : 0)
+              .putInt(m.hashes.size());
+      m.hashes.forEach(writer::putLong);
       return writer.toValue();
     } else if (this instanceof Refused m) {
       return new ValueWriter().putByte(10).putValue(Value.of(m.why)).toValue();
@@ -253,6 +279,14 @@ public sealed interface LogMessage {
                   reader.takeLong(),
                   reader.takeByte() == 1,
                   takeBytes(reader));
+          case 14 ->
+              new History(
+                  reader.takeLong(),
+                  reader.takeLong(),
+                  reader.takeLong(),
+                  reader.takeLong(),
+                  reader.takeByte() == 1,
+                  Membership.takeLongs(reader));
           default -> throw Format.unknownKind("a message", kind);
         };
     reader.end();

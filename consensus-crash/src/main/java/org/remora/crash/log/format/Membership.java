@@ -156,7 +156,7 @@ public final class Membership {
   /** Reads the payload of {@link Command.Kind#MEMORIES}. */
   public static List<Long> decodeIncarnations(Value value) {
     ValueReader reader = new ValueReader(value);
-    List<Long> incarnations = takeIncarnations(reader);
+    List<Long> incarnations = takeLongs(reader);
     reader.end();
     return incarnations;
   }
@@ -166,7 +166,7 @@ public final class Membership {
     incarnations.forEach(writer::putLong);
   }
 
-  private static List<Long> takeIncarnations(ValueReader reader) {
+  static List<Long> takeLongs(ValueReader reader) {
     int size = reader.takeInt();
     List<Long> incarnations = new ArrayList<>();
     for (int i = 0; i < size; i++) {
@@ -191,7 +191,7 @@ public final class Membership {
     if (index < 0) {
       throw new MalformedValueException("a configuration has a negative entry index: " + index);
     }
-    return new Configuration(index, takeSet(reader), takeSet(reader), takeIncarnations(reader));
+    return new Configuration(index, takeSet(reader), takeSet(reader), takeLongs(reader));
   }
 
   private static ProcessSet takeSet(ValueReader reader) {

@@ -94,6 +94,9 @@ public final class LeaderTerm {
     /** Whether a log may be begun in empty memories; see {@code QuorumLossRecovery.mayBegin}. */
     boolean mayBegin();
 
+    /** The identity to give the log now, or 0; see {@code HistoryComparison.nameToGive}. */
+    long nameToGive(List<Long> incarnations);
+
     /** Whether new members may be named after a loss; see {@code QuorumLossRecovery.mayFound}. */
     boolean mayFound(long proposal);
 
@@ -411,7 +414,8 @@ public final class LeaderTerm {
 
   /**
    * Proposes an entry that names the memories that restarted without their contents, and those that
-   * have joined. Ends the term if it can no longer succeed with its own members.
+   * have joined, and the log itself if it has no identity yet. Ends the term if it can no longer
+   * succeed with its own members.
    */
   void mend() {
     if (!over && memories.isMajorityLost() && !configuration.equals(memories.members())) {
@@ -428,10 +432,11 @@ public final class LeaderTerm {
       return;
     }
     List<Long> answering = joining.members();
-    if (!configuration.equals(Membership.with(configuration, answering, next))) {
+    long log = owner.nameToGive(answering);
+    if (log != 0 || !configuration.equals(Membership.with(configuration, answering, next))) {
       mends = true;
       Command named =
-          new Command(Command.Kind.MEMORIES, 0, 0, 0, Membership.encodeIncarnations(answering));
+          new Command(Command.Kind.MEMORIES, log, 0, 0, Membership.encodeIncarnations(answering));
       if (named.bytes() > core.settings().entryBytes()) {
         core.leave(
             "LogSettings.entryBytes is too small: it is "

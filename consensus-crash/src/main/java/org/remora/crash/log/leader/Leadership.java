@@ -55,6 +55,12 @@ public final class Leadership
     /** As {@link LeaderTerm.Owner#mayBegin}. */
     boolean mayBegin();
 
+    /** Whether {@link #mayBegin} has refused, and the log has not begun since. */
+    boolean waitsToBegin();
+
+    /** As {@link LeaderTerm.Owner#nameToGive}. */
+    long nameToGive(List<Long> incarnations);
+
     /** As {@link LeaderTerm.Owner#mayFound}. */
     boolean mayFound(long proposal);
 
@@ -241,13 +247,18 @@ public final class Leadership
   /**
    * Asks Ω to prefer another leader while this replica cannot or should not lead. It cannot while
    * it is no member. It should not while it is catching up, reaches no majority of the memories, or
-   * cannot write to its disk: the log goes on better under another leader.
+   * cannot write to its disk, or may not begin the log: the log goes on better under another
+   * leader.
    */
   @Override
   public void stand() {
     stands = true;
     omega.standBack(
-        owner.isFetching() || monitor.isCutOff() || state.keeper().isStuck() || !mayLead());
+        owner.isFetching()
+            || monitor.isCutOff()
+            || state.keeper().isStuck()
+            || owner.waitsToBegin()
+            || !mayLead());
     stands = false;
   }
 
@@ -525,6 +536,11 @@ public final class Leadership
   @Override
   public boolean mayBegin() {
     return owner.mayBegin();
+  }
+
+  @Override
+  public long nameToGive(List<Long> incarnations) {
+    return owner.nameToGive(incarnations);
   }
 
   @Override

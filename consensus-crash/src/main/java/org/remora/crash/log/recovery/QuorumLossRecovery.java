@@ -14,7 +14,6 @@ import org.remora.crash.log.format.Membership;
 import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.leader.StatusProbe;
-import org.remora.crash.log.state.LogRegion;
 import org.remora.crash.log.state.StateKeeper;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessSet;
@@ -84,7 +83,7 @@ public final class QuorumLossRecovery {
   private static final long NONE = Long.MAX_VALUE;
 
   private final LogContext core;
-  private final LogRegion region;
+  private final Founding founding;
   private final StateKeeper keeper;
   private final Leadership leadership;
   private final CatchUp catchUp;
@@ -134,14 +133,14 @@ public final class QuorumLossRecovery {
   /** Does nothing before {@link #begin}. */
   public QuorumLossRecovery(
       LogContext core,
-      LogRegion region,
+      Founding founding,
       StateKeeper keeper,
       Leadership leadership,
       CatchUp catchUp,
       Memories memories,
       Appends appends) {
     this.core = core;
-    this.region = region;
+    this.founding = founding;
     this.keeper = keeper;
     this.leadership = leadership;
     this.catchUp = catchUp;
@@ -193,6 +192,9 @@ public final class QuorumLossRecovery {
     acceptedEntry = memories.isMajorityLost() ? entry : NONE;
     acceptsBeginning = entry == 0 && !Membership.isNamed(core.configuration());
     told = false; // if the log still has to wait, the reason may be another one now
+    if (leavesSince != 0) {
+      leadership.stand();
+    }
     judge();
   }
 
@@ -202,41 +204,31 @@ public final class QuorumLossRecovery {
   }
 
   /** Whether {@link #mayBegin} keeps this replica from beginning the log. */
-  boolean waitsToBegin() {
+  public boolean waitsToBegin() {
     return leavesSince != 0 && !acceptsBeginning && !Membership.isNamed(core.configuration());
   }
 
   /**
-   * Whether this replica may begin the log after it has found none in all memories. It may not if
-   * processes were added to the group. Then there was a log, which may go on in another region. The
-   * record of that is lost if all memories have lost their contents since, one after the other.
+   * Whether this replica may begin the log after it has found none in all member memories. If not,
+   * it yields the leadership: another replica may have the log, or be allowed to begin it.
    */
   public boolean mayBegin() {
-    if (keeper.isDamaged() && !acceptsBeginning) {
-      if (leavesSince == 0) {
-        leavesSince = core.process().clock().now();
-        LOG.warn(
-            "replica {} begins no new log: its damaged store shows that there was one, but no"
-                + " memory reports it. Start a member that still has its data, or restore a backup."
-                + " To begin an empty log instead, run: remora client accept-loss",
-            core.process().self());
-      }
-      return false;
-    }
-    if (acceptsBeginning || !region.hasGrown() || !core.rules().growsOnce()) {
+    String obstacle = acceptsBeginning ? "" : founding.obstacle();
+    if (obstacle.isEmpty()) {
       return true;
     }
     long now = core.process().clock().now();
     if (leavesSince == 0) {
       leavesSince = now;
+      core.process().execute(leadership::stand);
     } else if (!told && now - leavesSince >= WHOLE_NANOS) {
       told = true;
       LOG.warn(
-          "replica {} cannot find this group's log: no memory or replica reports it. The group"
-              + " is not new (replicas were added to it), so it had a log. Start a replica that"
-              + " still has its data on disk. To begin an empty log instead, run:"
-              + " remora client accept-loss",
-          core.process().self());
+          "replica {} cannot find this group's log, and begins no new log: {}. Start the"
+              + " members that still have their data on disk, or restore a backup. To begin an"
+              + " empty log instead, run: remora client accept-loss",
+          core.process().self(),
+          obstacle);
     }
     return false;
   }

@@ -13,6 +13,7 @@ import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Membership;
 import org.remora.crash.log.format.Shape;
 import org.remora.memory.Archive;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 
@@ -48,6 +49,9 @@ public final class ReplicatedState implements StateKeeper.Owner {
     /** A snapshot has replaced the state, and perhaps the members. */
     void replaced();
 
+    /** Stops the replica, and logs the reason and the cure. */
+    void refuse(String why, String cure);
+
     /** The archive has begun or ceased to fail. */
     void diskChanged();
   }
@@ -60,6 +64,11 @@ public final class ReplicatedState implements StateKeeper.Owner {
   private final EntryCache cache;
   private final StateKeeper keeper;
   private final DivergenceDetector divergence;
+  private final History history;
+  private LogIdentity identity;
+
+  /** The value of {@link History#log} at the last {@link #checkLog}. */
+  private long checkedLog;
 
   /** c: all entries up to here are decided, and applied. */
   private long decided;
@@ -91,6 +100,10 @@ public final class ReplicatedState implements StateKeeper.Owner {
     sessions = new Sessions(settings, failure);
     keeper = new StateKeeper(core, this, archive);
     divergence = new DivergenceDetector(core, keeper::forget);
+    history = new History(settings.ring());
+    identity =
+        new LogIdentity(
+            0, core.process().processes(), core.process().memories(), configuration.memories());
   }
 
   /** The index of the last entry that was applied. */
@@ -123,6 +136,52 @@ public final class ReplicatedState implements StateKeeper.Owner {
     return cache;
   }
 
+  /** The log that this state belongs to, and the hash of its entries. */
+  public History history() {
+    return history;
+  }
+
+  /** The log that this process belongs to. It may be known before the state names it. */
+  public LogIdentity identity() {
+    return identity;
+  }
+
+  /** Uses the identity that the connections of the process have. Call it before the start. */
+  public void share(LogIdentity ofProcess) {
+    identity = ofProcess;
+  }
+
+  /** Passes on the log that the state has come to name; stops the replica if it has another one. */
+  void checkLog() {
+    if (history.log() == checkedLog) {
+      return;
+    }
+    checkedLog = history.log();
+    if (identity.learn(checkedLog)) {
+      keeper.identify(LogIdentity.text(checkedLog));
+    } else if (core.rules().refusesOtherLogs()) {
+      owner.refuse(
+          "it belongs to %s, but %s to %s"
+              .formatted(
+                  LogIdentity.describe(identity.value()),
+                  keeper.isRecovering() ? "the state in its store" : "entry " + decided,
+                  LogIdentity.describe(checkedLog)),
+          "Its store is unchanged. Check the group file, and the stores of this replica and of"
+              + " the memories");
+    }
+  }
+
+  /** Why a snapshot in parts must not be installed, because of its log; empty if it may. */
+  public String otherLog(SnapshotCodec.Decoded snapshot) {
+    long theirs = History.logIn(snapshot.state());
+    return theirs == 0
+            || LogIdentity.admits(identity.value(), theirs)
+            || !core.rules().refusesOtherLogs()
+        ? ""
+        : "belongs to %s, but this replica to %s"
+            .formatted(LogIdentity.describe(theirs), LogIdentity.describe(identity.value()));
+  }
+
   /** The copy of this state on disk. */
   public StateKeeper keeper() {
     return keeper;
@@ -150,6 +209,11 @@ public final class ReplicatedState implements StateKeeper.Owner {
           "entry " + index + " was decided out of order, directly after entry " + decided);
     }
     decided = index;
+    history.add(batch);
+    checkLog();
+    if (core.isClosed()) {
+      return;
+    }
     cache.add(batch);
     owner.learned(index);
     if (batch.length() > 0) {
@@ -251,7 +315,17 @@ public final class ReplicatedState implements StateKeeper.Owner {
 
   @Override
   public Value frame() {
-    return SnapshotCodec.frame(core.rules(), configuration, sessions, divergence, region.shape());
+    return frame(history.encode());
+  }
+
+  /** The frame for {@link #snapshot}, which takes the place of the history. */
+  public Value frameOfWhole() {
+    return frame(Value.EMPTY);
+  }
+
+  private Value frame(Value last) {
+    return SnapshotCodec.frame(
+        core.rules(), configuration, sessions, divergence, region.shape(), last);
   }
 
   @Override
@@ -294,7 +368,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
         : machine.restore(index, parts))) {
       return false;
     }
-    replace(index, snapshot);
+    replace(index, snapshot, parts == null ? Value.EMPTY : snapshot.state());
     if (core.isClosed()) {
       // This replica cannot follow the log to its present region. If it kept the snapshot, its next
       // run would go on in the region that the log has left.
@@ -314,14 +388,19 @@ public final class ReplicatedState implements StateKeeper.Owner {
       return;
     }
     if (machine.restore(index, state)) {
-      replace(index, decoded);
+      replace(index, decoded, decoded.state());
     }
   }
 
-  private void replace(long index, SnapshotCodec.Decoded decoded) {
+  private void replace(long index, SnapshotCodec.Decoded decoded, Value ofHistory) {
     sessions = decoded.sessions();
     configuration = decoded.configuration();
     decided = index;
+    history.restore(index, ofHistory);
+    checkLog();
+    if (core.isClosed()) {
+      return;
+    }
     Shape shape = decoded.shape();
     if (shape != null && !shape.equals(region.shape())) {
       region.become(shape);

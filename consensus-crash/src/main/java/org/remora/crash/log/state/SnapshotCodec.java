@@ -22,8 +22,9 @@ public final class SnapshotCodec {
   private SnapshotCodec() {}
 
   /**
-   * Encodes a snapshot of the log's own replicated state. Its last value is the state machine's
-   * state, which is empty here. The byte after the configuration says which parts come before that:
+   * Encodes a snapshot of the log's own replicated state. Its last value has room for the state
+   * machine's state. If that follows in parts, the value holds the {@link History} instead, and
+   * earlier releases ignore it. The byte after the configuration says which parts come before that:
    * 1 for sessions, 2 for failures, 4 for the log's shape. Failures are omitted if there are none,
    * and the shape if it never changed, because a release that does not know them refuses the whole
    * snapshot.
@@ -33,7 +34,8 @@ public final class SnapshotCodec {
       Configuration configuration,
       Sessions sessions,
       DivergenceDetector divergence,
-      Shape shape) {
+      Shape shape,
+      Value last) {
     boolean fails = divergence.hasFailures();
     boolean whole = rules.snapshotsSessions();
     boolean resized = shape.generation() > 0;
@@ -49,7 +51,7 @@ public final class SnapshotCodec {
     if (resized) {
       shape.encodeTo(writer);
     }
-    return writer.putValue(Value.EMPTY).toValue();
+    return writer.putValue(last).toValue();
   }
 
   /** Decodes a snapshot: fills {@code sessions}, and returns them with the rest. */
@@ -80,7 +82,7 @@ public final class SnapshotCodec {
    * @param sessions the client sessions
    * @param failures as in {@link DivergenceDetector}
    * @param shape the log's shape; null if it never changed
-   * @param state the state machine's bytes
+   * @param state the state machine's bytes; the {@link History} if those follow in parts
    */
   public record Decoded(
       Configuration configuration,

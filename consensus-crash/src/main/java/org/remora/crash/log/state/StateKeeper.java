@@ -1,5 +1,6 @@
 package org.remora.crash.log.state;
 
+import java.io.UncheckedIOException;
 import java.util.Iterator;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
@@ -218,6 +219,15 @@ public final class StateKeeper {
       throw new IllegalStateException(
           "the state from another replica was installed, but cannot be saved to disk:"
               + " saving needs a snapshot of the state machine, and none could be taken");
+    }
+  }
+
+  /** Records the log in the archive. If that fails, its snapshots and entries still name it. */
+  void identify(String log) {
+    try {
+      archive.identify(log);
+    } catch (UncheckedIOException e) {
+      LOG.warn("replica {} cannot record its log: {}", core.process().self(), e.getMessage());
     }
   }
 

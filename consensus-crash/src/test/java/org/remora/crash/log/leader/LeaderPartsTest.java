@@ -146,6 +146,11 @@ class LeaderPartsTest {
     }
 
     @Override
+    public long nameToGive(List<Long> incarnations) {
+      return 0;
+    }
+
+    @Override
     public boolean mayFound(long proposal) {
       return false;
     }
@@ -236,6 +241,16 @@ class LeaderPartsTest {
     @Override
     public boolean mayBegin() {
       return true;
+    }
+
+    @Override
+    public long nameToGive(List<Long> incarnations) {
+      return 0;
+    }
+
+    @Override
+    public boolean waitsToBegin() {
+      return false;
     }
 
     @Override

@@ -1,0 +1,144 @@
+package org.remora.group.config;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Optional;
+import org.remora.memory.LogIdentity;
+import org.remora.memory.disk.IdentityFile;
+import org.remora.memory.files.DirectorySync;
+import org.slf4j.LoggerFactory;
+
+/** Checks which group the files of a member belong to, and records that a group was founded. */
+public final class Ownership {
+  private Ownership() {}
+
+  /** Parses the {@code id} of a group file. */
+  static int parseId(String text) {
+    if (!text.matches("[0-9a-fA-F]{8}") || text.matches("0+")) {
+      throw new IllegalArgumentException(
+          "must be 8 hexadecimal digits that are not all 0, not " + text);
+    }
+    return Integer.parseUnsignedInt(text, 16);
+  }
+
+  /**
+   * The identity of a replica of the crash log that is about to start. Reads its store, and changes
+   * nothing there.
+   *
+   * @throws IOException if the store belongs to another group, or its identity is unreadable
+   */
+  public static LogIdentity ofReplica(GroupFile file, int self) throws IOException {
+    long group = LogIdentity.ofGroup(file.id());
+    Path store = file.storeOf(self);
+    Optional<String> recorded = store == null ? Optional.empty() : IdentityFile.read(store);
+    if (recorded.isPresent() && !recorded.get().startsWith("%08x-".formatted(file.id()))) {
+      throw new IOException(
+          "the store %s belongs to log %s, but %s describes %s. Move it away, or name another store"
+              .formatted(
+                  store,
+                  recorded.get(),
+                  file,
+                  group == 0 ? "a group without an id" : LogIdentity.describe(group)));
+    }
+    LogIdentity identity =
+        new LogIdentity(
+            recorded.map(LogIdentity::parse).orElse(group),
+            file.replicas().size(),
+            file.memories().size(),
+            file.members().memories());
+    if (group != 0) {
+      Recorder recorder = new Recorder(file, identity);
+      recorder.run();
+      identity.onChange(recorder);
+    }
+    return identity;
+  }
+
+  /** The evidence that a group with an id has had a log; empty if there is none. */
+  public static String foundedBefore(GroupFile file) {
+    return file.id() != 0 && Files.exists(founded(file))
+        ? founded(file) + " shows that the group was founded before"
+        : "";
+  }
+
+  /** It is next to the group file, so that it outlives the loss of the data's disk. */
+  private static Path founded(GroupFile file) {
+    return file.beside("group-%08x.founded".formatted(file.id())).toAbsolutePath();
+  }
+
+  /** Records the founding once the replica knows its log. */
+  private static final class Recorder implements Runnable {
+    private final GroupFile file;
+    private final LogIdentity identity;
+    private boolean done;
+
+    Recorder(GroupFile file, LogIdentity identity) {
+      this.file = file;
+      this.identity = identity;
+    }
+
+    @Override
+    public void run() {
+      if (done || !LogIdentity.isLog(identity.value())) {
+        return;
+      }
+      done = true;
+      try {
+        var unused = create(founded(file), "This group was founded. Keep this file.\n");
+      } catch (IOException e) {
+        LoggerFactory.getLogger(Ownership.class)
+            .warn(
+                "cannot write {}, so this group would begin an empty log after the loss of all its"
+                    + " stores. Create that file; it may be empty ({})",
+                founded(file),
+                e.toString());
+      }
+    }
+  }
+
+  /**
+   * Records which group file uses the default directory. Files in one folder have the same default,
+   * and without ids each group would take the other's stores for its own.
+   *
+   * @throws IOException if another file that still exists has used the directory
+   */
+  static void claimDefaultDirectory(GroupFile file) throws IOException {
+    Path directory = file.defaultDirectory();
+    if (directory == null) {
+      return;
+    }
+    Path own = Path.of(file.toString());
+    Path record = directory.resolve("group");
+    String name = String.valueOf(own.getFileName());
+    if (create(record, name)) {
+      return;
+    }
+    Path other = own.resolveSibling(new String(Files.readAllBytes(record), UTF_8));
+    if (!Files.isRegularFile(other)) {
+      Files.writeString(record, name); // the group file was renamed
+    } else if (!Files.isSameFile(own, other)) {
+      throw new IOException(
+          "%s holds the data of the group in %s, not of %s. Set another 'directory' in %s"
+              .formatted(directory, other, own, name));
+    }
+  }
+
+  /** Writes a new file that survives a power failure; false if the file exists. */
+  private static boolean create(Path file, String text) throws IOException {
+    if (Files.exists(file)) {
+      return false;
+    }
+    try {
+      Files.writeString(file, text, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
+    } catch (FileAlreadyExistsException byAnotherMember) {
+      return false;
+    }
+    DirectorySync.force(file.toAbsolutePath().resolveSibling(""));
+    return true;
+  }
+}

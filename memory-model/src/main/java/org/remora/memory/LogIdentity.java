@@ -1,0 +1,221 @@
+package org.remora.memory;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.LongPredicate;
+import java.util.stream.Stream;
+
+/**
+ * The log that a process belongs to, and the logs that the other members of its group have named.
+ * The replica and the connections of one process share this object. Used on the event loop once the
+ * process has started.
+ *
+ * <p><b>An identity</b> has 64 bits. The high half is the id of the group, or 0 if the group has
+ * none. The low half is random, and is chosen when the log is founded. It is 0 while a member knows
+ * only its group. Identities guard against mistakes, not against attackers.
+ *
+ * <p><b>A process without a log</b>, such as one with a new disk, cannot be told from a process of
+ * a new group that has a wrong address. So members that have a log refuse it. It adopts their log
+ * if most of its memories name that log. One wrong address is therefore not enough.
+ */
+public final class LogIdentity {
+  private static final long GROUP = 0xffffffff00000000L;
+
+  private final int processes;
+  private final int memories;
+  private final ProcessSet firstMemories;
+
+  /** The last identity that each memory and each other process has named, by number. */
+  private final Map<Integer, Long> ofMemories = new TreeMap<>();
+
+  private final Map<Integer, Long> ofProcesses = new TreeMap<>();
+  private final List<Runnable> listeners = new ArrayList<>();
+  private long value;
+
+  /** Whether a memory has answered that runs an earlier release, and so names nothing. */
+  private boolean metEarlierMemory;
+
+  /** When a member first named a log while this process had none; −1 if none has. */
+  private long undecidedSince = -1;
+
+  /**
+   * The identity of a starting process.
+   *
+   * @param known the identity in its store, or else {@link #ofGroup}
+   * @param memories how many memories its group lists, with the spares
+   * @param firstMemories those that are not spares
+   */
+  public LogIdentity(long known, int processes, int memories, ProcessSet firstMemories) {
+    value = known;
+    this.processes = processes;
+    this.memories = memories;
+    this.firstMemories = Objects.requireNonNull(firstMemories);
+  }
+
+  /** The identity of a member that knows only the id of its group; 0 for a group without one. */
+  public static long ofGroup(int id) {
+    return (long) id << Integer.SIZE;
+  }
+
+  /** The id of the group in an identity; 0 if the group has none. */
+  public static int group(long identity) {
+    return (int) (identity >>> Integer.SIZE);
+  }
+
+  /** Whether an identity names a log, and not only a group. */
+  public static boolean isLog(long identity) {
+    return (int) identity != 0;
+  }
+
+  /**
+   * Whether a member with the identity {@code own} has, or may take, the identity {@code other}.
+   */
+  public static boolean admits(long own, long other) {
+    return own == 0 || own == other || own == (other & GROUP);
+  }
+
+  /** An identity as files and messages show it: its halves in hexadecimal, with a hyphen. */
+  public static String text(long identity) {
+    return "%08x-%08x".formatted(group(identity), (int) identity);
+  }
+
+  /**
+   * The identity in a {@link #text}.
+   *
+   * @throws IllegalArgumentException if the text is none
+   */
+  public static long parse(String text) {
+    if (!text.matches("[0-9a-f]{8}-[0-9a-f]{8}")) {
+      throw new IllegalArgumentException(text + " is not the identity of a crash log");
+    }
+    return Long.parseUnsignedLong(text.replace("-", ""), 16);
+  }
+
+  /** The end of a sentence that begins with "it belongs to". */
+  public static String describe(long identity) {
+    if (isLog(identity)) {
+      return "log " + text(identity);
+    }
+    return identity == 0 ? "no log yet" : "group %08x".formatted(group(identity));
+  }
+
+  /** The identity of this process. Once it names a log, it never changes. */
+  public long value() {
+    return value;
+  }
+
+  /** Calls a listener after each change of {@link #value}, or of what another member names. */
+  public void onChange(Runnable listener) {
+    listeners.add(Objects.requireNonNull(listener));
+  }
+
+  /** Takes the identity of a log; false, and without effect, if this process has another one. */
+  public boolean learn(long log) {
+    if (!admits(value, log)) {
+      return false;
+    }
+    if (value != log) {
+      value = log;
+      listeners.forEach(Runnable::run);
+    }
+    return true;
+  }
+
+  /** An authenticated memory has named its identity, at this time of the process's clock. */
+  public void metMemory(int memory, long theirs, long nowNanos) {
+    met(ofMemories, memory, theirs, nowNanos);
+  }
+
+  /** As {@link #metMemory}, for another process. */
+  public void metProcess(int process, long theirs, long nowNanos) {
+    met(ofProcesses, process, theirs, nowNanos);
+  }
+
+  /** An authenticated memory runs an earlier release. */
+  public void metEarlierMemory() {
+    metEarlierMemory = true;
+  }
+
+  private void met(Map<Integer, Long> members, int member, long theirs, long now) {
+    Long before = members.put(member, theirs);
+    if (!isLog(value) && isLog(theirs)) {
+      undecidedSince = undecidedSince < 0 ? now : undecidedSince;
+      if (admits(value, theirs) && isOfGroup(theirs, now)) {
+        value = theirs;
+        before = null;
+      }
+    }
+    if (before == null || before != theirs) {
+      listeners.forEach(Runnable::run);
+    }
+  }
+
+  /** Whether enough members name a log for this process to adopt it. */
+  private boolean isOfGroup(long log, long now) {
+    ProcessSet naming = those(ofMemories, named -> named == log);
+    int first = firstMemories.size() - firstMemories.without(naming).size();
+    if (2 * naming.size() > memories || 2 * first > firstMemories.size()) {
+      return true;
+    }
+    // Most memories of the file may have been removed from the log, or run an earlier release. Then
+    // a replica and a memory are enough, if no memory has contradicted them for a while.
+    return isOverdue(now)
+        && naming.size() == ofMemories.size()
+        && (metEarlierMemory || !naming.isEmpty())
+        && ofProcesses.containsValue(log);
+  }
+
+  /** Whether this process has met a log for longer than it usually takes to adopt one. */
+  public boolean isOverdue(long nowNanos) {
+    return undecidedSince >= 0 && nowNanos - undecidedSince >= Run.SETTLING_NANOS;
+  }
+
+  /** Whether another process has named a log other than that of this process. */
+  public boolean isForeign(int process) {
+    Long theirs = ofProcesses.get(process);
+    return theirs != null && isLog(value) && isForeignLog(theirs);
+  }
+
+  private boolean isForeignLog(long theirs) {
+    return isLog(theirs) && theirs != value;
+  }
+
+  /** The members that have named a log other than that of this process, as text; empty if none. */
+  public String others() {
+    List<String> others = new ArrayList<>();
+    Stream.concat(ofMemories.values().stream(), ofProcesses.values().stream())
+        .filter(this::isForeignLog)
+        .distinct()
+        .forEach(
+            log -> {
+              List<String> members = new ArrayList<>();
+              those(ofMemories, log::equals).stream().forEach(m -> members.add("memory " + m));
+              those(ofProcesses, log::equals).stream().forEach(p -> members.add("replica " + p));
+              String verb = members.size() == 1 ? " belongs to " : " belong to ";
+              others.add(String.join(", ", members) + verb + describe(log));
+            });
+    return String.join("; ", others);
+  }
+
+  /**
+   * Whether this process has a log, but most of its group belongs to others. The memories decide
+   * that. The other processes decide it only if most memories have not named this process's log.
+   */
+  public boolean isOutvoted() {
+    return isLog(value)
+        && 2 * those(ofMemories, named -> named == value).size() <= memories
+        && (2 * those(ofMemories, this::isForeignLog).size() > memories
+            || 2 * those(ofProcesses, this::isForeignLog).size() > processes);
+  }
+
+  private static ProcessSet those(Map<Integer, Long> members, LongPredicate named) {
+    return ProcessSet.of(
+        members.entrySet().stream()
+            .filter(member -> named.test(member.getValue()))
+            .mapToInt(Map.Entry::getKey)
+            .toArray());
+  }
+}
