@@ -227,6 +227,38 @@ public enum BrokenRule {
           return false;
         }
       }),
+  /** A replica keeps any number of bytes of waiting requests and reads. */
+  KEEP_ALL_REQUESTS(
+      new ByzantineLogRules() {
+        @Override
+        public boolean limitsWaitingRequests() {
+          return false;
+        }
+      }),
+  /** The late requests of others are sent to the leader alone. */
+  FORWARD_TO_THE_LEADER_ONLY(
+      new ByzantineLogRules() {
+        @Override
+        public boolean spreadsAllRequests() {
+          return false;
+        }
+      }),
+  /** A replica whose requests are late gets no certificates from the others. */
+  KEEP_CERTIFICATES(
+      new ByzantineLogRules() {
+        @Override
+        public boolean relaysCertificates() {
+          return false;
+        }
+      }),
+  /** A leader never votes against actives that sign late. */
+  TRUST_THE_ACTIVES(
+      new ByzantineLogRules() {
+        @Override
+        public boolean judgesTheActives() {
+          return false;
+        }
+      }),
   /** A client believes the first answer. */
   BELIEVE_ONE_ANSWER(
       new ByzantineLogRules() {

@@ -11,6 +11,7 @@ import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.liars.Forgeries;
 import org.remora.byzantine.log.liars.MessageInterceptor;
+import org.remora.byzantine.log.liars.RequestAttacks;
 import org.remora.byzantine.log.liars.SkippedWrites;
 import org.remora.byzantine.log.liars.Twin;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
@@ -67,7 +68,16 @@ public enum Liar {
    * Delays its proposals by a quarter of the timeout. No timeout expires, so the followers must
    * notice that it is slow.
    */
-  SLOW;
+  SLOW,
+  /**
+   * Delays its signatures by a quarter of the timeout, reports no decision, and answers no client.
+   * The leader decides without it, so only the other replicas are late.
+   */
+  SIGNS_SLOWLY,
+  /** As leader, ignores one request, which has reached only one other replica. */
+  CENSORS_ONE_REQUEST,
+  /** Sends bursts of validly signed requests, far beyond its quota. They change no state. */
+  FLOODS_REQUESTS;
 
   private static final long FAR_EPOCH = 1L << 60;
 
@@ -89,7 +99,7 @@ public enum Liar {
       ProcessContext process, List<ByzantineReplica> replicas) {
     Calls calls = new Calls(process, why -> {}, Status::stopped);
     return switch (this) {
-      case SILENT, CENSORS -> request -> new CompletableFuture<>();
+      case SILENT, CENSORS, SIGNS_SLOWLY -> request -> new CompletableFuture<>();
       case LIES_TO_CLIENTS ->
           request -> {
             var unused = replicas.get(0).answer(request);
@@ -163,6 +173,8 @@ public enum Liar {
                     process.clock().after(log.patienceNanos() / 4, send);
                     return null;
                   }));
+      case SIGNS_SLOWLY -> List.of(RequestAttacks.signingSlowly(log.config(), process));
+      case CENSORS_ONE_REQUEST, FLOODS_REQUESTS -> List.of(process);
       case FLOODS ->
           List.of(
               new MessageInterceptor(
@@ -189,6 +201,8 @@ public enum Liar {
       case TWINS, FORGES_CHECKPOINTS -> repeat(core, () -> Forgeries.showFalseState(core));
       case FORGES_REQUESTS -> repeat(core, () -> Forgeries.orderFalseRequest(core));
       case POSES_AS_CLIENTS -> repeat(core, () -> Forgeries.orderAsClient(core));
+      case CENSORS_ONE_REQUEST -> repeat(core, RequestAttacks.censorOne(core));
+      case FLOODS_REQUESTS -> repeat(core, RequestAttacks.flood(core));
       case WISHES_FAR -> core.votes.want(FAR_EPOCH);
       case CENSORS -> {
         for (int p = 1; p <= core.context.config().processes(); p++) {

@@ -8,13 +8,17 @@ import org.remora.byzantine.log.core.Invariants;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.sim.SimWorld;
 
-/** Checks the {@link Invariants} of the newest run of each replica that keeps all rules. */
+/**
+ * Checks the {@link Invariants} of the newest run of each replica that keeps all rules, or breaks
+ * one that only they notice.
+ */
 final class InvariantChecker {
   private final Map<Integer, Invariants> byProcess = new TreeMap<>();
 
   /** Includes a replica, in place of its earlier runs, and returns it. */
   ByzantineReplica watch(ByzantineReplica replica) {
-    if (replica.core.context.rules() == ByzantineLogRules.KEPT) {
+    ByzantineLogRules rules = replica.core.context.rules();
+    if (rules == ByzantineLogRules.KEPT || rules == BrokenRule.KEEP_ALL_REQUESTS.rules()) {
       byProcess.put(replica.process(), new Invariants(replica.core));
     }
     return replica;

@@ -38,7 +38,14 @@ public record Context(
     Proofs proofs = new Proofs(config, process.self(), process.signer(), history, rules);
     Status status = new Status(process.self(), sets, stopped);
     return new Context(
-        config, process, rules, config.region(), sets, proofs, status, new Peers(process, status));
+        config,
+        process,
+        rules,
+        config.region(),
+        sets,
+        proofs,
+        status,
+        new Peers(config, process, status));
   }
 
   /** The number of this replica's process. */

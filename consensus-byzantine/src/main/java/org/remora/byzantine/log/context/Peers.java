@@ -1,21 +1,46 @@
 package org.remora.byzantine.log.context;
 
+import java.util.Arrays;
 import java.util.List;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.Findings;
+import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
+import org.remora.memory.Clock;
 import org.remora.memory.Links;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
 
 /** The links to all replicas, and the record of those that are proven Byzantine. */
 public final class Peers {
   private final Links links;
   private final Status status;
+  private final int self;
+  private final Clock clock;
+
+  /** For how long nothing is held back from a process that waits. */
+  private final long urgentNanos;
+
   private final Findings findings = new Findings();
 
-  Peers(ProcessContext process, Status status) {
+  /** By process. */
+  private final Outbox[] outboxes;
+
+  /** Whether messages may be held back. */
+  private boolean holds;
+
+  /** The time from which {@link #await} sends another message. */
+  private long awaitsAgain;
+
+  Peers(Config config, ProcessContext process, Status status) {
     this.status = status;
+    self = process.self();
+    clock = process.clock();
+    urgentNanos = config.patienceNanos() / 4;
     links = process.links(Message.CHANNEL, Message::notation);
+    outboxes = new Outbox[config.processes() + 1];
+    Arrays.setAll(outboxes, to -> new Outbox(config, clock, links, to));
   }
 
   /** Sets the receiver of all messages, which gets them unchecked. */
@@ -25,12 +50,55 @@ public final class Peers {
 
   /** Sends a message to all replicas, including this one. */
   public void broadcast(Message message) {
+    for (Outbox outbox : outboxes) {
+      outbox.flush();
+    }
     links.broadcast(message.encode());
+  }
+
+  /**
+   * Sends a message to all other replicas: at once to those in {@code urgent} and those that
+   * {@linkplain #await wait}, and soon to the rest.
+   */
+  public void broadcast(Message message, ProcessSet urgent) {
+    if (!holds) {
+      broadcast(message);
+      return;
+    }
+    Value encoded = message.encode();
+    for (int to = 1; to < outboxes.length; to++) {
+      if (to != self && urgent.contains(to)) {
+        outboxes[to].send(encoded);
+      } else if (to != self) {
+        outboxes[to].hold(message.kind(), encoded);
+      }
+    }
+  }
+
+  /**
+   * A client's request was applied, so messages may be held back from now on. In a log without
+   * clients all requests come from replicas, which wait for their answers.
+   */
+  public void servesClients() {
+    holds = true;
+  }
+
+  /** Asks the other replicas to hold back no messages to this one for a while. */
+  public void await() {
+    if (holds && clock.now() >= awaitsAgain) {
+      awaitsAgain = clock.now() + urgentNanos / 2;
+      broadcast(Message.of(Message.Kind.WAITING, 0, Value.EMPTY), ProcessSet.all(outboxes.length));
+    }
+  }
+
+  /** Another replica has called {@link #await}. */
+  public void awaited(int process) {
+    outboxes[process].hurry(urgentNanos);
   }
 
   /** Sends a message to one replica. */
   public void send(int to, Message message) {
-    links.send(to, message.encode());
+    outboxes[to].send(message.encode());
   }
 
   /** Records that a process is proven Byzantine. */

@@ -12,6 +12,7 @@ public final class Status {
 
   private long epoch;
   private int leader;
+  private boolean active;
 
   /** The highest epoch of which a certificate was seen. */
   private long begun = -1;
@@ -50,10 +51,16 @@ public final class Status {
     return leader == self;
   }
 
+  /** Whether this process is one of the actives of the current epoch. */
+  public boolean isActive() {
+    return active;
+  }
+
   /** Makes a higher epoch the current one. */
   public void enter(long number) {
     epoch = number;
     leader = sets.leader(number);
+    active = sets.actives(number).contains(self);
   }
 
   /** A certificate of that epoch was seen. */

@@ -18,6 +18,7 @@ import org.remora.byzantine.log.epoch.EarlyMessages;
 import org.remora.byzantine.log.epoch.Epoch;
 import org.remora.byzantine.log.epoch.EpochTimer;
 import org.remora.byzantine.log.epoch.LeaderSpeed;
+import org.remora.byzantine.log.epoch.Timeout;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
@@ -40,6 +41,7 @@ import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -124,6 +126,9 @@ public final class Core {
   /** Fetches entries. */
   public final HistoryFetcher fetcher;
 
+  /** The timeout, as it has adapted to the machines. */
+  public final Timeout timeout;
+
   private final EpochTimer timer;
   private final AnswerLimits answers;
   private final Rejoining rejoining;
@@ -190,8 +195,10 @@ public final class Core {
     requests = new RequestPool(context, executor, failures, new Waiting());
     reads = new Reads(context, history, executor, requests, failures);
     clients = new Clients(context, executor, requests, reads, checkpoints::finalPart);
-    timer = new EpochTimer(context, history, requests::since, mark::covered, new Timeouts());
-    speed = new LeaderSpeed(context, requests::since, requests::spread, votes::leave);
+    timeout = new Timeout(context);
+    timer =
+        new EpochTimer(context, history, timeout, requests::since, mark::covered, new Timeouts());
+    speed = new LeaderSpeed(context, timeout, this::waitingSince, new Slowness());
     fetcher =
         new HistoryFetcher(
             context,
@@ -222,6 +229,9 @@ public final class Core {
   private final class Results implements RequestExecutor.Listener {
     @Override
     public void applied(Request request, Value result, @Nullable Throwable thrown) {
+      if (request.client() > context.config().processes()) {
+        peers.servesClients();
+      }
       requests.applied(request, result, thrown);
     }
 
@@ -244,9 +254,40 @@ public final class Core {
 
     @Override
     public void added() {
+      if (!status.isActive() || epoch.relay.isAsked()) {
+        peers.await();
+      }
       epoch.requested();
       timer.watch();
       speed.watch();
+    }
+  }
+
+  /**
+   * The time by which {@link #speed} judges. The leader decides alone, so it looks at its marks.
+   */
+  private long waitingSince() {
+    if (!status.leads()) {
+      return requests.since();
+    }
+    boolean judges = epoch.relay.isAsked() && context.rules().judgesTheActives();
+    return judges ? timer.uncoveredSince() : Long.MAX_VALUE;
+  }
+
+  private final class Slowness implements LeaderSpeed.Listener {
+    @Override
+    public void spread() {
+      requests.spread();
+    }
+
+    @Override
+    public void askForCertificates() {
+      epoch.relay.ask();
+    }
+
+    @Override
+    public void vote() {
+      votes.leave();
     }
   }
 
@@ -316,6 +357,7 @@ public final class Core {
   private void marked(int memory) {
     epoch.marked(memory);
     rejoining.check(mark.shown());
+    speed.watch();
     observer.run();
   }
 
@@ -458,8 +500,8 @@ public final class Core {
   private int bodyBytes(Message.Kind kind) {
     return switch (kind) {
       case PROPOSE -> context.config().entryBytes();
-      case INPUT, START -> context.config().reportsBytes();
-      case SIGNED, DECIDED, WANT, FETCH -> 0;
+      case INPUT, START, CERTIFIED -> context.config().reportsBytes();
+      case SIGNED, DECIDED, LATE, WANT, FETCH -> 0;
       default -> Integer.MAX_VALUE;
     };
   }
@@ -469,6 +511,13 @@ public final class Core {
       case WISH -> votes.told(from, message.epoch());
       case DECIDED -> commits.add(from, message.index(), message.hash());
       case REQUEST -> requests.received(from, message.body());
+      case WAITING -> peers.awaited(from);
+      case LATE, CERTIFIED -> {
+        if (message.epoch() == status.epoch()) {
+          epoch.received(from, message);
+          speed.watch();
+        }
+      }
       case WANT -> answers.serve(from, () -> fetcher.serve(from, message));
       case HISTORY -> fetcher.received(from, message);
       case CHECKPOINT -> checkpoints.signed(from, message);
@@ -523,12 +572,14 @@ public final class Core {
     reads.decided();
     epoch.decided();
     rejoining.check(mark.shown());
+    speed.watch();
     observer.run();
   }
 
   private void tellDecided(Node decided) {
     peers.broadcast(
-        new Message(Kind.DECIDED, 0, decided.index, decided.hash, Value.EMPTY, Value.EMPTY));
+        new Message(Kind.DECIDED, 0, decided.index, decided.hash, Value.EMPTY, Value.EMPTY),
+        ProcessSet.none());
     timer.decided();
   }
 

@@ -18,6 +18,7 @@ import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
 /**
@@ -242,9 +243,11 @@ final class Cosigner {
 
   private void sign(Node node) {
     signed = node;
+    // The leader waits only for the first signature of the epoch.
+    ProcessSet urgent = node.index == epoch.beginning() ? epoch.actives : epoch.cosigners;
     LogHead head = head(node);
     Value signature = proofs.sign(head);
-    peers.broadcast(Message.about(Kind.SIGNED, head, Value.EMPTY, signature));
+    peers.broadcast(Message.about(Kind.SIGNED, head, Value.EMPTY, signature), urgent);
     signatures.add(self, head, signature);
   }
 }

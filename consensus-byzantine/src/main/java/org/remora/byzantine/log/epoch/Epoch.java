@@ -49,6 +49,9 @@ public final class Epoch {
   /** The proposals that have arrived in this epoch. */
   public final Proposals proposals;
 
+  /** The requests for certificates in this epoch. */
+  public final CertificateRelay relay;
+
   private final Status status;
   private final Peers peers;
   private final int self;
@@ -70,7 +73,9 @@ public final class Epoch {
     self = context.self();
     History history = parts.history;
     state = new EpochState(context, history, parts.mark::shown);
-    signatures = new SignatureCollector(context, state, history, parts.mark, this::signatureAdded);
+    relay = new CertificateRelay(context, history, parts.mark);
+    signatures =
+        new SignatureCollector(context, state, history, parts.mark, relay, this::signatureAdded);
     proposals =
         new Proposals(context, state, history, signatures, this::accepted, parts.votes::leave);
     change =
@@ -132,7 +137,7 @@ public final class Epoch {
   }
 
   private void signatureAdded() {
-    if (cosigner != null) {
+    if (cosigner != null || relay.isAsked()) {
       signatures.show();
     } else if (leading != null) {
       leading.signed();
@@ -235,6 +240,11 @@ public final class Epoch {
           }
         }
       }
+      case LATE -> {
+        relay.asked(from);
+        signatures.show();
+      }
+      case CERTIFIED -> relay.received(from, message.body());
       default ->
           throw new AssertionError("an Epoch does not handle this kind of message: " + message);
     }

@@ -15,6 +15,9 @@ final class EpochState {
 
   final ProcessSet actives;
 
+  /** The actives other than the leader. */
+  final ProcessSet cosigners;
+
   private final History history;
   private final Supplier<LogHead> mark;
 
@@ -28,6 +31,7 @@ final class EpochState {
     number = context.status().epoch();
     leader = context.status().leader();
     actives = number == 0 ? ProcessSet.none() : context.sets().actives(number);
+    cosigners = number == 0 ? actives : actives.without(ProcessSet.of(leader));
   }
 
   /** This process, an active, has determined the history with which the epoch begins. */

@@ -29,7 +29,8 @@ import org.remora.memory.Clock;
  * all others. After the whole timeout it votes to leave the epoch.
  *
  * <p>The set of signers changes from epoch to epoch, and rotates through all possible sets ({@link
- * ActiveSets}). The timeout doubles after each full rotation without a decision.
+ * ActiveSets}). The timeout doubles after each full rotation without a decision. It is at least the
+ * {@link Timeout}, which adapts to a busy machine.
  */
 public final class EpochTimer {
   private static final int DOUBLINGS_MAX = 10;
@@ -50,6 +51,7 @@ public final class EpochTimer {
   private final Clock clock;
   private final ActiveSets sets;
   private final Status status;
+  private final Timeout timeout;
   private final LongSupplier oldestRequest;
   private final Listener listener;
   private final Goal decided;
@@ -69,6 +71,9 @@ public final class EpochTimer {
 
   private Clock.@Nullable Timer timer;
 
+  /** Whether the last expiry was ignored, because this process itself had stood still. */
+  private boolean excused;
+
   /**
    * A timer that is idle until {@link #entered}.
    *
@@ -79,6 +84,7 @@ public final class EpochTimer {
   public EpochTimer(
       Context context,
       History history,
+      Timeout timeout,
       LongSupplier oldestRequest,
       LongSupplier marked,
       Listener listener) {
@@ -87,6 +93,7 @@ public final class EpochTimer {
     sets = context.sets();
     status = context.status();
     this.oldestRequest = oldestRequest;
+    this.timeout = timeout;
     this.listener = listener;
     decided = new Goal(() -> history.decided().index);
     covered = new Goal(marked);
@@ -164,6 +171,7 @@ public final class EpochTimer {
     if (lastUseful == 0) {
       lastUseful = status.epoch();
     }
+    timeout.entered();
     entered = clock.now();
     decided.restart(decidedElsewhere);
     covered.restart(0);
@@ -176,8 +184,13 @@ public final class EpochTimer {
     if (timer == null && since < Long.MAX_VALUE && !status.isStopped()) {
       long half = nanos() / 2 + 1;
       long waited = clock.now() - since;
-      timer = clock.after(half - waited % half, this::expired);
+      set(half - waited % half);
     }
+  }
+
+  private void set(long nanos) {
+    long due = clock.now() + nanos;
+    timer = clock.after(nanos, () -> expired(clock.now() - due));
   }
 
   private long since() {
@@ -194,14 +207,29 @@ public final class EpochTimer {
     return Math.min(oldestRequest.getAsLong(), decided.since());
   }
 
+  /**
+   * The time since which this process, as leader, has waited for the certificate of an entry;
+   * {@link Long#MAX_VALUE} if it waits for none.
+   */
+  public long uncoveredSince() {
+    return covered.since();
+  }
+
   /** The current timeout. */
   public long nanos() {
     long cycles = (status.epoch() - lastUseful) / sets.cycle();
-    return config.patienceNanos() << Math.min(cycles, DOUBLINGS_MAX);
+    return Math.max(timeout.nanos(), config.patienceNanos() << Math.min(cycles, DOUBLINGS_MAX));
   }
 
-  private void expired() {
+  private void expired(long lateNanos) {
     timer = null;
+    // The awaited messages may be waiting to be read. Never twice in a row, so that a process that
+    // is always late still votes.
+    excused = timeout.ranLate(lateNanos) && !excused;
+    if (excused) {
+      set(nanos() / 8 + 1);
+      return;
+    }
     long since = since();
     if (since == Long.MAX_VALUE || status.isStopped()) {
       return;
@@ -211,6 +239,7 @@ public final class EpochTimer {
       listener.expired();
     }
     if (waited >= nanos() / 2) {
+      timeout.late();
       listener.late();
       if (missing() < Long.MAX_VALUE || !status.hasBegun()) {
         listener.behind();

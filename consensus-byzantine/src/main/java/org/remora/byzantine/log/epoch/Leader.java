@@ -202,7 +202,7 @@ final class Leader {
     }
     while (!unsent.isEmpty() && (disk.has(unsent.element().node) || !rules.leadsOnlyKept())) {
       Signed next = unsent.remove();
-      peers.broadcast(Message.about(Kind.SIGNED, next.head, Value.EMPTY, next.signature));
+      peers.broadcast(Message.about(Kind.SIGNED, next.head, Value.EMPTY, next.signature), epoch.actives);
       write(next);
     }
   }
@@ -291,7 +291,8 @@ final class Leader {
 
   private void propose(Node before, Node node, Value signature) {
     peers.broadcast(
-        new Message(Kind.PROPOSE, epoch.number, node.index, before.hash, node.entry, signature));
+        new Message(Kind.PROPOSE, epoch.number, node.index, before.hash, node.entry, signature),
+        epoch.actives);
   }
 
   private void write(Signed signed) {

@@ -16,13 +16,19 @@ import org.remora.memory.Region;
  * than it could be. Safety does not depend on this class, because a vote to replace the leader is
  * always safe.
  *
- * <p>While requests wait, a follower samples the age of the oldest one, {@value #SAMPLES} times per
- * timeout. A sample is late if that age exceeds the <em>allowed delay</em>. Only the oldest request
- * counts, so a leader cannot hide the delay of one request by ordering others quickly.
+ * <p>A follower is <em>late</em> while the age of its oldest request exceeds the <em>allowed
+ * delay</em>. Only the oldest request counts, so a leader cannot hide the delay of one request by
+ * ordering others quickly. The follower adds up that time exactly: if it only took samples, a liar
+ * could let each request through just before one.
  *
- * <p>A counter goes up by one for each late sample, and down by one for any other sample, but not
- * below zero. The follower votes when the counter reaches {@value #LEAD_TO_VOTE}. That takes
- * several timeouts, so a single short pause of the leader does not cause a vote.
+ * <p>While requests wait, the follower updates its <em>lead</em> {@value #SAMPLES} times per
+ * timeout: it adds the late time, and subtracts the rest, but not below zero. It votes at a lead of
+ * {@value #TIMEOUTS_TO_VOTE} timeouts, so a single short pause of the leader does not cause a vote.
+ *
+ * <p>The cause may be another active, which delays its signatures. The leader decides without them,
+ * so its requests are not late. From a lead of one timeout on, a follower therefore asks for
+ * certificates ({@link CertificateRelay}). The leader then judges, too, by the age of its oldest
+ * entry without a certificate.
  *
  * <p>Three rules protect correct leaders:
  *
@@ -32,8 +38,7 @@ import org.remora.memory.Region;
  *       so a Byzantine process cannot fake this measure.
  *   <li>A Byzantine sender may give a request to the followers but not to the leader, so that the
  *       leader seems slow. Normally a follower forwards only overdue requests to the leader. Once
- *       the counter reaches {@value #LEAD_TO_SPREAD}, well before the vote, it forwards each
- *       request without delay.
+ *       the lead reaches one timeout, well before the vote, it forwards each request without delay.
  *   <li>If replacing leaders has not helped, the follower assumes overload, under which every
  *       leader seems slow. It then doubles the allowed delay instead of voting. A steady overload
  *       therefore causes a bounded number of votes. The allowed delay is halved again once the
@@ -49,8 +54,7 @@ import org.remora.memory.Region;
  */
 public final class LeaderSpeed {
   private static final int SAMPLES = 8;
-  private static final int LEAD_TO_SPREAD = SAMPLES;
-  private static final int LEAD_TO_VOTE = 3 * SAMPLES;
+  private static final int TIMEOUTS_TO_VOTE = 3;
   private static final int LEAD_TO_HALVE = 256 * SAMPLES;
   private static final int ROUND_TRIPS = 8;
 
@@ -58,6 +62,18 @@ public final class LeaderSpeed {
   public static final int DOUBLINGS_MAX = 6;
 
   private static final long IDLE = Long.MAX_VALUE;
+
+  /** Acts when requests are late. */
+  public interface Listener {
+    /** Forwards the waiting requests. */
+    void spread();
+
+    /** Asks the other processes for certificates. */
+    void askForCertificates();
+
+    /** Votes to leave the epoch. */
+    void vote();
+  }
 
   private final Config config;
   private final ProcessContext process;
@@ -67,8 +83,8 @@ public final class LeaderSpeed {
   private final Status status;
   private final int majority;
   private final LongSupplier oldestRequest;
-  private final Runnable spread;
-  private final Runnable vote;
+  private final Timeout timeout;
+  private final Listener listener;
 
   /** By memory, from 0: the duration of the last round trip, and the start of the current one. */
   private final long[] took;
@@ -77,8 +93,19 @@ public final class LeaderSpeed {
 
   private int doublings;
 
-  /** The lead of late samples over the others in this epoch; never negative. */
-  private int late;
+  /** The allowed delay, as of the last sample. */
+  private long allowed;
+
+  /** The lead of late time over other time in this epoch, in nanoseconds; never negative. */
+  private long lead;
+
+  /** The late time since the last sample. */
+  private long late;
+
+  /** The time of the last {@link #watch}, and since when the oldest request was waiting then. */
+  private long looked;
+
+  private long oldest = Long.MAX_VALUE;
 
   /** The lead of samples within a quarter of the allowed delay over the others; never negative. */
   private int fast;
@@ -93,11 +120,10 @@ public final class LeaderSpeed {
    * A judge that allows the shortest delay.
    *
    * @param oldestRequest supplies the time since which the oldest request has been waiting, or
-   *     {@link Long#MAX_VALUE}
-   * @param spread forwards the waiting requests
-   * @param vote votes to leave the epoch
+   *     {@link Long#MAX_VALUE}. At the leader it is the oldest entry without a certificate
    */
-  public LeaderSpeed(Context context, LongSupplier oldestRequest, Runnable spread, Runnable vote) {
+  public LeaderSpeed(
+      Context context, Timeout timeout, LongSupplier oldestRequest, Listener listener) {
     config = context.config();
     process = context.process();
     clock = context.clock();
@@ -106,8 +132,9 @@ public final class LeaderSpeed {
     status = context.status();
     majority = context.majority();
     this.oldestRequest = oldestRequest;
-    this.spread = spread;
-    this.vote = vote;
+    this.timeout = timeout;
+    this.listener = listener;
+    allowed = config.promptNanos();
     took = new long[process.memories()];
     started = new long[took.length];
     Arrays.fill(started, IDLE);
@@ -120,7 +147,9 @@ public final class LeaderSpeed {
 
   /** This process has entered an epoch. */
   public void entered() {
+    lead = 0;
     late = 0;
+    oldest = Long.MAX_VALUE;
     voted = false;
     watch();
   }
@@ -130,49 +159,59 @@ public final class LeaderSpeed {
    * requests to all, because the other followers may have none by which to judge the leader.
    */
   public boolean spreads(boolean own) {
-    return late >= LEAD_TO_SPREAD && (own || !voted);
+    return lead >= config.patienceNanos() && (own || !voted);
   }
 
-  /** Schedules the next sample if a request waits for another process that leads. */
+  /** The oldest request may have changed. Schedules the next sample if one waits. */
   public void watch() {
-    if (!sampling && isWaiting()) {
+    look();
+    if (!sampling && oldest < Long.MAX_VALUE) {
       sampling = true;
-      clock.after(Math.max(1, config.patienceNanos() / SAMPLES), this::sample);
+      long pause = Math.max(1, config.patienceNanos() / SAMPLES);
+      long due = looked + pause;
+      clock.after(pause, () -> sample(pause, clock.now() - due));
     }
   }
 
-  private boolean isWaiting() {
-    return follows() && oldestRequest.getAsLong() < Long.MAX_VALUE;
+  private void look() {
+    long now = clock.now();
+    if (now - allowed > oldest) {
+      late += now - Math.max(looked, oldest + allowed);
+    }
+    looked = now;
+    oldest = status.epoch() > 0 && !status.isStopped() ? oldestRequest.getAsLong() : Long.MAX_VALUE;
   }
 
-  private boolean follows() {
-    return status.epoch() > 0 && !status.leads() && !status.isStopped();
-  }
-
-  private void sample() {
+  private void sample(long pause, long overdue) {
     sampling = false;
-    if (!follows()) {
+    if (status.isStopped()) {
       return;
     }
-    long age = isWaiting() ? clock.now() - oldestRequest.getAsLong() : 0;
-    long least = config.patienceNanos() >> DOUBLINGS_MAX;
-    long allowed = Math.max(least, ROUND_TRIPS * roundTrip()) << doublings;
-    if (age > least << doublings) {
+    timeout.ranLate(overdue);
+    look();
+    long age = oldest < Long.MAX_VALUE ? looked - oldest : 0;
+    // The time for which this process itself has stood still does not count against the leader.
+    long lateTime = doublings == DOUBLINGS_MAX ? 0 : Math.max(0, late - overdue);
+    late = 0;
+    allowed = Math.max(config.promptNanos(), ROUND_TRIPS * roundTrip()) << doublings;
+    if (lateTime > 0 || age > config.promptNanos() << doublings) {
       measure();
     }
     fast = age <= allowed / 4 ? fast + 1 : Math.max(0, fast - 1);
     if (fast == LEAD_TO_HALVE) {
       allow(Math.max(0, doublings - 1));
     }
-    if (age <= allowed || doublings == DOUBLINGS_MAX) {
-      late = Math.max(0, late - 1);
-    } else if (late < LEAD_TO_VOTE) {
-      late++;
-      if (late == LEAD_TO_SPREAD && !voted) {
-        spread.run();
-      } else if (late == LEAD_TO_VOTE && !voted) {
-        tooSlow();
-      }
+    long toSpread = config.patienceNanos();
+    long toVote = TIMEOUTS_TO_VOTE * toSpread;
+    long before = lead;
+    lead = Math.max(0, Math.min(toVote, lead + 2 * lateTime - pause));
+    if (lead >= toSpread && lateTime > 0) {
+      listener.askForCertificates();
+    }
+    if (!voted && before < toSpread && lead >= toSpread) {
+      listener.spread();
+    } else if (!voted && lead == toVote) {
+      tooSlow();
     }
     watch();
   }
@@ -180,14 +219,14 @@ public final class LeaderSpeed {
   private void tooSlow() {
     if (firstVote > 0 && status.epoch() - firstVote >= sets.cycle()) {
       allow(doublings + 1);
-      late = 0;
+      lead = 0;
       return;
     }
     if (firstVote == 0) {
       firstVote = status.epoch();
     }
     voted = true;
-    vote.run();
+    listener.vote();
   }
 
   private void allow(int times) {
@@ -211,6 +250,9 @@ public final class LeaderSpeed {
                   long nanos = clock.now() - started[memory];
                   took[memory] = outcome == Outcome.ACK ? nanos : config.patienceNanos();
                   started[memory] = IDLE;
+                  if (outcome == Outcome.ACK && nanos == roundTrip()) {
+                    timeout.answered(nanos);
+                  }
                 });
       }
     }

@@ -42,6 +42,7 @@ public final class SignatureCollector {
   private final EpochState epoch;
   private final History history;
   private final CertificateWriter mark;
+  private final CertificateRelay relay;
   private final Runnable added;
 
   /** By index and process. */
@@ -53,7 +54,12 @@ public final class SignatureCollector {
    * @param added runs after each signature that may be of use
    */
   SignatureCollector(
-      Context context, EpochState epoch, History history, CertificateWriter mark, Runnable added) {
+      Context context,
+      EpochState epoch,
+      History history,
+      CertificateWriter mark,
+      CertificateRelay relay,
+      Runnable added) {
     config = context.config();
     rules = context.rules();
     proofs = context.proofs();
@@ -61,6 +67,7 @@ public final class SignatureCollector {
     this.epoch = epoch;
     this.history = history;
     this.mark = mark;
+    this.relay = relay;
     this.added = added;
   }
 
@@ -129,7 +136,7 @@ public final class SignatureCollector {
         return false;
       }
     }
-    mark.show(proofs.certificate(head, signatures), head);
+    relay.made(proofs.certificate(head, signatures), head);
     return true;
   }
 }

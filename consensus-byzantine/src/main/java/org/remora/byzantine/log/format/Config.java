@@ -67,6 +67,11 @@ public record Config(
     return commandBytes() - Operation.HEADER_BYTES;
   }
 
+  /** The delay that does not count as slow yet: 1/64 of the timeout. */
+  public long promptNanos() {
+    return Math.max(1, patienceNanos / 64);
+  }
+
   /** The pause before a memory or process that could not help is asked again. */
   public long pauseNanos() {
     return Math.max(1, patienceNanos / 32);

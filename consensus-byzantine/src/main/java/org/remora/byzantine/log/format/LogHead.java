@@ -16,7 +16,8 @@ import org.remora.memory.ValueWriter;
  * ({@link CertificateRecord}).
  */
 public record LogHead(long epoch, long index, Value hash) {
-  static final int BYTES = 2 * Long.BYTES + Statement.DIGEST_BYTES;
+  /** The length of an encoded head. */
+  public static final int BYTES = 2 * Long.BYTES + Statement.DIGEST_BYTES;
 
   /** Whether this head is of a higher epoch, or of the same epoch with a higher index. */
   public boolean isAbove(LogHead other) {

@@ -42,6 +42,12 @@ public record Message(Kind kind, long epoch, long index, Value hash, Value body,
     DECIDED(6),
     /** {@code body} is a {@link Request}. */
     REQUEST(7),
+    /** The sender waits for decisions, so messages to it must not be held back for a while. */
+    WAITING(30),
+    /** Requests are late at the sender in {@code epoch}. It asks for the next certificates. */
+    LATE(31),
+    /** Answers {@link #LATE}: {@code body} is a certificate of {@code epoch}. */
+    CERTIFIED(32),
     /** Asks for the entries of the history {@code hash}, from its end back to {@code index}. */
     WANT(8),
     /**

@@ -56,7 +56,7 @@ public final class Clients {
     this.executor = executor;
     rules = context.rules();
     strangers = new Strangers(config, executor, reads, this::serve);
-    reading = new Quotas(config);
+    reading = new Quotas(config, rules);
   }
 
   /**
@@ -154,7 +154,7 @@ public final class Clients {
       reply.complete(new Reply(Reply.Kind.RESULT, part).encode());
       return;
     }
-    int bytes = request.bytes();
+    int bytes = reading.cost(request);
     reading.add(client, bytes);
     CompletableFuture<Value> found = new CompletableFuture<>();
     var unused =

@@ -3,6 +3,8 @@ package org.remora.byzantine.log.request;
 import java.util.HashMap;
 import java.util.Map;
 import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
 
 /**
  * Counts the requests that wait at a replica, by their source. Each source may have {@link
@@ -10,7 +12,11 @@ import org.remora.byzantine.log.format.Config;
  * half is reserved for clients of which nothing waits, so that a few cannot keep out the others.
  */
 final class Quotas {
+  /** About the memory of the objects that hold a request, however short it is. */
+  private static final int COST_MIN = 256;
+
   private final Config config;
+  private final ByzantineLogRules rules;
   private final Map<Integer, Use> bySource = new HashMap<>();
   private long total;
   private long ofAdded;
@@ -20,11 +26,20 @@ final class Quotas {
     long bytes;
   }
 
-  Quotas(Config config) {
+  Quotas(Config config, ByzantineLogRules rules) {
     this.config = config;
+    this.rules = rules;
+  }
+
+  /** The bytes that a request counts for. */
+  int cost(Request request) {
+    return Math.max(request.bytes(), Math.min(COST_MIN, config.entryBytes()));
   }
 
   boolean hasRoom(int source) {
+    if (!rules.limitsWaitingRequests()) {
+      return true;
+    }
     long half = Math.max(config.checkpointBytes(), config.waitingBytes());
     long held = bytes(source);
     return held < config.waitingBytes()

@@ -127,6 +127,9 @@ public final class Reads {
       order();
       return;
     }
+    if (!status.isActive()) {
+      context.peers().await();
+    }
     if (readIndex == null) {
       readIndex = new ReadIndex(context, history);
     }

@@ -32,10 +32,9 @@ import org.remora.memory.Value;
 
 /**
  * The pending requests at this process: its own, those of other replicas, and those of clients.
- * Each sender may have at most {@link RequestExecutor#AHEAD_MAX} pending requests. This process
- * sends its own requests to the leader. If such a request is not decided in time, this process
- * sends it to all processes. If another sender's request is not decided in time, this process
- * forwards it to the leader.
+ * Each client may give it at most {@link RequestExecutor#AHEAD_MAX} of them. This process sends its
+ * own requests to the leader. If any request is not decided in time, this process sends it to all
+ * processes. So a leader that ignores it gets the votes of all correct ones.
  *
  * <p>Each other process and each client has a quota of {@link Config#waitingBytes} bytes for the
  * pending requests that arrive from it. Once the quota is full, further requests from that source
@@ -80,9 +79,6 @@ public final class RequestPool {
 
   private long last;
 
-  /** By sender, how many of its requests are known. */
-  private final Quotas counts;
-
   /** By the process or client that they came from, the bytes of the known requests. */
   private final Quotas held;
 
@@ -119,14 +115,18 @@ public final class RequestPool {
     this.executor = executor;
     this.failures = failures;
     this.listener = listener;
-    counts = new Quotas(config);
-    held = new Quotas(config);
+    held = new Quotas(config, rules);
     window = config.entryBytes();
   }
 
   /** Begins a run. Call this before the first request. */
   public void begin() {
     run = process.nonceBelow(Long.MAX_VALUE);
+  }
+
+  /** The number of this run, which its requests carry. */
+  public long run() {
+    return run;
   }
 
   private static final class Waiting {
@@ -143,7 +143,7 @@ public final class RequestPool {
     /** Whether this process, as leader of the current epoch, has put the request into an entry. */
     boolean appended;
 
-    /** The process or client that the request came from, and its size at that time. */
+    /** The process or client that the request came from, and its cost there. */
     final int source;
 
     final int bytes;
@@ -154,10 +154,15 @@ public final class RequestPool {
     /** How often it was due to be {@linkplain #spread spread} in this epoch. */
     int spreads;
 
-    Waiting(Request request, int source, @Nullable CompletableFuture<Value> answer, long since) {
+    Waiting(
+        Request request,
+        int source,
+        int bytes,
+        @Nullable CompletableFuture<Value> answer,
+        long since) {
       this.request = request;
       this.source = source;
-      bytes = request.bytes();
+      this.bytes = bytes;
       this.answer = answer;
       this.since = since;
     }
@@ -220,9 +225,8 @@ public final class RequestPool {
   }
 
   private Waiting add(Request request, int source, @Nullable CompletableFuture<Value> answer) {
-    Waiting waiting = new Waiting(request, source, answer, clock.now());
+    Waiting waiting = new Waiting(request, source, held.cost(request), answer, clock.now());
     known.put(id(request), waiting);
-    counts.add(request.client(), 0);
     held.add(source, waiting.bytes);
     waiting.spreads = listener.spreadsAtOnce(answer != null) ? 1 : 0;
     if (!status.leads() && (answer != null || waiting.spreads > 0)) {
@@ -236,7 +240,6 @@ public final class RequestPool {
   private @Nullable Waiting remove(RequestId id) {
     Waiting waiting = known.remove(id);
     if (waiting != null) {
-      counts.remove(id.sender(), 0);
       held.remove(waiting.source, waiting.bytes);
       if (waiting.sent) {
         sentBytes -= waiting.bytes;
@@ -268,7 +271,7 @@ public final class RequestPool {
         && request.command().length() <= config.commandBytes()
         && executor.knows(request)
         && executor.isOpen(id(request))
-        && hasRoom(request.client(), from)
+        && held.hasRoom(from)
         && !known.containsKey(id(request))) {
       if (proofs.isProven(request)) {
         add(request, from, null);
@@ -281,8 +284,8 @@ public final class RequestPool {
     }
   }
 
-  private boolean hasRoom(int sender, int source) {
-    return counts.count(sender) < RequestExecutor.AHEAD_MAX && held.hasRoom(source);
+  private boolean hasRoom(int client) {
+    return held.count(client) < RequestExecutor.AHEAD_MAX && held.hasRoom(client);
   }
 
   /** The bytes of all known requests. */
@@ -315,7 +318,7 @@ public final class RequestPool {
     }
     Waiting waiting = known.get(id);
     if (waiting == null) {
-      if (!executor.isOpen(id) || !hasRoom(id.sender(), id.sender())) {
+      if (!executor.isOpen(id) || !hasRoom(id.sender())) {
         // This replica may be behind the others, which have answered the client's last requests.
         reply.complete(Reply.LATER.encode());
         return;
@@ -377,8 +380,8 @@ public final class RequestPool {
   }
 
   /**
-   * Requests are late. Sends own requests to all processes, and those of others to the leader. A
-   * request is repeated at growing intervals, because the cause may be overloaded links.
+   * Requests are late. Sends them to all processes. A request is repeated at growing intervals,
+   * because the cause may be overloaded links.
    */
   public void spread() {
     for (Waiting waiting : known.values()) {
@@ -407,7 +410,7 @@ public final class RequestPool {
       unsent.remove(waiting);
       waiting.sent = true;
       sentBytes += waiting.bytes;
-      if (waiting.answer != null && waiting.spreads > 0) {
+      if (waiting.spreads > 0 && (waiting.answer != null || rules.spreadsAllRequests())) {
         peers.broadcast(message(waiting));
       } else if (status.leader() != 0 && !status.leads()) {
         peers.send(status.leader(), message(waiting));

@@ -271,6 +271,40 @@ public class ByzantineLogRules {
   }
 
   /**
+   * Whether the bytes of waiting requests and reads are limited, for each source and for all
+   * clients together. Otherwise a sender could fill the heap faster than the log orders its
+   * requests.
+   */
+  public boolean limitsWaitingRequests() {
+    return true;
+  }
+
+  /**
+   * Whether a replica sends the late requests of others to all replicas, and not only to the
+   * leader. Otherwise a leader could ignore for ever a request that has reached at most f correct
+   * replicas.
+   */
+  public boolean spreadsAllRequests() {
+    return true;
+  }
+
+  /**
+   * Whether replicas send their certificates to one whose requests are late. Otherwise an active
+   * could delay its signatures towards at most f correct replicas, and never get f + 1 votes.
+   */
+  public boolean relaysCertificates() {
+    return true;
+  }
+
+  /**
+   * Whether a leader votes against an epoch whose certificates are late. Otherwise an active could
+   * delay all its signatures: the correct followers alone may have only f votes.
+   */
+  public boolean judgesTheActives() {
+    return true;
+  }
+
+  /**
    * How many replicas must give a client the same answer: f + 1. Only then is one of them correct.
    */
   public int equalAnswers(int faults) {

@@ -17,7 +17,8 @@ class EpochTimerTest implements EpochTimer.Listener {
   private final Context context = rig.context(3);
   private final List<String> calls = new ArrayList<>();
   private final EpochTimer timer =
-      new EpochTimer(context, rig.history, () -> Long.MAX_VALUE, () -> -1, this);
+      new EpochTimer(
+          context, rig.history, new Timeout(context), () -> Long.MAX_VALUE, () -> -1, this);
 
   EpochTimerTest() {
     context.status().enter(1);
