@@ -44,7 +44,7 @@ public record LogCost(
   private static final long EVENTS_MAX = 100_000;
 
   /** Longer than all messages of a command take. */
-  private static final long PAUSE_NANOS = 20 * Clock.DELAY_NANOS;
+  private static final long PAUSE_NANOS = 40 * Clock.DELAY_NANOS;
 
   private static final long PATIENCE_NANOS = 1_000 * Clock.DELAY_NANOS;
 
@@ -102,6 +102,7 @@ public record LogCost(
 
   private static LogCost measured(String name, SimWorld world, ByzantineClient client) {
     append(world, client); // The first command may also wait for the log to begin.
+    append(world, client); // The second one shows the client which replicas answer first.
     Costs before = world.costs();
     double delays = append(world, client);
     Costs after = world.costs();

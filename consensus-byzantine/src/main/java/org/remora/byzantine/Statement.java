@@ -72,7 +72,7 @@ public record Statement(Kind kind, int instance, int subject, long round, Value 
      * Message passing: as its leader, the signer begins view {@code round} with {@code content}.
      */
     NEW_VIEW(10),
-    /** Log: {@code content} is the root of a tree of requests of {@code subject}. */
+    /** No longer signed. It stood for the root of a tree of requests of {@code subject}. */
     REQUESTS(11);
 
     private final int code;

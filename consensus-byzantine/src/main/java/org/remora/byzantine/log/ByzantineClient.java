@@ -2,13 +2,14 @@ package org.remora.byzantine.log;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.client.Call;
+import org.remora.byzantine.log.client.Exchanges;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.ClientChange;
 import org.remora.byzantine.log.format.Operation;
@@ -25,11 +26,11 @@ import org.remora.memory.ValueWriter;
 
 /**
  * A client of a Byzantine log. The client trusts no single replica. It signs its requests, sends
- * them to all replicas, and accepts an answer once f + 1 replicas have given that same answer. At
+ * them to the replicas, and accepts an answer once f + 1 replicas have given that same answer. At
  * least one of those replicas is correct.
  *
- * <p>Requests that are made in one turn of the client's event loop are signed together. That costs
- * little more than one signature.
+ * <p>Requests that are made in one turn of the client's event loop are signed, sent and answered
+ * together. That costs little more than one of them.
  *
  * <p>A command takes effect exactly once, however often it is sent, and whichever replica leads.
  * Until it is answered, the client sends it again at growing intervals.
@@ -44,8 +45,6 @@ public final class ByzantineClient {
   /** How many sessions of each client the replicas remember: those with the highest numbers. */
   public static final int SESSIONS_MAX = RequestExecutor.SESSIONS_MAX;
 
-  private static final int DOUBLINGS_MAX = 5;
-
   /**
    * Connections to the replicas. The client must be able to rely on who has answered: otherwise one
    * Byzantine replica could answer for all.
@@ -55,8 +54,9 @@ public final class ByzantineClient {
      * Sends a request to a replica, which passes it to {@link ByzantineReplica#answer}.
      *
      * @param replica the number of the replica, from 1
-     * @param answer gets that replica's answer to this request. It is not called if there is none,
-     *     for example because the connection failed. The client then sends the request again
+     * @param answer gets that replica's answer to this request, which is no longer than an entry
+     *     unless a single result is. It is not called if there is none, for example because the
+     *     connection failed. The client then sends the request again
      */
     void ask(int replica, Value request, Consumer<Value> answer);
   }
@@ -68,25 +68,23 @@ public final class ByzantineClient {
   private final Connections connections;
   private final ByzantineLogRules rules;
   private final Proofs proofs;
+  private final Exchanges exchanges;
   private final Value ownGroup;
 
   /** The number of the last request that is ordered in the log. */
   private long last;
 
   /** The unanswered requests that are ordered in the log, by number. */
-  private final TreeMap<Long, Call> ordered = new TreeMap<>();
+  private final TreeMap<Long, Pending> ordered = new TreeMap<>();
 
   /** The questions that are not ordered in the log. */
-  private final List<Call> reads = new ArrayList<>();
-
-  /** The requests of this turn, which are not signed yet. */
-  private final List<Call> unsigned = new ArrayList<>();
+  private final List<Pending> reads = new ArrayList<>();
 
   private boolean closed;
   private String closing = "the client was closed";
 
   /** The request to end the log; null if this client has made none. */
-  private @Nullable Call ending;
+  private @Nullable Pending ending;
 
   /** Fetches the final state for {@link #end}; null before that. */
   private @Nullable FinalStateFetcher fetcher;
@@ -137,6 +135,13 @@ public final class ByzantineClient {
     this.rules = rules;
     ownGroup = signer.group();
     proofs = new Proofs(log.config(), self, signer, log.identity(signer.group()), rules);
+    exchanges =
+        new Exchanges(
+            log.config(),
+            clock,
+            new Session(),
+            rules.equalAnswers(log.faults()),
+            log.commandBytes() - proofs.keyBytes());
   }
 
   /**
@@ -308,11 +313,11 @@ public final class ByzantineClient {
   }
 
   private void fetch(int replica, int part, Consumer<Value> answer) {
-    Call end = ending;
+    Pending end = ending;
     if (part == 0 && end != null) {
       // The f + 1 replicas that have answered this request may include Byzantine ones. A correct
       // replica that has missed it must catch up: the state takes the signatures of n − f replicas.
-      connections.ask(replica, end.request, ignored -> {});
+      connections.ask(replica, end.request(), ignored -> {});
     }
     Operation operation =
         new Operation(Operation.Kind.FETCH, new ValueWriter(Integer.BYTES).putInt(part).toValue());
@@ -361,11 +366,11 @@ public final class ByzantineClient {
         new ByzantineClient(
             successor, self - log.processes(), signer, session, clock, connections, rules);
     next.last = last;
-    for (Call call : List.copyOf(ordered.values())) {
+    for (Pending call : List.copyOf(ordered.values())) {
       call.end();
-      next.order(call.number, call.operation, call.result);
+      next.exchanges.resubmit(next.open(call.number, call.operation, call.result));
     }
-    for (Call call : List.copyOf(reads)) {
+    for (Pending call : List.copyOf(reads)) {
       call.end();
       next.ask(call.operation, call.result);
     }
@@ -381,9 +386,9 @@ public final class ByzantineClient {
   private void close(String why) {
     closing = why;
     closed = true;
-    List<Call> open = new ArrayList<>(ordered.values());
+    List<Pending> open = new ArrayList<>(ordered.values());
     open.addAll(reads);
-    for (Call call : open) {
+    for (Pending call : open) {
       call.end();
       call.result.completeExceptionally(new IllegalStateException(why));
     }
@@ -413,113 +418,55 @@ public final class ByzantineClient {
   }
 
   private void order(Operation operation, CompletableFuture<Value> result) {
-    order(++last, operation, result);
-  }
-
-  private void order(long number, Operation operation, CompletableFuture<Value> result) {
-    Call call = new Call(number, operation, result);
-    ordered.put(number, call);
-    submit(call);
+    exchanges.submit(open(++last, operation, result));
   }
 
   private void ask(Operation question, CompletableFuture<Value> result) {
-    Call call = new Call(0, question, result);
-    reads.add(call);
-    submit(call);
+    exchanges.submit(open(0, question, result));
   }
 
-  private void submit(Call call) {
-    unsigned.add(call);
-    if (unsigned.size() == 1) {
-      var unused = clock.after(0, this::send);
+  private Pending open(long number, Operation operation, CompletableFuture<Value> result) {
+    Pending call = new Pending(number, operation, result);
+    if (number == 0) {
+      reads.add(call);
+    } else {
+      ordered.put(number, call);
     }
+    return call;
   }
 
-  private void send() {
-    List<Call> calls = new ArrayList<>(unsigned);
-    unsigned.clear();
-    calls.removeIf(call -> call.ended);
-    if (calls.isEmpty()) {
-      return;
+  private final class Session implements Exchanges.Carrier {
+    @Override
+    public Value sign(long number, Value command) {
+      // The replicas discard the answers up to there, so none of them may still be needed.
+      long answered = ordered.isEmpty() ? 0 : ordered.firstKey() - 1;
+      return proofs
+          .sign(new Request(self, session, number, answered, command, Value.EMPTY))
+          .encode();
     }
-    List<Request> requests = proofs.sign(calls.stream().map(Call::request).toList());
-    for (int i = 0; i < calls.size(); i++) {
-      calls.get(i).request = requests.get(i).encode();
-      calls.get(i).send();
+
+    @Override
+    public void ask(int replica, Value request, Consumer<Value> answer) {
+      connections.ask(replica, request, answer);
     }
   }
 
   /** An unanswered request. */
-  private final class Call {
-    private final long number;
-    private final Operation operation;
+  private final class Pending extends Call {
     private final CompletableFuture<Value> result;
 
-    /** The answer of each replica. A second one of the same replica replaces the first. */
-    private final Map<Integer, Reply> answers = new TreeMap<>();
-
-    /** The signed request; empty before that. */
-    private Value request = Value.EMPTY;
-
-    private int attempts;
-    private Clock.@Nullable Timer timer;
-    private boolean ended;
-
-    Call(long number, Operation operation, CompletableFuture<Value> result) {
-      this.number = number;
-      this.operation = operation;
+    Pending(long number, Operation operation, CompletableFuture<Value> result) {
+      super(number, operation, log.processes());
       this.result = result;
     }
 
-    Request request() {
-      // The replicas discard the answers up to there, so none of them may still be needed.
-      long answered = ordered.isEmpty() ? Math.max(0, number - 1) : ordered.firstKey() - 1;
-      return new Request(self, session, number, answered, operation.encode(), Value.EMPTY);
-    }
-
-    /**
-     * Sends the request to all replicas that have not answered, and again after a while. If the
-     * answers of correct replicas differ, because the session has ended between them, all replicas
-     * are asked again: then they agree.
-     */
-    void send() {
-      if (ended) {
-        return; // The answer to another request, signed together with this one, closed the client.
-      }
-      boolean disagree = answers.size() >= log.processes() - log.faults();
-      long pause = log.patienceNanos() << Math.min(attempts++, DOUBLINGS_MAX);
-      timer = clock.after(pause, number == 0 ? this::order : this::send);
-      for (int replica = 1; replica <= log.processes() && !ended; replica++) {
-        int from = replica;
-        if (disagree || !answers.containsKey(from)) {
-          connections.ask(from, request, bytes -> received(from, bytes));
-        }
-      }
-    }
-
-    private void received(int from, Value bytes) {
-      Reply reply = Reply.decode(bytes);
-      if (ended || reply == null) {
-        return;
-      }
-      boolean isLate = reply.kind() == Reply.Kind.LATER;
-      if (!isLate || number == 0) {
-        answers.put(from, reply);
-        long equal = answers.values().stream().filter(reply::equals).count();
-        if (equal >= rules.equalAnswers(log.faults())) {
-          if (isLate) {
-            order(); // A correct replica cannot answer this question now.
-          } else if (reply.kind() == Reply.Kind.SUCCEEDED) {
-            succeeded(reply.content());
-          } else {
-            end();
-            complete(reply);
-          }
-          return;
-        }
-      }
-      if (number == 0 && answers.size() == log.processes()) {
-        order();
+    @Override
+    protected void answered(Reply reply) {
+      if (reply.kind() == Reply.Kind.SUCCEEDED) {
+        succeeded(reply.content());
+      } else {
+        end();
+        complete(reply);
       }
     }
 
@@ -527,9 +474,6 @@ public final class ByzantineClient {
     private void succeeded(Value content) {
       Successor successor = Successor.decode(content);
       Value note = successor == null ? Value.EMPTY : successor.note();
-      if (timer != null) {
-        timer.cancel();
-      }
       if (operation.kind() == Operation.Kind.END) {
         end();
         result.complete(note);
@@ -537,19 +481,15 @@ public final class ByzantineClient {
       logEnded.complete(note);
     }
 
-    /** Orders a question in the log, where all replicas answer it in the same state. */
-    private void order() {
-      if (!ended) {
-        end();
-        ByzantineClient.this.order(operation, result);
-      }
+    /** Orders the question in the log, where all replicas answer it in the same state. */
+    @Override
+    protected void unanswered() {
+      end();
+      order(operation, result);
     }
 
     void end() {
-      ended = true;
-      if (timer != null) {
-        timer.cancel();
-      }
+      stop();
       if (number == 0) {
         reads.remove(this);
       } else {

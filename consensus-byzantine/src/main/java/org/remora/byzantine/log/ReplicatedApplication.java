@@ -10,9 +10,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Signatures;
 import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Entry;
+import org.remora.byzantine.log.format.Replies;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RequestId;
@@ -66,6 +68,9 @@ public final class ReplicatedApplication {
 
     /** The future that gets the {@link Reply}; null if no client waits here. */
     @Nullable CompletableFuture<Value> reply;
+
+    /** The number of operations that the client waits for. */
+    int asked;
 
     long since;
 
@@ -167,12 +172,8 @@ public final class ReplicatedApplication {
       reply.complete(Reply.LATER.encode()); // The client will order its question.
       return false;
     }
-    if (executor.isApplied(id)) {
-      reply.complete(executor.reply(id).encode());
-      return false;
-    }
-    if (executor.hasEnded(id)) {
-      reply.complete(Reply.ENDED.encode());
+    if (executor.isApplied(id) || executor.hasEnded(id)) {
+      reply.complete(replies(id, Batch.size(request)));
       return false;
     }
     boolean isNew = add(request);
@@ -183,6 +184,7 @@ public final class ReplicatedApplication {
     }
     CompletableFuture<Value> before = known.reply;
     known.reply = reply;
+    known.asked = Batch.size(request);
     if (before != null) {
       before.complete(Reply.LATER.encode()); // At most one future waits for each request.
     }
@@ -288,9 +290,14 @@ public final class ReplicatedApplication {
       counts[id.sender() - config.processes()]--;
       CompletableFuture<Value> reply = each.reply;
       if (reply != null) {
-        reply.complete(executor.reply(id).encode());
+        reply.complete(replies(id, each.asked));
       }
     }
+  }
+
+  private Value replies(RequestId last, int count) {
+    return Replies.of(config, count, place -> executor.reply(last.at(place, count)), false)
+        .encode();
   }
 
   /** Answers the requests that were applied, or can no longer be. */

@@ -175,7 +175,9 @@ class ClientTableTest {
     Value request = signed(1, 4, 1, Operation.Kind.CLIENTS, change).encode();
     Value first = await(scene.ask(2, request));
     scene.pass(200);
-    assertThat(await(scene.ask(3, request))).isEqualTo(first);
+    assertThat(Reply.decode(await(scene.ask(3, request))))
+        .isNotNull()
+        .isEqualTo(Reply.decode(first));
     assertRefused(administrator, old -> old.addClient(key(7)));
     ByzantineClient renewed = client(1, 6, 10);
     assertThat(await(renewed.addClient(key(7)))).isEqualTo(3);

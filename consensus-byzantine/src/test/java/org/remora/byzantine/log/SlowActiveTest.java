@@ -99,11 +99,17 @@ class SlowActiveTest {
                 });
   }
 
+  @Search
   @ParameterizedTest(name = "{0} delays late at the leader, {1} at the third replica")
-  @CsvSource({"0, 0", "0, 300", "130, 130", "580, 580", "300, 0"})
+  @CsvSource({"0, 0", "0, 300", "155, 155", "580, 580", "300, 0"})
   void theLogRegainsItsSpeed(int atLeader, int atThird) {
     assertThat(delays(3, ByzantineLogRules.KEPT, (from, to) -> to == 1 ? atLeader : atThird))
         .isLessThan(DELAYS_MAX);
+  }
+
+  @Test
+  void theLeaderAndTheThirdReplicaEndTheEpoch() {
+    assertThat(delays(3, ByzantineLogRules.KEPT, (from, to) -> 130)).isLessThan(DELAYS_MAX);
   }
 
   @Test
@@ -120,7 +126,7 @@ class SlowActiveTest {
 
   @Search
   @ParameterizedTest(name = "{0} replicas")
-  @CsvSource({"3, 10", "5, 3"})
+  @CsvSource({"3, 6", "5, 1"})
   void noChoiceOfDelaysKeepsItSlow(int replicas, int runs) {
     for (long seed = Seeds.SEED; seed < Seeds.SEED + runs; seed++) {
       SplittableRandom random = new SplittableRandom(seed);

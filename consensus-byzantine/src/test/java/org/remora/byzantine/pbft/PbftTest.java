@@ -127,8 +127,11 @@ class PbftTest {
     ByzantineClient client = group.client(1);
     List<CompletableFuture<Value>> answers = new ArrayList<>();
     for (int i = 0; i < ByzantineClient.REQUESTS_MAX; i++) {
-      answers.add(client.append(Value.of("c" + i)));
+      // In turns of their own, or the client would join them in one request.
+      Value command = Value.of("c" + i);
+      group.world.process(5).clock().after(1 + i, () -> answers.add(client.append(command)));
     }
+    group.pass(1);
     answers.forEach(answer -> assertThat(group.await(answer)).isPositive());
     group.pass(20);
     assertThat(group.protocol(1).applied()).isBetween(9L, 20L);

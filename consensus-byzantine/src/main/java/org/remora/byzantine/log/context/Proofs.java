@@ -1,7 +1,5 @@
 package org.remora.byzantine.log.context;
 
-import java.util.ArrayList;
-import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -13,7 +11,6 @@ import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Entry;
 import org.remora.byzantine.log.format.EpochReport;
-import org.remora.byzantine.log.format.HashTree;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RequestSignature;
@@ -35,7 +32,6 @@ public final class Proofs {
   private final Signatures signatures;
   private final Value identity;
   private final ByzantineLogRules rules;
-  private final SignedTrees trees;
 
   /** The histories that are held. Only {@code BrokenRule.CERTIFY_PREFIXES} needs them. */
   private final History history;
@@ -59,7 +55,6 @@ public final class Proofs {
     identity = history.identity();
     sets = new ActiveSets(config.processes(), config.faults());
     signatures = new Signatures(self, signer, config.number(), identity);
-    trees = new SignedTrees(signatures);
     boolean isFounder = self <= config.founders() && signer.key().equals(signer.key(self));
     key = self <= config.processes() || isFounder ? Value.EMPTY : signer.key();
   }
@@ -216,34 +211,7 @@ public final class Proofs {
   public Request sign(Request request) {
     Value signature =
         signatures.sign(Kind.REQUEST, request.client(), request.number(), requested(request));
-    return request.signed(new RequestSignature(1, 0, key, signature, Value.EMPTY));
-  }
-
-  /** Signs requests of this client, together if they are several. */
-  public List<Request> sign(List<Request> requests) {
-    if (requests.size() == 1) {
-      return List.of(sign(requests.get(0)));
-    }
-    HashTree tree = new HashTree(requests.stream().map(Proofs::leaf).toList());
-    Value root = signatures.sign(Kind.REQUESTS, requests.get(0).client(), 0, tree.root());
-    List<Request> signed = new ArrayList<>();
-    for (int place = 0; place < requests.size(); place++) {
-      Request request = requests.get(place);
-      Request together =
-          request.signed(new RequestSignature(requests.size(), place, key, root, tree.path(place)));
-      // A large command leaves no room for the path.
-      signed.add(fits(together) ? together : sign(request));
-    }
-    return signed;
-  }
-
-  private static Value leaf(Request request) {
-    Value content = requested(request);
-    return HashTree.leaf(
-        new ValueWriter(Long.BYTES + content.length())
-            .putLong(request.number())
-            .putBytes(content)
-            .toValue());
+    return request.signed(new RequestSignature(key, signature));
   }
 
   private boolean fits(Request request) {
@@ -267,11 +235,12 @@ public final class Proofs {
     if (carriesKey ? client <= config.processes() : client < 1 || client > config.founders()) {
       return false;
     }
-    if (signed.requests() == 1) {
-      return signed.path().length() == 0
-          && trees.isSigned(client, Kind.REQUEST, request.number(), requested(request), signed);
-    }
-    return trees.contains(client, leaf(request), signed);
+    long number = request.number();
+    Value content = requested(request);
+    return carriesKey
+        ? signatures.verifyWith(
+            signed.key(), Kind.REQUEST, client, number, content, signed.signature())
+        : signatures.verify(client, Kind.REQUEST, client, number, content, signed.signature());
   }
 
   private static Value requested(Request request) {

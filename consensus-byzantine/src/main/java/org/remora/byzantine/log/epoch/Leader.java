@@ -202,7 +202,8 @@ final class Leader {
     }
     while (!unsent.isEmpty() && (disk.has(unsent.element().node) || !rules.leadsOnlyKept())) {
       Signed next = unsent.remove();
-      peers.broadcast(Message.about(Kind.SIGNED, next.head, Value.EMPTY, next.signature), epoch.actives);
+      peers.broadcast(
+          Message.about(Kind.SIGNED, next.head, Value.EMPTY, next.signature), epoch.actives);
       write(next);
     }
   }

@@ -39,7 +39,7 @@ public final class HashTree {
   }
 
   /** The hash of an inner node. */
-  public static Value join(Value left, Value right) {
+  private static Value join(Value left, Value right) {
     return Statement.digest(
         new ValueWriter(1 + 2 * Statement.DIGEST_BYTES)
             .putByte(1)
@@ -73,14 +73,6 @@ public final class HashTree {
    * if the path has the wrong length.
    */
   static @Nullable Value root(Value hash, int leaf, int leaves, Value path) {
-    List<Value> hashes = climb(hash, leaf, leaves, path);
-    return hashes == null ? null : hashes.get(hashes.size() - 1);
-  }
-
-  /** As {@link #root}, with the hashes on the way: one of each level, from the leaf to the root. */
-  public static @Nullable List<Value> climb(Value hash, int leaf, int leaves, Value path) {
-    List<Value> hashes = new ArrayList<>();
-    hashes.add(hash);
     Value found = hash;
     int used = 0;
     int at = leaf;
@@ -93,9 +85,8 @@ public final class HashTree {
         used += Statement.DIGEST_BYTES;
         found = at % 2 == 0 ? join(found, beside) : join(beside, found);
       }
-      hashes.add(found);
       at /= 2;
     }
-    return used == path.length() ? hashes : null;
+    return used == path.length() ? found : null;
   }
 }

@@ -27,9 +27,11 @@ public record Operation(Kind kind, Value content) {
     /**
      * Reads or changes the table of clients by a {@link ClientChange}. Only for the administrator.
      */
-    CLIENTS(4);
+    CLIENTS(4),
+    /** Several commands or questions; see {@link Batch}. */
+    BATCH(9);
 
-    private final int code;
+    final int code;
 
     Kind(int code) {
       this.code = code;

@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.format;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -15,6 +16,9 @@ import org.remora.memory.ValueWriter;
  */
 public record Reply(Kind kind, Value content) {
   private static final Kind[] KINDS = Kind.values();
+
+  /** The bit in the code of a result that stands for {@link Replies#active}. */
+  static final int ACTIVE = 0x40;
 
   /** Says what the content of a reply means. */
   public enum Kind {
@@ -52,29 +56,40 @@ public record Reply(Kind kind, Value content) {
     return new Reply(Kind.REFUSED, Value.of(why));
   }
 
-  /** The bytes that {@link #decode} reads. */
-  public Value encode() {
-    return new ValueWriter(1 + ValueWriter.sizeOf(content))
-        .putByte(kind.code)
-        .putValue(content)
-        .toValue();
+  /** Whether this reply also answers all later operations of a {@link Batch}. */
+  public boolean coversTheRest() {
+    return kind == Kind.REFUSED || kind == Kind.LATER || kind == Kind.SUCCEEDED;
   }
 
-  /** Decodes a reply; null if the bytes encode none. Any input is safe. */
-  public static @Nullable Reply decode(Value bytes) {
-    try {
-      ValueReader reader = new ValueReader(bytes);
-      int code = reader.takeByte();
-      Value content = reader.takeValue();
-      reader.end();
-      for (Kind kind : KINDS) {
-        if (kind.code == code) {
-          return new Reply(kind, content);
-        }
+  /** The length of the encoded reply. */
+  public int bytes() {
+    return 1 + ValueWriter.sizeOf(content);
+  }
+
+  void putInto(ValueWriter writer, boolean active) {
+    writer
+        .putByte(active && kind == Kind.RESULT ? kind.code | ACTIVE : kind.code)
+        .putValue(content);
+  }
+
+  static Reply take(ValueReader reader) {
+    int code = reader.takeByte() & ~ACTIVE;
+    for (Kind kind : KINDS) {
+      if (kind.code == code) {
+        return new Reply(kind, reader.takeValue());
       }
-      return null;
-    } catch (MalformedValueException garbage) {
-      return null;
     }
+    throw new MalformedValueException("a reply has the unknown kind " + code);
+  }
+
+  /** The bytes that {@link #decode} reads. */
+  public Value encode() {
+    return new Replies(List.of(this), false).encode();
+  }
+
+  /** Decodes the answer to one operation; null if the bytes encode none. Any input is safe. */
+  public static @Nullable Reply decode(Value bytes) {
+    Replies replies = Replies.decode(bytes, 1);
+    return replies == null ? null : replies.get(0);
   }
 }

@@ -13,8 +13,9 @@ import org.remora.memory.ValueWriter;
  * @param run distinguishes the sender's runs or sessions. A client puts the number of its session
  *     here. A replica puts a random number here that it generated at its start, because it may
  *     reuse request numbers after a restart
- * @param number the request's number among the requests of the replica or session, starting at 1; 0
- *     for a client's query that is not ordered in the log
+ * @param number the request's number among the requests of the replica or session, starting at 1;
+ *     that of the last operation in a {@link Batch}; 0 for a client's query that is not ordered in
+ *     the log
  * @param answered the request number up to which the sender has received all answers in this {@code
  *     run}. The replicas may discard those answers
  * @param command the payload. A client sends an {@link Operation}. A replica sends a command for

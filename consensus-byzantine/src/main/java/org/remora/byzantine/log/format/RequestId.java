@@ -13,6 +13,11 @@ package org.remora.byzantine.log.format;
  */
 public record RequestId(int sender, long session, long number) {
 
+  /** The id at a place of a {@link Batch} of {@code count} operations, which ends with this one. */
+  public RequestId at(int place, int count) {
+    return new RequestId(sender, session, number - (count - 1 - place));
+  }
+
   /** The id of a request. Only a client's run counts as a session. */
   public static RequestId of(Request request, Config config) {
     long session = request.client() > config.processes() ? request.run() : 0;

@@ -1,14 +1,18 @@
 package org.remora.byzantine.log.request;
 
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Operation.Kind;
+import org.remora.byzantine.log.format.Replies;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
@@ -62,7 +66,7 @@ public final class Clients {
   /**
    * A client has sent a request.
    *
-   * @param reply gets the {@link Reply}
+   * @param reply gets the {@link Replies}
    */
   public void received(Value bytes, CompletableFuture<Value> reply) {
     Throwable end = status.failure();
@@ -114,7 +118,7 @@ public final class Clients {
       return "the request is too large: the limit is " + config.clientBytes() + " bytes";
     }
     Operation operation = Operation.decode(request.command());
-    if (operation == null || request.number() < 0 || !isPossible(operation, request.number())) {
+    if (operation == null || request.number() < 0 || !isPossible(config, request, operation)) {
       return "the request is malformed";
     }
     boolean manages = operation.kind() == Kind.END || operation.kind() == Kind.FETCH;
@@ -128,20 +132,30 @@ public final class Clients {
   }
 
   /** Whether an operation may have this number: 0 is for those that are not ordered in the log. */
-  private static boolean isPossible(Operation operation, long number) {
+  private static boolean isPossible(Config config, Request request, Operation operation) {
+    long number = request.number();
     return switch (operation.kind()) {
       case QUESTION -> true;
       case COMMAND, END, CLIENTS -> number > 0;
       case FETCH -> number == 0;
+      case BATCH -> {
+        List<Request> parts = Batch.parts(request, config);
+        yield parts.size() > 1
+            && (number == 0
+                ? parts.stream().allMatch(part -> operation(part).kind() == Kind.QUESTION)
+                : number >= parts.size());
+      }
     };
   }
 
+  private static Operation operation(Request checked) {
+    return Objects.requireNonNull(Operation.decode(checked.command()));
+  }
+
   private void ask(Request request, CompletableFuture<Value> reply) {
-    Operation operation = Operation.decode(request.command());
+    Operation operation = operation(request);
     int client = request.client();
-    if (operation == null
-        || reading.count(client) >= Request.UNANSWERED_MAX
-        || !reading.hasRoom(client)) {
+    if (reading.count(client) >= Request.UNANSWERED_MAX || !reading.hasRoom(client)) {
       reply.complete(Reply.LATER.encode());
       return;
     }
@@ -159,16 +173,29 @@ public final class Clients {
     CompletableFuture<Value> found = new CompletableFuture<>();
     var unused =
         found.whenComplete(
-            (result, thrown) -> {
+            (nothing, thrown) -> {
               reading.remove(client, bytes);
               boolean answers =
                   thrown == null && (executor.knows(request) || !rules.readsForClientsOnly());
-              // If the state machine has thrown, the log has ended or the key is removed, the
-              // client gets the same from
-              // all replicas when it orders the question.
-              reply.complete(
-                  (answers ? new Reply(Reply.Kind.RESULT, result) : Reply.LATER).encode());
+              // If the log has ended or the key is removed, the client gets the same from all
+              // replicas when it orders the question.
+              reply.complete(answers ? answer(request).encode() : Reply.LATER.encode());
             });
-    reads.read(operation.content(), found);
+    reads.barrier(found);
+  }
+
+  /** Answers questions from the current state, as many as fit. */
+  private Replies answer(Request request) {
+    List<Request> parts = Batch.parts(request, config);
+    return Replies.of(config, parts.size(), place -> query(parts.get(place)), status.isActive());
+  }
+
+  private Reply query(Request question) {
+    CompletableFuture<Value> result = new CompletableFuture<>();
+    executor.query(operation(question).content(), result);
+    // The exception may differ between replicas. Its class is the answer of an ordered question.
+    return result.isCompletedExceptionally()
+        ? Reply.LATER
+        : new Reply(Reply.Kind.RESULT, result.join());
   }
 }

@@ -6,19 +6,23 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Entry;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.Replies;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RequestId;
@@ -137,6 +141,9 @@ public final class RequestPool {
 
     /** The future that gets the {@link Reply} to a client; null if none waits here. */
     @Nullable CompletableFuture<Value> reply;
+
+    /** The number of operations that the client waits for. It may ask for the end of a batch. */
+    int asked;
 
     long since;
 
@@ -311,9 +318,9 @@ public final class RequestPool {
    */
   public void order(Request request, CompletableFuture<Value> reply) {
     RequestId id = id(request);
-    Reply settled = settled(id);
-    if (settled != null) {
-      reply.complete(settled.encode());
+    int count = Batch.size(request);
+    if (settled(id) != null) {
+      reply.complete(replies(id, count, Reply.LATER));
       return;
     }
     Waiting waiting = known.get(id);
@@ -327,9 +334,17 @@ public final class RequestPool {
     }
     CompletableFuture<Value> before = waiting.reply;
     waiting.reply = reply;
+    waiting.asked = count;
     if (before != null) {
       before.complete(Reply.LATER.encode());
     }
+  }
+
+  /** The answer to a batch that ends with an id. {@code otherwise} is for an unsettled part. */
+  private Value replies(RequestId last, int count, Reply otherwise) {
+    IntFunction<Reply> parts =
+        place -> Objects.requireNonNullElse(settled(last.at(place, count)), otherwise);
+    return Replies.of(config, count, parts, status.isActive()).encode();
   }
 
   /** The reply to a request that was applied, or never will be; null if it still may be. */
@@ -458,8 +473,7 @@ public final class RequestPool {
   private void reply(Waiting waiting) {
     CompletableFuture<Value> reply = waiting.reply;
     if (reply != null) {
-      Reply settled = settled(id(waiting.request));
-      reply.complete((settled == null ? Reply.ENDED : settled).encode());
+      reply.complete(replies(id(waiting.request), waiting.asked, Reply.ENDED));
     }
   }
 

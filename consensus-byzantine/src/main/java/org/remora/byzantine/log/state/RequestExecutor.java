@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.ClientChange;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Entry;
@@ -391,8 +392,11 @@ public final class RequestExecutor {
     }
     for (Request request : entry.requests()) {
       boolean isKnown = knows(request) || !rules.skipsStrangers();
-      if (isKnown && isOpen(RequestId.of(request, config)) && !apply(index, request)) {
-        return;
+      // No part of a batch changes the table of clients.
+      for (Request part : Batch.parts(request, config)) {
+        if (isKnown && isOpen(RequestId.of(part, config)) && !apply(index, part)) {
+          return;
+        }
       }
     }
   }
@@ -495,6 +499,7 @@ public final class RequestExecutor {
       case COMMAND -> execute(Origin.client(client), index, operation.content());
       case END -> end(index, client, operation.content());
       case CLIENTS -> change(client, operation.content());
+      case BATCH -> throw new MalformedValueException("a client has signed a malformed batch");
       case FETCH ->
           throw new MalformedValueException(
               "invalid log entry: it contains a FETCH request, and such requests must never be"

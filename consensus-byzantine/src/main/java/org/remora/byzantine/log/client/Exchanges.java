@@ -1,0 +1,282 @@
+package org.remora.byzantine.log.client;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.format.Batch;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.Operation;
+import org.remora.byzantine.log.format.Replies;
+import org.remora.byzantine.log.format.Reply;
+import org.remora.byzantine.log.format.Request;
+import org.remora.memory.Clock;
+import org.remora.memory.Value;
+
+/**
+ * Sends the calls of one session until enough replicas agree on their answers.
+ *
+ * <p>The calls of one turn of the event loop share a request ({@link Batch}), as far as they and
+ * their expected results fit into an entry.
+ *
+ * <p>The actives of an epoch answer first, so the other replicas need not work for the client. If f
+ * + 1 actives have answered the last request within {@link Config#promptNanos}, the next one goes
+ * to them alone. It goes to all as soon as they disagree, or that time has passed. So a replica
+ * that lies about its role delays a request by no more than that.
+ */
+public final class Exchanges {
+  private static final int DOUBLINGS_MAX = 5;
+
+  /** Signs and carries the requests of a session. */
+  public interface Carrier {
+    /** The signed and encoded request with this number and command. */
+    Value sign(long number, Value command);
+
+    /** Sends a request to a replica. {@code answer} may be called at once, later, or never. */
+    void ask(int replica, Value request, Consumer<Value> answer);
+  }
+
+  private final Config config;
+  private final Clock clock;
+  private final Carrier carrier;
+  private final int needed;
+  private final int commandBytes;
+
+  /** All replicas. In each such set, bit p stands for replica p. */
+  private final int all;
+
+  /** The replicas that get a request first. */
+  private int first;
+
+  /** The most calls in a request, judged by the size of the last results. */
+  private int together = Request.UNANSWERED_MAX;
+
+  /** The calls of this turn, which are not signed yet. */
+  private final List<Call> unsigned = new ArrayList<>();
+
+  /**
+   * The exchanges of a session.
+   *
+   * @param needed how many equal replies decide a call
+   * @param commandBytes the most bytes in the command of a request
+   */
+  public Exchanges(Config config, Clock clock, Carrier carrier, int needed, int commandBytes) {
+    this.config = config;
+    this.clock = clock;
+    this.carrier = carrier;
+    this.needed = needed;
+    this.commandBytes = commandBytes;
+    all = (1 << (config.processes() + 1)) - 2;
+    first = all;
+  }
+
+  /** Sends a new call at the end of this turn. */
+  public void submit(Call call) {
+    unsigned.add(call);
+    if (unsigned.size() == 1) {
+      var unused = clock.after(0, this::sendUnsigned);
+    }
+  }
+
+  /**
+   * Sends a call that may have been sent before, in a request of its own. Replicas know a batch by
+   * its last number, so a batch must never grow at its front: they would skip the new part.
+   */
+  public void resubmit(Call call) {
+    var unused = clock.after(0, () -> send(List.of(call), 1));
+  }
+
+  private void sendUnsigned() {
+    List<Call> ordered = new ArrayList<>(unsigned.size());
+    List<Call> questions = new ArrayList<>();
+    for (Call call : unsigned) {
+      (call.number == 0 ? questions : ordered).add(call);
+    }
+    unsigned.clear();
+    send(ordered, together);
+    send(questions, together);
+  }
+
+  /** Sends the calls that are not stopped, at most {@code most} in a request. */
+  private void send(List<Call> calls, int most) {
+    List<Call> batch = new ArrayList<>(calls.size());
+    int bytes = Batch.HEADER_BYTES;
+    for (Call call : calls) {
+      int size = Batch.sizeOf(call.operation);
+      if (!batch.isEmpty()
+          && (batch.size() >= Math.min(most, Request.UNANSWERED_MAX)
+              || bytes + size > commandBytes
+              || !follows(call, batch.get(batch.size() - 1)))) {
+        new Exchange(batch).begin();
+        batch = new ArrayList<>();
+        bytes = Batch.HEADER_BYTES;
+      }
+      if (!call.isStopped()) {
+        batch.add(call);
+        bytes += size;
+      }
+    }
+    if (!batch.isEmpty()) {
+      new Exchange(batch).begin();
+    }
+  }
+
+  private static boolean follows(Call call, Call before) {
+    return Batch.admits(call.operation.kind())
+        && Batch.admits(before.operation.kind())
+        && (call.number == 0 || call.number == before.number + 1);
+  }
+
+  /** One signed request, with its timer. */
+  final class Exchange {
+    private final List<Call> calls;
+    private final boolean ordered;
+    private final Value request;
+    private final long since = clock.now();
+
+    /** How many of the calls are still under way in this request. */
+    private int open;
+
+    /** The replicas that were asked, that have answered, and that claimed to be active. */
+    private int asked;
+
+    private int heard;
+    private int actives;
+
+    /** The replicas whose answers ended early, and the fewest replies in such an answer. */
+    private int cut;
+
+    private int fitting = Integer.MAX_VALUE;
+
+    /** The bytes of the longest reply on which the replicas have agreed. */
+    private int largest = 1;
+
+    private int attempts;
+    private Clock.@Nullable Timer timer;
+
+    Exchange(List<Call> calls) {
+      this.calls = calls;
+      List<Operation> operations = new ArrayList<>(calls.size());
+      calls.forEach(call -> operations.add(call.operation));
+      long number = calls.get(calls.size() - 1).number;
+      ordered = number > 0;
+      request = carrier.sign(number, Batch.encode(operations));
+    }
+
+    void begin() {
+      open = calls.size();
+      for (Call call : calls) {
+        call.leave();
+        call.exchange = this;
+        call.request = request;
+      }
+      if (first == all) {
+        ask(all);
+      } else {
+        asked = first;
+        timer = clock.after(config.promptNanos(), this::widen);
+        send(asked);
+      }
+    }
+
+    private void widen() {
+      first = all;
+      ask(all & ~asked);
+    }
+
+    /** Asks some replicas, after which all have been asked, and waits for a growing time. */
+    private void ask(int replicas) {
+      cancel();
+      asked = all;
+      long pause = config.patienceNanos() << Math.min(attempts++, DOUBLINGS_MAX);
+      timer = clock.after(pause, this::expired);
+      send(replicas);
+    }
+
+    private void send(int replicas) {
+      for (int replica = 1; replica <= config.processes() && open > 0; replica++) {
+        int from = replica;
+        if ((replicas & (1 << from)) != 0) {
+          carrier.ask(from, request, bytes -> received(from, bytes));
+        }
+      }
+    }
+
+    /**
+     * Asks the replicas that have not answered. If the answers of correct replicas differ, because
+     * the session has ended between them, all replicas are asked again: then they agree.
+     */
+    private void expired() {
+      int missing = 0;
+      for (Call call : calls) {
+        if (isHere(call) && !ordered) {
+          call.giveUp();
+        } else if (isHere(call)) {
+          boolean disagree = call.replied() >= config.processes() - config.faults();
+          for (int replica = 1; replica <= config.processes(); replica++) {
+            missing |= disagree || !call.hasReplied(replica) ? 1 << replica : 0;
+          }
+        }
+      }
+      if (open > 0) {
+        ask(missing);
+      }
+    }
+
+    private boolean isHere(Call call) {
+      return equals(call.exchange);
+    }
+
+    private void received(int from, Value bytes) {
+      if (open == 0) {
+        return;
+      }
+      heard |= 1 << from;
+      Replies replies = Replies.decode(bytes, calls.size());
+      if (replies != null) {
+        count(from, replies);
+      }
+      if (open > 0 && Integer.bitCount(cut) > config.faults()) {
+        // A correct replica had no room for all results.
+        together = fitting;
+        Exchanges.this.send(calls.stream().filter(this::isHere).toList(), fitting);
+      } else if (open > 0 && heard == asked && asked != all) {
+        widen();
+      }
+    }
+
+    private void count(int from, Replies replies) {
+      actives |= replies.active() ? 1 << from : 0;
+      for (int place = 0; place < calls.size(); place++) {
+        Reply reply = replies.get(place);
+        if (reply == null) {
+          cut |= 1 << from;
+          fitting = Math.min(fitting, place);
+          break;
+        }
+        if (calls.get(place).count(from, reply, needed)) {
+          largest = Math.max(largest, reply.bytes());
+        }
+      }
+      if (open == 0) {
+        boolean prompt = clock.now() - since <= config.promptNanos();
+        first = prompt && Integer.bitCount(actives) > config.faults() ? actives : all;
+        together = Math.max(1, config.entryBytes() / largest);
+      }
+    }
+
+    /** A call has been stopped, or has moved to another request. */
+    void left() {
+      if (--open == 0) {
+        cancel();
+      }
+    }
+
+    private void cancel() {
+      if (timer != null) {
+        timer.cancel();
+        timer = null;
+      }
+    }
+  }
+}
