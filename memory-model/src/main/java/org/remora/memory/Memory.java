@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * is sent. Call the methods on the event loop only.
  */
 public interface Memory {
+  /** The highest incarnation number that reports a restart; see {@link #hasRestarted}. */
+  long RESTARTED_MAX = 1L << 40;
+
   /** The number of this memory, from 1. */
   int number();
 
@@ -32,6 +35,15 @@ public interface Memory {
    */
   default long incarnation() {
     return 0;
+  }
+
+  /**
+   * Whether the host reports that this is not the memory's first incarnation. It does so by a
+   * number from 2 to {@link #RESTARTED_MAX}. False proves nothing unless the host {@linkplain
+   * org.remora.memory.disk.IncarnationFile#reported records its first start}.
+   */
+  default boolean hasRestarted() {
+    return incarnation() > 1 && incarnation() <= RESTARTED_MAX;
   }
 
   /**

@@ -385,7 +385,8 @@ final class SimMemoryClient implements Memory {
 
   /**
    * A torn write of more than one word. The first words land first. The rest follows later, if the
-   * writer still has the permission then. Until then a reader sees new bytes followed by old ones.
+   * writer still runs and has the permission then. Until then a reader sees new bytes followed by
+   * old ones.
    */
   private final class TearingWrite extends Write {
     private boolean halfWritten;
@@ -396,6 +397,9 @@ final class SimMemoryClient implements Memory {
 
     @Override
     void happen() {
+      if (halfWritten && process.crashed()) {
+        return; // The rest was never sent, so the register stays torn.
+      }
       // A region that a Byzantine process forged has no register to tear.
       if (halfWritten || isSilent() || !memory.table.has(region.id(), register)) {
         super.happen();

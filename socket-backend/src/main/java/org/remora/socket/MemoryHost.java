@@ -100,7 +100,8 @@ public final class MemoryHost implements Host {
       throw e;
     }
     try {
-      incarnation = memory.journal == null ? Authentication.unique() : memory.journal.incarnation();
+      long recovered =
+          memory.journal == null ? Authentication.unique() : memory.journal.incarnation();
       if (settings.group != null && settings.durability != null && memory.log() != 0) {
         checkGroup(settings.group, settings.durability);
       }
@@ -110,8 +111,12 @@ public final class MemoryHost implements Host {
       }
       if (settings.incarnationFile != null) {
         // After the other checks, so that a start that fails is not recorded.
-        IncarnationFile.check(settings.incarnationFile, number, incarnation);
+        IncarnationFile.check(settings.incarnationFile, number, recovered);
       }
+      incarnation =
+          settings.firstStartFile == null
+              ? recovered
+              : IncarnationFile.reported(settings.firstStartFile, number, recovered);
       endpoint = settings.listen.of(listener);
       selector = Selector.open();
       listener.register(selector, SelectionKey.OP_ACCEPT);
@@ -338,6 +343,7 @@ public final class MemoryHost implements Host {
     private @Nullable ProcessSet definers;
     private @Nullable Durability durability;
     private @Nullable Path incarnationFile;
+    private @Nullable Path firstStartFile;
     private List<Region> regions = List.of();
     private boolean replacesDamagedJournal;
     private @Nullable Integer group;
@@ -407,6 +413,16 @@ public final class MemoryHost implements Host {
      */
     public Settings group(int id) {
       group = id;
+      return this;
+    }
+
+    /**
+     * Records the memory's first start in a file. If the memory has lost its contents since, it
+     * starts and {@linkplain org.remora.memory.Memory#hasRestarted reports that}. The Byzantine log
+     * needs this, so that it never begins anew on emptied memories.
+     */
+    public Settings firstStartFile(Path file) {
+      firstStartFile = Objects.requireNonNull(file);
       return this;
     }
 

@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.FramedMemory;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.RegionConflictException;
@@ -63,7 +64,7 @@ final class HostServer {
    * Identifies this run of the host. A process that reconnects compares it, and so never mistakes
    * the empty registers of a restarted host for those it knew.
    */
-  final long incarnation = Authentication.unique();
+  final long incarnation;
 
   private final Connections connections = Connections.open();
   private final long listening;
@@ -134,10 +135,16 @@ final class HostServer {
           new HostedRegions(
               card.hasAtomics(), settings.definers, settings.bytesMax, settings.regionsMax);
       made = CompletionQueue.of(card, 64 + (processes + PENDING_MAX) * 4 * Mailbox.SLOTS);
+      settings.regions.forEach(region -> regions.add(region, FramedMemory.framed(region)));
+      long drawn = Authentication.unique();
       if (settings.incarnationFile != null) {
         // After the other checks, so that a start that fails is not recorded.
-        IncarnationFile.check(settings.incarnationFile, number, incarnation);
+        IncarnationFile.check(settings.incarnationFile, number, drawn);
       }
+      incarnation =
+          settings.firstStartFile == null
+              ? drawn
+              : IncarnationFile.reported(settings.firstStartFile, number, drawn);
       loop =
           new CardWaiter("remora-memory-" + number, new Serving(), connections, made, spins).loop;
     } catch (IOException e) {
@@ -165,6 +172,7 @@ final class HostServer {
           processes,
           Readiness.LOCK_MORE);
     }
+    checkLimit();
     loop.start();
   }
 
@@ -486,7 +494,7 @@ final class HostServer {
               processes,
               region,
               peer.process,
-              HostMessages.refusal(how));
+              HostMessages.refusal(how) + regions.difference(described));
         }
         if (regions.numbers().size() > before) {
           checkLimit();

@@ -138,6 +138,14 @@ final class HostedRegions {
     return byNumber.get(number);
   }
 
+  /** Names a refused region and the one with its id, for a message; empty if there is none. */
+  String difference(Region refused) {
+    Hosted known = byNumber.get(refused.id());
+    return known == null
+        ? ""
+        : " (it has " + known.asGiven.name() + ", not " + refused.name() + ")";
+  }
+
   /** The numbers of all regions. */
   Collection<Integer> numbers() {
     return byNumber.keySet();

@@ -3,6 +3,7 @@ package org.remora.verbs;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -87,6 +88,8 @@ public final class MemoryHost implements Host {
     long bytesMax = 1L << 30;
     int regionsMax = 1_024;
     @Nullable Path incarnationFile;
+    @Nullable Path firstStartFile;
+    List<Region> regions = List.of();
     int growsTo;
 
     private Settings(int number, int processes, InetSocketAddress at) {
@@ -175,6 +178,30 @@ public final class MemoryHost implements Host {
     }
 
     /**
+     * Records the memory's first start in a file. If the memory has lost its contents since, it
+     * starts and {@linkplain org.remora.memory.Memory#hasRestarted reports that}. The Byzantine log
+     * needs this, so that it never begins anew on emptied memories.
+     */
+    public Settings firstStartFile(Path file) {
+      firstStartFile = Objects.requireNonNull(file);
+      return this;
+    }
+
+    /**
+     * Defines these regions before the first process connects; none by default.
+     *
+     * @throws IllegalArgumentException if one is too large, or two have the same id
+     */
+    public Settings regions(List<Region> defined) {
+      if (defined.stream().map(Region::id).distinct().count() < defined.size()) {
+        throw new IllegalArgumentException("two regions have the same id");
+      }
+      defined.forEach(MemoryHost::framed);
+      regions = List.copyOf(defined);
+      return this;
+    }
+
+    /**
      * Starts a host with these settings.
      *
      * @throws IllegalStateException if the {@link #authentication} is not set
@@ -230,10 +257,7 @@ public final class MemoryHost implements Host {
    */
   @Override
   public void define(Region region) {
-    Region framed = FramedMemory.framed(region);
-    if (HostedRegions.isTooLarge(framed)) {
-      throw new IllegalArgumentException("region " + region.name() + " is too large");
-    }
+    Region framed = framed(region);
     CompletableFuture<Void> told = new CompletableFuture<>();
     server.loop.put(() -> server.define(region, framed, told));
     try {
@@ -255,6 +279,14 @@ public final class MemoryHost implements Host {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private static Region framed(Region region) {
+    Region framed = FramedMemory.framed(region);
+    if (HostedRegions.isTooLarge(framed)) {
+      throw new IllegalArgumentException("region " + region.name() + " is too large");
+    }
+    return framed;
   }
 
   /** Ends the host at once, as a crash does: after this returns it answers nothing. */

@@ -123,6 +123,13 @@ final class ByzantineStoreGroup implements AutoCloseable {
     awaitStart(replica(p));
   }
 
+  /** Kills memory m and starts it again. It has no store, so it is empty then. */
+  void emptyMemory(int m) throws IOException, InterruptedException {
+    memory(m).destroyForcibly().waitFor();
+    memories.set(m - 1, run(MEMORY_JVM, "memory", "--number", String.valueOf(m)));
+    awaitStart(memory(m));
+  }
+
   private void start(int p, String... options) throws IOException {
     List<String> all =
         new ArrayList<>(

@@ -88,11 +88,12 @@ class ByzantineStoreTest {
       liar.stop(0);
     }
 
-    // Replica 1 would not notice that this memory is empty after a restart.
-    group.memory(1).destroyForcibly().waitFor();
-    Ran emptied = Ran.remora("memory --number 1 --group " + group.file());
-    assertThat(emptied.code()).isEqualTo(2);
-    assertThat(emptied.err()).contains("memory 1 has lost its contents", "must stay stopped");
+    // Replica 1 starts after the loss. The emptied memory must count again before the next one
+    // goes.
+    group.emptyMemory(1);
+    group.restart(1);
+    client(0, "status --wait-ready");
+    group.memory(2).destroyForcibly().waitFor();
     assertThat(client(0, "get size")).isEqualTo("large\n");
   }
 

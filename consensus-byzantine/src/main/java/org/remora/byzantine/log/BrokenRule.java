@@ -419,6 +419,78 @@ public enum BrokenRule {
           return false;
         }
       }),
+  /** A read counts the answer of an incarnation that is not in the roster. */
+  READ_THE_EMPTIED(
+      new ByzantineLogRules() {
+        @Override
+        public boolean readsTheRoster() {
+          return false;
+        }
+      }),
+  /** A write counts the answer of an incarnation that is not in the roster. */
+  WRITE_TO_THE_EMPTIED(
+      new ByzantineLogRules() {
+        @Override
+        public boolean writesToTheRoster() {
+          return false;
+        }
+      }),
+  /** An epoch replaces one incarnation of a memory by another in one step. */
+  ADMIT_UNANNOUNCED(
+      new ByzantineLogRules() {
+        @Override
+        public boolean announcesMemories() {
+          return false;
+        }
+      }),
+  /** An announced incarnation is admitted before a majority has the announcement. */
+  ADMIT_UNCOMMITTED(
+      new ByzantineLogRules() {
+        @Override
+        public boolean admitsAfterCommit() {
+          return false;
+        }
+      }),
+  /** An active signs whichever roster the leader proposes. */
+  SIGN_ANY_ROSTER(
+      new ByzantineLogRules() {
+        @Override
+        public boolean checksTheRoster() {
+          return false;
+        }
+      }),
+  /** Without a certificate, memories count even if they are known to have restarted. */
+  BEGIN_ON_THE_EMPTIED(
+      new ByzantineLogRules() {
+        @Override
+        public boolean beginsOnFirstIncarnations() {
+          return false;
+        }
+      }),
+  /** A restarted process believes the epoch of a memory that is not in the roster. */
+  BELIEVE_AN_EMPTIED_EPOCH(
+      new ByzantineLogRules() {
+        @Override
+        public boolean distrustsEmptiedEpochs() {
+          return false;
+        }
+      }),
+  /** A read looks for certificates before it reads the ring. */
+  LOOK_AT_THE_MARKS_FIRST(
+      new ByzantineLogRules() {
+        @Override
+        public boolean looksAtTheRingFirst() {
+          return false;
+        }
+      }),
+  /** An active's read ignores the entries that it has signed. */
+  LOOK_PAST_OWN_SIGNATURES(
+      new ByzantineLogRules() {
+        @Override
+        public boolean looksAtItsSignatures() {
+          return false;
+        }
+      }),
   /** A mark is always written to the same register, although writes can tear. */
   MARK_IN_ONE_REGISTER(
       new ByzantineLogRules() {

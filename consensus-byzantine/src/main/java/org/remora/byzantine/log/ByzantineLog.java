@@ -2,6 +2,7 @@ package org.remora.byzantine.log;
 
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -9,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.Roster;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.ClientTable;
 import org.remora.byzantine.log.state.RequestExecutor;
@@ -62,6 +64,8 @@ import org.remora.memory.ValueWriter;
  *     clients} and {@linkplain ByzantineClient#end end} the log; 0 if nobody may
  * @param predecessor names the log whose final state this log starts from; empty if there is none.
  *     See {@link #withPredecessor}
+ * @param group the keys of the members, if the region names the log; else empty. See {@link
+ *     #withGroup}
  */
 public record ByzantineLog(
     int number,
@@ -77,7 +81,8 @@ public record ByzantineLog(
     int chunkBytes,
     int clients,
     int administrator,
-    Value predecessor) {
+    Value predecessor,
+    Value group) {
   /** The most replicas of a log. */
   public static final int PROCESSES_MAX = 15;
 
@@ -163,6 +168,41 @@ public record ByzantineLog(
               + administrator);
     }
     Objects.requireNonNull(predecessor);
+    Objects.requireNonNull(group);
+  }
+
+  /** A log whose region does not name it. */
+  public ByzantineLog(
+      int number,
+      int processes,
+      int faults,
+      int ring,
+      int entryBytes,
+      long patienceNanos,
+      Value run,
+      int checkpointEvery,
+      int entriesMax,
+      int checkpointBytes,
+      int chunkBytes,
+      int clients,
+      int administrator,
+      Value predecessor) {
+    this(
+        number,
+        processes,
+        faults,
+        ring,
+        entryBytes,
+        patienceNanos,
+        run,
+        checkpointEvery,
+        entriesMax,
+        checkpointBytes,
+        chunkBytes,
+        clients,
+        administrator,
+        predecessor,
+        Value.EMPTY);
   }
 
   /**
@@ -253,6 +293,17 @@ public record ByzantineLog(
     return with(draft -> draft.predecessor = old.name(group));
   }
 
+  /**
+   * This log with its identity in the name of its {@link #region}. A host then refuses a journal of
+   * another log, and a replica on a {@link org.remora.memory.Node} refuses the memories of another
+   * log. If a majority is foreign, the replica stops. Each refusal names both logs.
+   *
+   * @param keys as of {@link org.remora.memory.Signer#group}, of this log's signers
+   */
+  public ByzantineLog withGroup(Value keys) {
+    return with(draft -> draft.group = keys);
+  }
+
   /** The components that a {@code with…} method may change. */
   private final class Draft {
     int ring = ring();
@@ -266,6 +317,7 @@ public record ByzantineLog(
     int clients = clients();
     int administrator = administrator();
     Value predecessor = predecessor();
+    Value group = group();
   }
 
   private ByzantineLog with(Consumer<Draft> change) {
@@ -285,7 +337,8 @@ public record ByzantineLog(
         draft.chunkBytes,
         draft.clients,
         draft.administrator,
-        draft.predecessor);
+        draft.predecessor,
+        draft.group);
   }
 
   Config config() {
@@ -301,7 +354,10 @@ public record ByzantineLog(
         checkpointBytes,
         chunkBytes,
         clients,
-        administrator);
+        administrator,
+        group.length() == 0
+            ? "byzantine-log"
+            : "byzantine-log-" + HexFormat.of().formatHex(identity(group).toBytes(), 0, 8));
   }
 
   /** The most bytes of a command. */
@@ -441,6 +497,17 @@ public record ByzantineLog(
       throw new IllegalArgumentException(
           "a Byzantine log needs shared memories that can fence off (lock out) replaced leaders,"
               + " but this backend provides none");
+    }
+    if (process.memories() > Roster.MEMORIES_MAX) {
+      throw new IllegalArgumentException(
+          "a Byzantine log has at most "
+              + Roster.MEMORIES_MAX
+              + " memories, not "
+              + process.memories());
+    }
+    if (group.length() > 0 && !group.equals(process.signer().group())) {
+      throw new IllegalArgumentException(
+          "the signer belongs to another group than the one given to withGroup");
     }
     Value before = beginning == null ? Value.EMPTY : beginning.name();
     if (!before.equals(predecessor)) {

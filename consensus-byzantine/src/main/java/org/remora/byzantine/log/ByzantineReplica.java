@@ -49,6 +49,7 @@ public final class ByzantineReplica {
     this.core = core;
     log = new LogAdapter(core);
     calls = new Calls(process, log::processEnded, Status::stopped);
+    core.context.memories().compareRegions(); // before the first operation
     process.execute(core::begin);
   }
 

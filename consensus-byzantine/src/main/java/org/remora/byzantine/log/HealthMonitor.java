@@ -3,6 +3,7 @@ package org.remora.byzantine.log;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -210,8 +211,9 @@ final class HealthMonitor {
     }
     pinged[memory] = true;
     // A wish for epoch 0 changes nothing, and a memory answers it in every epoch.
-    process
-        .memory(memory)
+    core.context
+        .memories()
+        .get(memory)
         .wish(
             core.context.region(),
             0,
@@ -318,6 +320,10 @@ final class HealthMonitor {
     if (!silentMemories().isEmpty()) {
       all.add("memories " + silentMemories() + " do not answer");
     }
+    List<Integer> emptied = core.context.memories().emptied();
+    if (!emptied.isEmpty()) {
+      all.add("memories " + emptied + " have restarted empty, and do not count again yet");
+    }
     lies().forEach(lie -> all.add(lie.toString()));
     return all;
   }
@@ -347,7 +353,7 @@ final class HealthMonitor {
       return Health.ENDED;
     } else if (isServing()) {
       return weaknesses().isEmpty() ? Health.UP : Health.DEGRADED;
-    } else if (!hasSigners()) {
+    } else if (!hasSigners() || core.context.memories().loss() != null) {
       return Health.CUT_OFF;
     } else if (core.reads.awaitsEntries() || status.certified() > core.executor.lastApplied()) {
       return Health.BEHIND;
@@ -369,7 +375,9 @@ final class HealthMonitor {
       case BEHIND -> core.missingEntries();
       case CUT_OFF ->
           hasSigners()
-              ? "it reaches no majority of the memories in its epoch"
+              ? Objects.requireNonNullElse(
+                  core.context.memories().loss(),
+                  "it reaches no majority of the memories in its epoch")
               : silent + ", and the log needs " + (config.faults() + 1) + " replicas";
       case NO_LEADER ->
           "replica "
@@ -387,7 +395,7 @@ final class HealthMonitor {
         false,
         ended ? List.of() : silent(),
         ended ? List.of() : silentMemories(),
-        List.of(),
+        ended ? List.of() : core.context.memories().emptied(),
         lies(),
         core.checkpoints.index(),
         core.timeoutNanos());

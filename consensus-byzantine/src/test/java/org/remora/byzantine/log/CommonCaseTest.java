@@ -59,14 +59,16 @@ class CommonCaseTest {
   }
 
   @Test
-  void aReadTakesOneLookOfTwoDelays() {
+  void aReadTakesTwoDelaysAtAnActiveAndFourElsewhere() {
     append(1, "first");
     settle(1);
     for (int replica = 1; replica <= 3; replica++) {
       double start = world.delays();
       Costs before = world.costs();
       assertThat(read(replica).word()).isEqualTo(1);
-      assertThat(world.delays() - start).isEqualTo(2);
+      assertThat(world.delays() - start).isEqualTo(replica == 3 ? 4 : 2);
+      assertThat(world.costs().memoryReads() - before.memoryReads())
+          .isEqualTo(3 * (replica == 3 ? 4 : 1));
       assertThat(world.costs().signatures()).isEqualTo(before.signatures());
     }
   }
@@ -77,10 +79,10 @@ class CommonCaseTest {
     append(1, "first");
     settle(1);
     world.crashMemory(3);
-    read(2);
+    read(3);
     Costs before = world.costs();
     for (int i = 0; i < 100; i++) {
-      assertThat(read(2).word()).isEqualTo(1);
+      assertThat(read(3).word()).isEqualTo(1);
     }
     Costs after = world.costs();
     assertThat(after.memoryReads() - before.memoryReads()).isEqualTo(100 * 4 * 2);

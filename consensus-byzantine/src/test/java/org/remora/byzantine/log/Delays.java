@@ -28,6 +28,11 @@ final class Delays extends ForwardingProcess {
       return false;
     }
 
+    /** Whether a read waits until {@link #releaseWrites}. */
+    default boolean holdsRead(int first) {
+      return false;
+    }
+
     /** Whether a read waits for ever. */
     default boolean delaysRead(int memory, long epoch, int first) {
       return false;
@@ -103,7 +108,11 @@ final class Delays extends ForwardingProcess {
 
     @Override
     public void readRange(Region region, int first, int count, RangeCompletion completion) {
-      if (!script.delaysRead(number(), epoch, first)) {
+      if (script.holdsRead(first)) {
+        waiting
+            .computeIfAbsent(number(), m -> new ArrayList<>())
+            .add(() -> super.readRange(region, first, count, completion));
+      } else if (!script.delaysRead(number(), epoch, first)) {
         super.readRange(region, first, count, completion);
       }
     }

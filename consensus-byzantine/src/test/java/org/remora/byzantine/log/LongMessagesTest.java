@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.tuple;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.Roster;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Value;
 
@@ -20,8 +20,7 @@ import org.remora.memory.Value;
 class LongMessagesTest {
   private static final Value UNKNOWN = Value.of(new byte[History.HASH_BYTES]);
   private static final Value LONG_BODY = Value.of(new byte[Scene.LOG.entryBytes() + 1]);
-  private static final Value LONG_SIGNATURE =
-      Value.of(new byte[Certificate.SIGNATURE_BYTES_MAX + 1]);
+  private static final Value LONG_SIGNATURE = Value.of(new byte[Roster.SIGNED_BYTES_MAX + 1]);
 
   static Stream<Message> tooLong() {
     return Stream.of(

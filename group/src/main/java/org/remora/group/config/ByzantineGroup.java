@@ -75,7 +75,8 @@ public final class ByzantineGroup {
       made =
           ByzantineLog.of(predecessor == null ? 0 : predecessor.log.number() + 1, replicas)
               .withClients(members.processes() - replicas)
-              .withRun(Value.of(run));
+              .withRun(Value.of(run))
+              .withGroup(verifier().group());
     } catch (IOException e) {
       throw settings.mistake("members", String.valueOf(e.getMessage()));
     } catch (IllegalArgumentException e) {
@@ -190,7 +191,12 @@ public final class ByzantineGroup {
    * The name of the file that records the first start of a memory. Another run, and a successor,
    * have another name, because they begin with empty memories.
    */
-  String incarnationFile(int memory) {
+  String firstStartFile(int memory) {
+    return "memory-" + memory + "-" + region().name() + ".started";
+  }
+
+  /** The name that version 2 of the protocol gave to that file. */
+  String earlierStartFile(int memory) {
     CRC32C name = new CRC32C();
     name.update(verifier().group().asBuffer());
     name.update(log.number());

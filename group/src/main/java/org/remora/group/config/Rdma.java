@@ -2,6 +2,7 @@ package org.remora.group.config;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,8 +37,12 @@ public final class Rdma {
       MemoryHost.Settings settings =
           settings(number, processes, processes, given, authentication(file, member))
               .definers(ProcessSet.none())
-              .incarnationFile(Starts.incarnationFile(file, byzantine, number, given));
-      return start(settings, given, List.of(byzantine.region()));
+              .regions(List.of(byzantine.region()))
+              .firstStartFile(Starts.besideMemory(file, given, byzantine.firstStartFile(number)));
+      Path earlier = Starts.besideMemory(file, given, byzantine.earlierStartFile(number));
+      // A log of protocol version 2 cannot take up an emptied memory.
+      return start(
+          Files.exists(earlier) ? settings.incarnationFile(earlier) : settings, given, List.of());
     }
     int most = Math.max(REPLICAS_MAX, file.replicas().size());
     PeerAuthentication authentication =

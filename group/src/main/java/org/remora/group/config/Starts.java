@@ -7,11 +7,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.GroupException;
 import org.remora.memory.Archive;
 import org.remora.memory.Host;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.RegionConflictException;
 import org.remora.memory.Signer;
 import org.remora.memory.disk.FileArchive;
 import org.remora.memory.files.DirectorySync;
@@ -66,24 +68,53 @@ public final class Starts {
     given.complete(settings.group(file.id()));
     ByzantineGroup byzantine = file.byzantine();
     if (byzantine != null) {
-      // The host defines the region. Otherwise a liar could define it first, and differently.
-      settings.regions(List.of(byzantine.region())).definers(ProcessSet.none());
-      settings.incarnationFile(incarnationFile(file, byzantine, number, given));
+      return byzantineMemory(settings, file, byzantine, number, given);
     } else if (file.memories().size() > 1) {
       settings.replacesDamagedJournal();
     }
     return settings.start();
   }
 
-  /**
-   * The file that keeps a memory of the Byzantine log from starting after a loss of its contents.
-   * Otherwise a replica that starts later could count the empty memory, and miss a decided entry.
-   */
-  static Path incarnationFile(
-      GroupFile file, ByzantineGroup group, int number, MemorySettings given) {
-    return given.has("store")
-        ? given.path("store").resolveSibling(group.incarnationFile(number))
-        : file.beside(group.incarnationFile(number));
+  private static Host byzantineMemory(
+      MemoryHost.Settings settings,
+      GroupFile file,
+      ByzantineGroup group,
+      int number,
+      MemorySettings given)
+      throws IOException {
+    // The host defines the region. Otherwise a liar could define it first, and differently.
+    settings.definers(ProcessSet.none());
+    Path earlier = besideMemory(file, given, group.earlierStartFile(number));
+    if (Files.exists(earlier)) {
+      // A memory of protocol version 2 serves its journal until the hand-over, and never restarts
+      // empty.
+      return settings.incarnationFile(earlier).start();
+    }
+    settings.regions(List.of(group.region()));
+    if (file.memories().size() > 2) {
+      settings.replacesDamagedJournal(); // The others are a majority, and take the memory up again.
+    }
+    try {
+      return settings
+          .firstStartFile(besideMemory(file, given, group.firstStartFile(number)))
+          .start();
+    } catch (RegionConflictException e) {
+      throw new GroupException(
+          "memory "
+              + number
+              + " is to serve "
+              + group.region().name()
+              + ", but "
+              + given.path("store")
+              + " belongs to another log, and was left unchanged: "
+              + e.getMessage()
+              + ". Restore the 'members' file and the settings with which that log began, or use another store");
+    }
+  }
+
+  /** A file that records the first start of a memory: beside its store, or else the group file. */
+  static Path besideMemory(GroupFile file, MemorySettings given, String name) {
+    return given.has("store") ? given.path("store").resolveSibling(name) : file.beside(name);
   }
 
   /**

@@ -11,15 +11,16 @@ import java.nio.file.StandardOpenOption;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.remora.memory.Memory;
 import org.remora.memory.files.DirectorySync;
 
 /**
  * A file that lets a memory's host refuse to start after the memory has lost its contents. A memory
  * gets a new <em>incarnation</em> number whenever it starts empty. The file records the number from
  * the memory's very first start. At every later start, the host refuses to run if the memory's
- * number differs from the recorded one. Single-decision consensus and the Byzantine log need this
- * check. Without it, a process that starts after the loss would mistake the emptied memory for one
- * that was never written.
+ * number differs from the recorded one. Single-decision consensus needs this check. Without it, a
+ * process that starts after the loss would mistake the emptied memory for one that was never
+ * written. The Byzantine log only needs the restart {@linkplain #reported reported}.
  *
  * <p>The file has one line: {@code remora incarnation}, the format version, and the incarnation in
  * hexadecimal.
@@ -40,13 +41,38 @@ public final class IncarnationFile {
    *     written; the host must not serve then
    */
   public static void check(Path file, int memory, long incarnation) throws IOException {
+    if (!isFirst(file, memory, incarnation)) {
+      throw new IOException(
+          "memory "
+              + memory
+              + " has lost its contents: the file "
+              + file
+              + " shows that it ran before. The memory must stay stopped: processes that start"
+              + " later would mistake it for a memory that was never written");
+    }
+  }
+
+  /**
+   * As {@link #check}, but a later incarnation may start. Returns the number that the host must
+   * report: the given one for the first incarnation, and else one that {@link Memory#hasRestarted}
+   * recognises. The same incarnation always gets the same number.
+   *
+   * @throws IOException if the file has other contents, or cannot be read or written
+   */
+  public static long reported(Path file, int memory, long incarnation) throws IOException {
+    return isFirst(file, memory, incarnation)
+        ? incarnation
+        : 2 + Long.remainderUnsigned(incarnation, Memory.RESTARTED_MAX - 1);
+  }
+
+  private static boolean isFirst(Path file, int memory, long incarnation) throws IOException {
     String present = Long.toHexString(incarnation);
     String text;
     try {
       text = read(file);
       if (text.isEmpty()) {
         write(file, "remora incarnation " + VERSION + " " + present + "\n");
-        return;
+        return true;
       }
     } catch (IOException e) {
       throw new IOException(
@@ -69,15 +95,7 @@ public final class IncarnationFile {
       throw new IOException(
           file + " has format " + line.group(1) + "; this release knows format " + VERSION);
     }
-    if (!line.group(2).equals(present)) {
-      throw new IOException(
-          "memory "
-              + memory
-              + " has lost its contents: the file "
-              + file
-              + " shows that it ran before. The memory must stay stopped: processes that start"
-              + " later would mistake it for a memory that was never written");
-    }
+    return line.group(2).equals(present);
   }
 
   private static String read(Path file) throws IOException {

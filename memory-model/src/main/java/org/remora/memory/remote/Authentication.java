@@ -10,6 +10,7 @@ import java.util.Collection;
 import java.util.List;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
+import org.remora.memory.Memory;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
@@ -44,7 +45,8 @@ public final class Authentication {
    */
   public static long unique() {
     long number = RANDOM.nextLong();
-    return number == 0 ? 1 : number;
+    // Small numbers report a restart; see Memory.hasRestarted.
+    return number >= 0 && number <= Memory.RESTARTED_MAX ? ~number : number;
   }
 
   /** The run of a process that starts now. */

@@ -10,9 +10,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.memory.Memory;
 
 class IncarnationFileTest {
   @TempDir Path directory;
+
+  @Test
+  void aLaterIncarnationIsReportedByASmallNumber() throws Exception {
+    Path file = directory.resolve("reported");
+    assertThat(IncarnationFile.reported(file, 1, -5)).isEqualTo(-5);
+    for (long later : new long[] {-1, Long.MIN_VALUE, Long.MAX_VALUE, Memory.RESTARTED_MAX - 1}) {
+      assertThat(IncarnationFile.reported(file, 1, later))
+          .isBetween(2L, Memory.RESTARTED_MAX)
+          .isEqualTo(IncarnationFile.reported(file, 1, later));
+    }
+    assertThat(IncarnationFile.reported(file, 1, -5)).isEqualTo(-5);
+  }
 
   @Test
   void onlyTheFirstIncarnationMayStart() throws IOException {

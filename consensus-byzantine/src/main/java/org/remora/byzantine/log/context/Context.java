@@ -22,7 +22,8 @@ public record Context(
     ActiveSets sets,
     Proofs proofs,
     Status status,
-    Peers peers) {
+    Peers peers,
+    Memories memories) {
   /**
    * The context of a replica in epoch 0.
    *
@@ -45,7 +46,8 @@ public record Context(
         sets,
         proofs,
         status,
-        new Peers(config, process, status));
+        new Peers(config, process, status),
+        new Memories(config, process, rules, sets, proofs, status, history));
   }
 
   /** The number of this replica's process. */

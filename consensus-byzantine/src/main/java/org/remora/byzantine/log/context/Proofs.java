@@ -14,6 +14,7 @@ import org.remora.byzantine.log.format.EpochReport;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RequestSignature;
+import org.remora.byzantine.log.format.Roster;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
@@ -35,6 +36,9 @@ public final class Proofs {
 
   /** The histories that are held. Only {@code BrokenRule.CERTIFY_PREFIXES} needs them. */
   private final History history;
+
+  private Roster roster = Roster.FIRST;
+  private @Nullable LogHead lastSigned;
 
   /** The public key that the requests of this process carry; empty if all processes know it. */
   private final Value key;
@@ -78,12 +82,25 @@ public final class Proofs {
    * Signs the statement: in this epoch I hold this history, and I will sign only extensions of it.
    */
   public Value sign(LogHead head) {
-    return signatures.sign(Kind.ENTRY, 0, head.epoch(), head.encode());
+    lastSigned = head;
+    return roster.attach(signatures.sign(Kind.ENTRY, 0, head.epoch(), roster.content(head)));
   }
 
-  /** Whether a process signed that. */
+  /** Sets the roster that {@link #sign(LogHead)} covers. Called once, before an epoch begins. */
+  public void signWith(Roster ofTheEpoch) {
+    roster = ofTheEpoch;
+  }
+
+  /** The index that this run has signed last in an epoch; −1 if it has signed none there. */
+  public long signedIn(long epoch) {
+    return lastSigned != null && lastSigned.epoch() == epoch ? lastSigned.index() : -1;
+  }
+
+  /** Whether a process signed that, with whichever roster. */
   public boolean isSigned(int process, LogHead head, Value signature) {
-    return signatures.verify(process, Kind.ENTRY, 0, head.epoch(), head.encode(), signature);
+    Value content = Roster.attachedTo(signature).content(head);
+    return signatures.verify(
+        process, Kind.ENTRY, 0, head.epoch(), content, Roster.detach(signature));
   }
 
   /** Signs the statement: I have this state. */
@@ -109,10 +126,13 @@ public final class Proofs {
 
   /**
    * A certificate from the signatures of the actives, by process. All of them must have been
-   * checked.
+   * checked, and have the same roster.
    */
   public Certificate certificate(LogHead head, SortedMap<Integer, Value> signatures) {
-    return new Certificate(head.encode(), signatures);
+    SortedMap<Integer, Value> bare = new TreeMap<>();
+    signatures.forEach((process, signature) -> bare.put(process, Roster.detach(signature)));
+    return new Certificate(
+        Roster.attachedTo(signatures.get(signatures.firstKey())).content(head), bare);
   }
 
   /**
@@ -126,12 +146,14 @@ public final class Proofs {
       return null;
     }
     if (head.epoch() == 0) {
-      return head.index() == 0 && head.hash().equals(identity) ? head : null;
+      return certificate.content().equals(none().content()) ? head : null;
     }
     ProcessSet actives = sets.actives(head.epoch());
+    Roster covered = Roster.of(certificate);
     int signed = 0;
     for (var each : certificate.signatures().entrySet()) {
-      if (!actives.contains(each.getKey()) || !certifies(each.getKey(), head, each.getValue())) {
+      if (!actives.contains(each.getKey())
+          || !certifies(each.getKey(), head, covered.attach(each.getValue()))) {
         return null;
       }
       signed++;

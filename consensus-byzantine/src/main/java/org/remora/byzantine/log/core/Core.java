@@ -29,6 +29,7 @@ import org.remora.byzantine.log.memory.CertificateWriter;
 import org.remora.byzantine.log.memory.EpochVotes;
 import org.remora.byzantine.log.memory.FencedWriter;
 import org.remora.byzantine.log.memory.RingWriter;
+import org.remora.byzantine.log.memory.RosterWatch;
 import org.remora.byzantine.log.request.Clients;
 import org.remora.byzantine.log.request.Failures;
 import org.remora.byzantine.log.request.Reads;
@@ -189,6 +190,9 @@ public final class Core {
             context, history, decider, checkpoints::stable, disk::stage, this::install);
     answers = new AnswerLimits(context);
     votes = new EpochVotes(context, this::enter);
+    context
+        .memories()
+        .onRestartable(new RosterWatch(context, votes, () -> epoch().catchUp())::start);
     FencedWriter writer = new FencedWriter(context, votes::ask);
     mark = new CertificateWriter(context, history, decider, checkpoints, writer, this::marked);
     RingWriter ring = new RingWriter(context, mark, writer);

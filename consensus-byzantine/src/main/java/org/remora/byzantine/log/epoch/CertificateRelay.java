@@ -87,7 +87,7 @@ public final class CertificateRelay {
 
   /** Another process has sent a certificate. It counts like one that was found in the marks. */
   void received(int from, Value body) {
-    Certificate certificate = Certificate.decode(body, LogHead.BYTES, until.length - 1);
+    Certificate certificate = Certificate.decode(body, LogHead.CONTENT_BYTES_MAX, until.length - 1);
     LogHead head = certificate == null ? null : LogHead.claimed(certificate);
     if (certificate == null || head == null || head.epoch() != epoch || epoch == 0) {
       peers.guilty(from, Finding.Guilt.MALFORMED_MESSAGE);

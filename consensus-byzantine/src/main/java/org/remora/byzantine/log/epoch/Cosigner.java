@@ -136,6 +136,9 @@ final class Cosigner {
       peers.guilty(epoch.leader, Finding.Guilt.FALSE_STEP);
       return;
     }
+    if (!newEpoch.takeRoster(reports, proposed.signature(), () -> begin(proposed, reports))) {
+      return;
+    }
     epoch.beginsAt(beginning.index);
     signatures.add(epoch.leader, head, proposed.signature());
     unsignedBeginning = beginning;

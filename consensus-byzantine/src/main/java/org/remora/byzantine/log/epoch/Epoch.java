@@ -113,6 +113,7 @@ public final class Epoch {
 
     @Override
     public void arrived() {
+      parts.votes.arrived();
       if (cosigner != null) {
         cosigner.arrived();
       }

@@ -8,6 +8,7 @@ import org.remora.byzantine.MajorityReader;
 import org.remora.byzantine.log.catchup.Checkpoints;
 import org.remora.byzantine.log.catchup.HistoryFetcher;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.CertificateRecord;
@@ -59,6 +60,7 @@ final class EpochChange {
   private final ByzantineLogRules rules;
   private final ActiveSets sets;
   private final Proofs proofs;
+  private final Memories memories;
   private final Status status;
   private final int self;
   private final EpochState epoch;
@@ -84,6 +86,7 @@ final class EpochChange {
     rules = context.rules();
     sets = context.sets();
     proofs = context.proofs();
+    memories = context.memories();
     status = context.status();
     self = context.self();
     this.epoch = epoch;
@@ -114,7 +117,7 @@ final class EpochChange {
       readMarks(
           marks -> {
             if (marks.head().epoch() == epoch.number
-                && marks.head().index() > history.decided().index) {
+                && (marks.head().index() > history.decided().index || !memories.isCommitted())) {
               follow(marks.certificate(), marks.head());
             }
           });

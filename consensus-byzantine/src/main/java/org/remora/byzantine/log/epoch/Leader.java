@@ -182,6 +182,7 @@ final class Leader {
     if (node == null) {
       return;
     }
+    newEpoch.chooseRoster(chosen);
     beginning = node;
     epoch.beginsAt(node.index);
     checkpoints.showAll();

@@ -3,12 +3,12 @@ package org.remora.byzantine.log.epoch;
 import java.util.Arrays;
 import java.util.function.LongSupplier;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.memory.Clock;
 import org.remora.memory.Outcome;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 
 /**
@@ -76,7 +76,7 @@ public final class LeaderSpeed {
   }
 
   private final Config config;
-  private final ProcessContext process;
+  private final Memories memories;
   private final Clock clock;
   private final Region region;
   private final ActiveSets sets;
@@ -125,7 +125,7 @@ public final class LeaderSpeed {
   public LeaderSpeed(
       Context context, Timeout timeout, LongSupplier oldestRequest, Listener listener) {
     config = context.config();
-    process = context.process();
+    memories = context.memories();
     clock = context.clock();
     region = context.region();
     sets = context.sets();
@@ -135,7 +135,7 @@ public final class LeaderSpeed {
     this.timeout = timeout;
     this.listener = listener;
     allowed = config.promptNanos();
-    took = new long[process.memories()];
+    took = new long[context.process().memories()];
     started = new long[took.length];
     Arrays.fill(started, IDLE);
   }
@@ -241,8 +241,8 @@ public final class LeaderSpeed {
       int memory = i;
       if (started[memory] == IDLE) {
         started[memory] = clock.now();
-        process
-            .memory(memory + 1)
+        memories
+            .get(memory + 1)
             .wish(
                 region,
                 0,

@@ -8,15 +8,18 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.catchup.HistoryFetcher;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.EpochReport;
 import org.remora.byzantine.log.format.LogHead;
+import org.remora.byzantine.log.format.Roster;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
 
 /**
  * Computes the prefix of the log with which a new epoch must begin.
@@ -38,6 +41,8 @@ import org.remora.memory.ProcessSet;
  * the same prefix.
  */
 final class NewEpoch {
+  private final Context context;
+  private final Memories memories;
   private final ByzantineLogRules rules;
   private final ActiveSets sets;
   private final Proofs proofs;
@@ -46,6 +51,8 @@ final class NewEpoch {
   private final HistoryFetcher fetcher;
 
   NewEpoch(Context context, History history, HistoryFetcher fetcher) {
+    this.context = context;
+    memories = context.memories();
     rules = context.rules();
     sets = context.sets();
     proofs = context.proofs();
@@ -144,6 +151,47 @@ final class NewEpoch {
 
   private static LogHead certified(EpochReport report) {
     return Objects.requireNonNull(LogHead.claimed(report.certificate()));
+  }
+
+  /** For the leader: chooses the roster that it signs in this epoch. */
+  void chooseRoster(List<EpochReport> reports) {
+    proofs.signWith(memories.propose(base(reports)));
+  }
+
+  /**
+   * For another active: takes the leader's roster as the one that it signs in this epoch.
+   *
+   * @param signature the leader's signature over the beginning
+   * @param later runs after a pause if the roster cannot be taken yet: a memory may answer late
+   * @return whether the roster was taken
+   */
+  boolean takeRoster(List<EpochReport> reports, Value signature, Runnable later) {
+    Roster proposed = Roster.attachedTo(signature);
+    if (memories.accepts(base(reports), proposed)) {
+      proofs.signWith(proposed);
+      return true;
+    }
+    long epoch = context.status().epoch();
+    context
+        .clock()
+        .after(
+            context.config().pauseNanos(),
+            () -> {
+              if (context.status().epoch() == epoch && !context.status().isStopped()) {
+                later.run();
+              }
+            });
+    return false;
+  }
+
+  /** The roster of the highest certificate. */
+  private Roster base(List<EpochReport> reports) {
+    LogHead highest = highest(reports);
+    return reports.stream()
+        .filter(report -> certified(report).equals(highest))
+        .map(report -> Roster.of(report.certificate()))
+        .findFirst()
+        .orElse(Roster.FIRST);
   }
 
   /** The head of the highest certificate. */

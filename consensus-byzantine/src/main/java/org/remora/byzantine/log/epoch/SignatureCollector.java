@@ -1,6 +1,7 @@
 package org.remora.byzantine.log.epoch;
 
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -10,6 +11,7 @@ import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.LogHead;
+import org.remora.byzantine.log.format.Roster;
 import org.remora.byzantine.log.memory.CertificateWriter;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
@@ -120,9 +122,11 @@ public final class SignatureCollector {
   }
 
   private boolean show(LogHead head, SortedMap<Integer, Share> shares) {
+    Roster roster = Roster.attachedTo(Objects.requireNonNull(shares.get(epoch.leader)).signature);
     SortedMap<Integer, Value> signatures = new TreeMap<>();
     for (Map.Entry<Integer, Share> each : shares.entrySet()) {
-      if (each.getValue().hash.equals(head.hash())) {
+      if (each.getValue().hash.equals(head.hash())
+          && Roster.attachedTo(each.getValue().signature).equals(roster)) {
         signatures.put(each.getKey(), each.getValue().signature);
       }
     }

@@ -37,7 +37,8 @@ public record CertificateRecord(Certificate certificate, LogHead head, Value sta
   public static @Nullable CertificateRecord decode(Value register, int processes) {
     try {
       ValueReader reader = new ValueReader(register);
-      Certificate certificate = Certificate.decode(reader.takeValue(), LogHead.BYTES, processes);
+      Certificate certificate =
+          Certificate.decode(reader.takeValue(), LogHead.CONTENT_BYTES_MAX, processes);
       Value stable = reader.takeValue();
       reader.end();
       LogHead head = certificate == null ? null : LogHead.claimed(certificate);

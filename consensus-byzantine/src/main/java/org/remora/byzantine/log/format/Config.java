@@ -20,7 +20,8 @@ public record Config(
     int checkpointBytes,
     int chunkBytes,
     int clients,
-    int administrator) {
+    int administrator,
+    String regionName) {
   /** Upper bound for the numbers of a request and a signature of its own. */
   public static final int REQUEST_BYTES = 128;
 
@@ -82,12 +83,17 @@ public record Config(
     return Math.max(1, patienceNanos / 4);
   }
 
+  /** Whether the region's name contains the identity of the log. */
+  public boolean isNamed() {
+    return regionName.startsWith("byzantine-log-");
+  }
+
   /** The region that every memory must hold. */
   public Region region() {
-    int entryBytesMax = RingEntry.HEADER_BYTES + entryBytes + Certificate.SIGNATURE_BYTES_MAX;
+    int entryBytesMax = RingEntry.HEADER_BYTES + entryBytes + Roster.SIGNED_BYTES_MAX;
     return Region.fenced(
         number,
-        "byzantine-log",
+        regionName,
         processes,
         faults,
         share(),
@@ -96,7 +102,9 @@ public record Config(
 
   /** Upper bound for a certificate, including the head that it proves. */
   private int certificateBytes() {
-    return 256 + (faults + 1) * (2 * Integer.BYTES + Certificate.SIGNATURE_BYTES_MAX);
+    return 256
+        + Roster.BYTES_MAX
+        + (faults + 1) * (2 * Integer.BYTES + Certificate.SIGNATURE_BYTES_MAX);
   }
 
   /** Upper bound for the proof of a stable checkpoint. */
@@ -106,7 +114,8 @@ public record Config(
 
   /** Upper bound for the f + 1 reports of an epoch. */
   public int reportsBytes() {
-    return Integer.BYTES + (faults + 1) * (certificateBytes() + stableBytes() + 256);
+    return Integer.BYTES
+        + (faults + 1) * (certificateBytes() + stableBytes() + 256 + Roster.BYTES_MAX);
   }
 
   /** The number of registers of each process. */
@@ -117,6 +126,11 @@ public record Config(
   /** The first register of a process, where its mark begins. */
   public int firstRegister(int process) {
     return (process - 1) * share();
+  }
+
+  /** Whether a register belongs to a mark; else it is of a ring. */
+  public boolean isMark(int register) {
+    return register % share() < OwnSlot.REGISTERS;
   }
 
   /** The register for an entry in a process's ring. */

@@ -75,7 +75,8 @@ public record EpochReport(
       int before = 0;
       for (int left = reader.takeInt(); left > 0; left--) {
         int process = reader.takeInt();
-        Certificate certificate = Certificate.decode(reader.takeValue(), LogHead.BYTES, processes);
+        Certificate certificate =
+            Certificate.decode(reader.takeValue(), LogHead.CONTENT_BYTES_MAX, processes);
         LogHead last = LogHead.decode(reader.takeValue());
         Value proof = reader.takeValue();
         Value stable = reader.takeValue();

@@ -19,6 +19,9 @@ public record LogHead(long epoch, long index, Value hash) {
   /** The length of an encoded head. */
   public static final int BYTES = 2 * Long.BYTES + Statement.DIGEST_BYTES;
 
+  /** The most bytes of a certificate's content: a head and a {@link Roster}. */
+  public static final int CONTENT_BYTES_MAX = BYTES + Roster.BYTES_MAX;
+
   /** Whether this head is of a higher epoch, or of the same epoch with a higher index. */
   public boolean isAbove(LogHead other) {
     return epoch > other.epoch || (epoch == other.epoch && index > other.index);
@@ -48,7 +51,8 @@ public record LogHead(long epoch, long index, Value hash) {
   /** The head that a certificate claims, without a check of its signatures; null if it has none. */
   public static @Nullable LogHead claimed(Certificate certificate) {
     try {
-      LogHead head = LogHead.decode(certificate.content());
+      Value content = certificate.content();
+      LogHead head = decode(content.slice(0, Math.min(content.length(), BYTES)));
       return head.epoch() < 0 || head.index() < 0 ? null : head;
     } catch (MalformedValueException garbage) {
       return null;

@@ -1,7 +1,6 @@
 package org.remora.byzantine.log.format;
 
 import org.jspecify.annotations.Nullable;
-import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Statement;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -142,7 +141,7 @@ public record Message(Kind kind, long epoch, long index, Value hash, Value body,
       return message.hash.length() == Statement.DIGEST_BYTES
               && !message.body.isBottom()
               && !message.signature.isBottom()
-              && message.signature.length() <= Certificate.SIGNATURE_BYTES_MAX
+              && message.signature.length() <= Roster.SIGNED_BYTES_MAX
               && message.epoch >= 0
               && message.index >= 0
           ? message

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.MajorityReader;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.Config;
@@ -28,6 +29,7 @@ import org.remora.memory.Value;
 public final class CertificateReader {
   private final Config config;
   private final Proofs proofs;
+  private final Memories memories;
 
   /** One reader for each process's mark. */
   private final List<MajorityReader> readers = new ArrayList<>();
@@ -39,6 +41,7 @@ public final class CertificateReader {
   public CertificateReader(Context context, long epoch) {
     config = context.config();
     proofs = context.proofs();
+    memories = context.memories();
     for (int p = 1; p <= config.processes(); p++) {
       readers.add(reader(context, epoch));
     }
@@ -51,7 +54,7 @@ public final class CertificateReader {
   public static MajorityReader reader(Context context, long epoch) {
     List<Memory> memories = new ArrayList<>();
     for (int memory = 1; memory <= context.process().memories() && epoch > 0; memory++) {
-      memories.add(context.rules().forReads(context.process().memory(memory), epoch));
+      memories.add(context.rules().forReads(context.memories().get(memory), epoch));
     }
     return new MajorityReader(
         memories,
@@ -79,6 +82,7 @@ public final class CertificateReader {
   public void read(Consumer<Found> completion) {
     List<Value> found = new ArrayList<>();
     int[] left = {readers.size()};
+    long changes = memories.changes();
     for (int p = 1; p <= readers.size(); p++) {
       readers
           .get(p - 1)
@@ -87,7 +91,9 @@ public final class CertificateReader {
               OwnSlot.REGISTERS,
               registers -> {
                 registers.forEach(found::addAll);
-                if (--left[0] == 0) {
+                if (memories.changes() != changes) {
+                  read(completion); // Some answers were counted by an outdated roster.
+                } else if (--left[0] == 0) {
                   completion.accept(highest(found));
                 }
               });

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.log.catchup.Checkpoints;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.CertificateRecord;
@@ -21,7 +22,6 @@ import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Outcome;
 import org.remora.memory.OwnSlot;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 
@@ -56,7 +56,7 @@ import org.remora.memory.Value;
  */
 public final class CertificateWriter {
   private final Config config;
-  private final ProcessContext process;
+  private final Memories memories;
   private final ByzantineLogRules rules;
   private final Region region;
   private final Proofs proofs;
@@ -85,6 +85,12 @@ public final class CertificateWriter {
   /** By memory, the index of the stable checkpoint that the mark there proves. */
   private final long[] proven;
 
+  /** Whether an earlier run may have left marks. */
+  private final boolean recalls;
+
+  /** By memory, {@link Memories#changes} when the mark there was read. */
+  private final long[] recalledAt;
+
   private final int[] next;
   private final boolean[] busy;
 
@@ -101,7 +107,7 @@ public final class CertificateWriter {
       FencedWriter writer,
       IntConsumer listener) {
     config = context.config();
-    process = context.process();
+    memories = context.memories();
     rules = context.rules();
     region = context.region();
     proofs = context.proofs();
@@ -116,12 +122,13 @@ public final class CertificateWriter {
 
     first = config.firstRegister(self);
     shown = new LogHead(0, 0, history.identity());
-    int memories = process.memories();
-    held = new LogHead[memories + 1];
-    proven = new long[memories + 1];
-    next = new int[memories + 1];
-    busy = new boolean[memories + 1];
-    if (process.earlierRuns() == EarlierRuns.NONE || !rules.recallsItsMark()) {
+    held = new LogHead[context.process().memories() + 1];
+    proven = new long[held.length];
+    next = new int[held.length];
+    busy = new boolean[held.length];
+    recalledAt = new long[held.length];
+    recalls = context.process().earlierRuns() != EarlierRuns.NONE && rules.recallsItsMark();
+    if (!recalls) {
       Arrays.fill(held, shown);
     }
   }
@@ -139,6 +146,7 @@ public final class CertificateWriter {
     if (!head.isAbove(shown)) {
       return;
     }
+    memories.certified(certificate, head);
     newest = certificate;
     shown = head;
     status.begun(status.epoch());
@@ -195,7 +203,8 @@ public final class CertificateWriter {
       return;
     }
     LogHead known = held[memory];
-    if (known == null) {
+    // Another roster may name another incarnation, at which the earlier run has written, too.
+    if (known == null || (recalls && recalledAt[memory] != memories.changes())) {
       recall(memory);
     } else if (shown.isAbove(known) || (status.leads() && checkpoints.index() > proven[memory])) {
       LogHead writing = shown;
@@ -228,8 +237,9 @@ public final class CertificateWriter {
   private void recall(int memory) {
     busy[memory] = true;
     long epoch = status.epoch();
-    process
-        .memory(memory)
+    long changes = memories.changes();
+    memories
+        .get(memory)
         .at(epoch)
         .readRange(
             region,
@@ -238,6 +248,7 @@ public final class CertificateWriter {
             (outcome, values) -> {
               busy[memory] = false;
               if (outcome == Outcome.ACK) {
+                recalledAt[memory] = changes;
                 recalled(memory, values);
                 // The mark there may already be as high as the new certificate.
                 marked(memory);
@@ -280,6 +291,7 @@ public final class CertificateWriter {
     }
     long covered = covered();
     if (covered >= 0) {
+      memories.committed();
       for (LogHead there : held) {
         if (there != null && there.epoch() == written.epoch() && there.index() == covered) {
           decide(there);

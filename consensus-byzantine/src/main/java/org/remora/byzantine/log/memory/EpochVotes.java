@@ -1,8 +1,11 @@
 package org.remora.byzantine.log.memory;
 
 import java.util.Arrays;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.LongConsumer;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.Config;
@@ -27,6 +30,7 @@ import org.remora.memory.Value;
 public final class EpochVotes {
   private final Config config;
   private final ProcessContext process;
+  private final Memories memories;
   private final Clock clock;
   private final ByzantineLogRules rules;
   private final Region region;
@@ -48,6 +52,17 @@ public final class EpochVotes {
   /** By memory, whether a timer is set to ask it again. */
   private final boolean[] again;
 
+  /** By memory, the incarnations whose answers {@link #findEpoch} has used. */
+  private final Map<Integer, Long> searched = new TreeMap<>();
+
+  private LongConsumer searcher = epoch -> {};
+
+  /** The epoch in which this run has first read the marks; 0 before. */
+  private long firstRead;
+
+  /** By memory, the incarnations that counted then. */
+  private final Map<Integer, Long> counted = new TreeMap<>();
+
   /**
    * Votes of a process that has wished for nothing yet.
    *
@@ -56,6 +71,7 @@ public final class EpochVotes {
   public EpochVotes(Context context, LongConsumer reached) {
     config = context.config();
     process = context.process();
+    memories = context.memories();
     clock = context.clock();
     rules = context.rules();
     region = context.region();
@@ -72,23 +88,58 @@ public final class EpochVotes {
   /**
    * Finds an epoch at least as high as any in which an earlier run of this process has signed
    * something. That run signed in an epoch only after a majority of the memories had reached it.
+   *
+   * @param highest gets the epoch. It gets a higher one later, before this run signs anything, if a
+   *     memory that has answered turns out not to count
    */
   public void findEpoch(LongConsumer highest) {
     if (process.earlierRuns() == EarlierRuns.NONE || !rules.forgoesEarlierEpochs()) {
       highest.accept(0);
       return;
     }
-    long[] found = {0, 0};
+    searcher = highest;
+    long[] found = {0};
     for (int number = 1; number < asked.length; number++) {
+      Memory memory = memories.get(number);
       find(
-          process.memory(number),
+          memory,
           epoch -> {
-            found[0] = Math.max(found[0], epoch);
-            if (++found[1] == majority) {
-              highest.accept(found[0]);
+            if (searched.size() < majority) {
+              // Epoch 0 would mean that the log is new, which an emptied memory cannot know.
+              found[0] = Math.max(found[0], Math.max(epoch, memory.hasRestarted() ? 1 : 0));
+              searched.put(memory.number(), memory.incarnation());
+              if (searched.size() == majority) {
+                highest.accept(Math.max(found[0], unsureUpTo()));
+              }
             }
           });
     }
+  }
+
+  /** The marks were read at a majority in the current epoch. Called before anything is signed. */
+  public void arrived() {
+    if (firstRead > 0) {
+      return;
+    }
+    firstRead = status.epoch();
+    for (int memory = 1; memory < asked.length; memory++) {
+      if (memories.counts(memory)) {
+        counted.put(memory, memories.get(memory).incarnation());
+      }
+    }
+    if (searched.size() == majority && status.maySignIn(unsureUpTo())) {
+      searcher.accept(firstRead);
+    }
+  }
+
+  /**
+   * The highest epoch that {@link #findEpoch} may have missed; 0 if none. It cannot know the
+   * roster, and an emptied memory has forgotten its epoch. An earlier run has not signed after the
+   * epoch of this run's first read: a majority of the roster was still in that epoch.
+   */
+  private long unsureUpTo() {
+    boolean sure = counted.entrySet().containsAll(searched.entrySet());
+    return sure || !rules.distrustsEmptiedEpochs() ? 0 : firstRead;
   }
 
   private void find(Memory memory, LongConsumer answer) {
@@ -170,8 +221,8 @@ public final class EpochVotes {
       return;
     }
     asked[number]++;
-    process
-        .memory(number)
+    memories
+        .get(number)
         .wish(
             region,
             wish,

@@ -3,12 +3,12 @@ package org.remora.byzantine.log.memory;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 import org.remora.memory.Memory;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 
@@ -19,7 +19,7 @@ import org.remora.memory.Value;
  */
 public final class FencedWriter {
   private final Config config;
-  private final ProcessContext process;
+  private final Memories memories;
   private final Clock clock;
   private final ByzantineLogRules rules;
   private final Region region;
@@ -34,7 +34,7 @@ public final class FencedWriter {
    */
   public FencedWriter(Context context, IntConsumer refused) {
     config = context.config();
-    process = context.process();
+    memories = context.memories();
     clock = context.clock();
     rules = context.rules();
     region = context.region();
@@ -52,7 +52,7 @@ public final class FencedWriter {
       ended.accept(false);
       return;
     }
-    Memory tagged = rules.forWrites(process.memory(memory), epoch);
+    Memory tagged = rules.forWrites(memories.get(memory), epoch);
     tagged.write(
         region,
         register,
@@ -62,7 +62,7 @@ public final class FencedWriter {
             case ACK -> ended.accept(true);
             // The write took effect already or never will, so it may be repeated.
             case UNKNOWN -> write(memory, epoch, register, value, ended);
-            // The memory is in a lower or a higher epoch. A refusal is no answer.
+            // The memory is in another epoch, or does not count. A refusal is no answer.
             case NAK -> later(memory, () -> write(memory, epoch, register, value, ended));
           }
         });

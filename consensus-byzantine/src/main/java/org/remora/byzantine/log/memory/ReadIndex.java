@@ -1,12 +1,15 @@
 package org.remora.byzantine.log.memory;
 
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.remora.byzantine.MajorityReader;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Memories;
+import org.remora.byzantine.log.context.Proofs;
+import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.Config;
-import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
@@ -33,6 +36,13 @@ import org.remora.memory.Value;
  *       length of that prefix is unknown, so the look ends without a result.
  * </ul>
  *
+ * <p>Every certificate has the signatures of all actives. So an active needs no marks: its own last
+ * signature is at least as high, and its look takes one read at each memory.
+ *
+ * <p>The marks or that signature are consulted after the ring. The leader may overwrite an entry
+ * once a certificate covers it, and a torn register then shows neither the old entry nor the new
+ * one. Marks that were read earlier could lack that certificate.
+ *
  * <p>Successive looks reuse one {@code ReadIndex} object and its two readers: one for the marks and
  * one for the ring buffer. A reader sends no new read to a memory until that memory has answered
  * the previous read. So reads do not pile up at a memory that does not answer.
@@ -43,25 +53,22 @@ public final class ReadIndex {
 
   private final Config config;
   private final ByzantineLogRules rules;
+  private final Proofs proofs;
+  private final Status status;
+  private final Memories memories;
   private final History history;
   private final long epoch;
   private final int leader;
   private final CertificateReader marks;
   private final MajorityReader ring;
 
-  /** The number of the two reads that are still in flight. */
-  private int left;
-
-  /** The highest index in the marks. */
-  private long marked;
-
-  /** The highest index in the part of the ring that was read. */
-  private long written;
-
   /** For looks in the current epoch, which must not be 0. */
   public ReadIndex(Context context, History history) {
     config = context.config();
     rules = context.rules();
+    proofs = context.proofs();
+    status = context.status();
+    memories = context.memories();
     this.history = history;
     epoch = context.status().epoch();
     leader = context.status().leader();
@@ -71,44 +78,86 @@ public final class ReadIndex {
 
   /** Starts a new look; {@code found} gets the index, or {@link #NOTHING}. */
   public void begin(LongConsumer found) {
-    long decided = history.decided().index;
-    left = 2;
-    marks.read(
-        marks -> {
-          LogHead head = marks.head();
-          marked = head.epoch() == epoch ? head.index() : NOTHING;
-          looked(decided, found);
-        });
-    // The leader decides in order. If the next entry was not decided, none after it was.
-    ring.read(
-        config.ringRegister(leader, decided + 1),
-        1,
-        registers -> {
-          written = highest(registers);
-          looked(decided, found);
-        });
+    // The majorities of this epoch are known only with one of its certificates.
+    long signed = status.hasBegun() ? proofs.signedIn(epoch) : NOTHING;
+    if (signed >= 0 && status.leads()) {
+      // Nothing is decided that the leader has not signed. Any register shows that the epoch lasts.
+      ring.read(config.firstRegister(leader), 1, registers -> found.accept(signed));
+    } else {
+      new Look(signed, found).begin();
+    }
+  }
+
+  /** One look of a process that does not lead. */
+  private final class Look {
+    private final LongConsumer found;
+    private final boolean active;
+    private final long changes = memories.changes();
+
+    /** The look must find out whether entries after this one are decided. */
+    private final long known;
+
+    Look(long signed, LongConsumer found) {
+      this.found = found;
+      active = signed >= 0;
+      known =
+          rules.looksAtItsSignatures()
+              ? Math.max(signed, history.decided().index)
+              : history.decided().index;
+    }
+
+    void begin() {
+      if (rules.looksAtTheRingFirst()) {
+        readRing(false, this::certified);
+      } else {
+        certified(early -> readRing(false, then -> then.accept(early)));
+      }
+    }
+
+    /**
+     * Reads the ring, and then asks {@code certificates}. The leader decides in order. So if the
+     * entry after {@link #known} is neither written nor certified, the rest need not be read.
+     */
+    private void readRing(boolean whole, Consumer<LongConsumer> certificates) {
+      ring.read(
+          config.ringRegister(leader, whole ? 0 : known + 1),
+          whole ? config.ring() : 1,
+          registers -> {
+            long written = rules.looksAtTheRing() ? highest(registers) : 0;
+            if (!whole && written > known) {
+              readRing(true, certificates);
+              return;
+            }
+            certificates.accept(
+                certified -> {
+                  if (memories.changes() != changes) {
+                    ReadIndex.this.begin(found); // The ring was read by an outdated roster.
+                  } else if (certified == NOTHING) {
+                    found.accept(NOTHING);
+                  } else if (!whole && certified > known) {
+                    readRing(true, certificates);
+                  } else {
+                    found.accept(Math.max(known, Math.max(written, certified)));
+                  }
+                });
+          });
+    }
+
+    /** Finds an index that no certificate of this epoch at a majority of the memories exceeds. */
+    private void certified(LongConsumer index) {
+      if (active) {
+        index.accept(rules.looksAtItsSignatures() ? proofs.signedIn(epoch) : known);
+      } else {
+        marks.read(
+            read -> index.accept(read.head().epoch() == epoch ? read.head().index() : NOTHING));
+      }
+    }
   }
 
   /** Cancels the look: its callback never runs. */
   public void cancel() {
     marks.cancel();
     ring.cancel();
-  }
-
-  private void looked(long decided, LongConsumer found) {
-    if (--left > 0) {
-      return;
-    }
-    if (marked == NOTHING || !rules.looksAtTheRing()) {
-      found.accept(marked);
-    } else if (Math.max(marked, written) <= decided) {
-      found.accept(decided);
-    } else {
-      ring.read(
-          config.ringRegister(leader, 0),
-          config.ring(),
-          registers -> found.accept(Math.max(marked, highest(registers))));
-    }
   }
 
   /**

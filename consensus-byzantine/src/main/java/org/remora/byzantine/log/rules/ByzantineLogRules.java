@@ -143,6 +143,79 @@ public class ByzantineLogRules {
   }
 
   /**
+   * Whether a read counts only the incarnations in the roster. An emptied memory has lost its part
+   * of the majority that a decision rests on.
+   */
+  public boolean readsTheRoster() {
+    return true;
+  }
+
+  /**
+   * Whether a write counts only the incarnations in the roster. A reader may still count an answer
+   * of the old incarnation, and would miss the write.
+   */
+  public boolean writesToTheRoster() {
+    return true;
+  }
+
+  /**
+   * Whether an epoch without a memory comes before the one that admits its new incarnation.
+   * Otherwise the majorities of two successive rosters need not intersect.
+   */
+  public boolean announcesMemories() {
+    return true;
+  }
+
+  /**
+   * Whether an active admits an incarnation only once its own mark with the announcement has
+   * reached a majority. Otherwise a reader could miss the announcement, and count the old
+   * incarnation.
+   */
+  public boolean admitsAfterCommit() {
+    return true;
+  }
+
+  /**
+   * Whether an active checks the roster that the leader proposes. A Byzantine leader could admit an
+   * incarnation at once, or leave no majority.
+   */
+  public boolean checksTheRoster() {
+    return true;
+  }
+
+  /**
+   * Whether only first incarnations count while no certificate names others. Otherwise a replica
+   * that starts late would take emptied memories for those of a new log.
+   */
+  public boolean beginsOnFirstIncarnations() {
+    return true;
+  }
+
+  /**
+   * Whether a restarted process forgoes its first epoch if an incarnation outside the roster has
+   * answered its search for earlier epochs. That memory has forgotten its epoch.
+   */
+  public boolean distrustsEmptiedEpochs() {
+    return true;
+  }
+
+  /**
+   * Whether a read looks for certificates after it has read the ring. Otherwise it misses an entry
+   * that is certified and torn by an overwrite in between.
+   */
+  public boolean looksAtTheRingFirst() {
+    return true;
+  }
+
+  /**
+   * Whether an active's read waits for the entries that it has signed. It reads no marks, and a
+   * certificate may have decided entries that are not in the ring.
+   */
+  public boolean looksAtItsSignatures() {
+    return true;
+  }
+
+  /**
    * How many replicas must sign a checkpoint: n − f. Then a correct replica has that state, and the
    * correct replicas alone are enough to make the checkpoint stable.
    *

@@ -1,0 +1,299 @@
+package org.remora.byzantine.log.context;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Certificate;
+import org.remora.byzantine.log.format.CertificateRecord;
+import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.LogHead;
+import org.remora.byzantine.log.format.Roster;
+import org.remora.byzantine.log.format.Roster.Seat;
+import org.remora.byzantine.log.rules.ActiveSets;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.state.History;
+import org.remora.memory.Machine;
+import org.remora.memory.Memory;
+import org.remora.memory.ProcessContext;
+import org.remora.memory.Quorum;
+import org.remora.memory.Value;
+
+/**
+ * Decides which incarnations of the memories count in a majority. A memory that restarts without
+ * its contents is a new incarnation: it has lost entries, marks and its epoch.
+ *
+ * <p>Each epoch has a {@link Roster}, which its actives sign. A replica counts only the
+ * incarnations in the roster of the highest certificate that it has seen. An epoch takes over the
+ * roster of the certificate with which it begins, its <em>base</em>, and may change each seat by
+ * one step:
+ *
+ * <ol>
+ *   <li>It <em>announces</em> a new incarnation. Then no incarnation of that memory counts.
+ *   <li>It <em>admits</em> the announced one. A correct active signs that only if the base's roster
+ *       was <em>committed</em>: its own mark with that roster has reached a majority.
+ *   <li>It writes down the number of a first incarnation, which counted before as well.
+ * </ol>
+ *
+ * <p>Call an epoch committed if a correct replica's mark of that epoch has reached a majority.
+ * Every decision is made in such an epoch. By induction over the epochs, each certificate descends
+ * from all earlier committed epochs:
+ *
+ * <ul>
+ *   <li>If two rosters count different incarnations of a memory, then one of them was admitted
+ *       after an epoch that was committed between the two. Otherwise their majorities intersect.
+ *   <li>A reader has answers from a majority of the roster of a certificate C, and no answer shows
+ *       a higher epoch. It would have found the first committed epoch after C, so there is none
+ *       before its own epoch. So its majority also intersects that of the last committed epoch.
+ * </ul>
+ *
+ * <p>An admitted memory needs no copy of the others: the certificate that admits it covers all
+ * earlier decisions. The argument holds even if the old incarnation still serves some replicas.
+ *
+ * <p>Before the first certificate no roster has numbers. Then the log relies on the hosts to
+ * {@linkplain Memory#hasRestarted report} a restart. Used on the event loop.
+ */
+public final class Memories {
+  private final Config config;
+  private final ProcessContext process;
+  private final ByzantineLogRules rules;
+  private final ActiveSets sets;
+  private final Proofs proofs;
+  private final Status status;
+  private final History history;
+  private final List<MemoryClient> clients = new ArrayList<>();
+
+  /** The roster of the highest certificate that was seen, and that certificate's epoch. */
+  private Roster roster = Roster.FIRST;
+
+  private long seenIn;
+  private long changes;
+
+  /** The highest epoch in which this run's mark has reached a majority. */
+  private long committed;
+
+  /** The places in the cycle of epochs at which this leader's last proposal had a change. */
+  private final BitSet tried = new BitSet();
+
+  private Runnable restartable = () -> {};
+
+  Memories(
+      Config config,
+      ProcessContext process,
+      ByzantineLogRules rules,
+      ActiveSets sets,
+      Proofs proofs,
+      Status status,
+      History history) {
+    this.config = config;
+    this.process = process;
+    this.rules = rules;
+    this.sets = sets;
+    this.proofs = proofs;
+    this.status = status;
+    this.history = history;
+    for (int memory = 1; memory <= process.memories(); memory++) {
+      clients.add(new MemoryClient(process, process.memory(memory), status, this));
+    }
+  }
+
+  /**
+   * The newest known incarnation of a memory. Reads and writes end as refused unless it counts.
+   * Operations that were in flight at a lost incarnation end with an unknown outcome.
+   */
+  public Memory get(int memory) {
+    return client(memory).untagged();
+  }
+
+  private MemoryClient client(int memory) {
+    return clients.get(memory - 1);
+  }
+
+  /**
+   * Lets the hosts compare their regions with this log's, if that is named. A memory of another log
+   * then executes nothing for this replica. If too many refuse, the replica stops.
+   */
+  public void compareRegions() {
+    if (config.isNamed() && process instanceof Machine machine) {
+      var unused =
+          machine
+              .defineAtMajority(config.region())
+              .exceptionally(
+                  refusal -> {
+                    // Other failures report the end of the process, which stops the replica anyway.
+                    if (refusal instanceof IllegalArgumentException) {
+                      status.stop(
+                          new IllegalStateException(
+                              "the memories belong to another log, and were left unchanged: "
+                                  + refusal.getMessage()
+                                  + ". Use the keys and settings with which that log began",
+                              refusal));
+                    }
+                    return null;
+                  });
+    }
+  }
+
+  /** Turns to the next incarnation of a memory; false if there is none. */
+  public boolean follow(int memory) {
+    return client(memory).follow();
+  }
+
+  /** Sets a task that runs whenever a memory answers that can restart without its contents. */
+  public void onRestartable(Runnable task) {
+    restartable = task;
+  }
+
+  void answered() {
+    restartable.run();
+  }
+
+  /** Whether the newest known incarnation of a memory counts. */
+  public boolean counts(int memory) {
+    MemoryClient client = client(memory);
+    Seat seat = roster.seat(memory);
+    if (seat.pending() || seat.incarnation() != 0) {
+      return !seat.pending() && seat.incarnation() == client.incarnation();
+    }
+    // A replica with decided entries knows that the log has a certificate, and waits for one.
+    boolean mayBeNew = seenIn > 0 || history.decided().index == 0;
+    return client.incarnation() == 0 || (mayBeNew && isFirst(client));
+  }
+
+  private boolean isFirst(MemoryClient client) {
+    return !client.hasRestarted() || !rules.beginsOnFirstIncarnations();
+  }
+
+  boolean countsRead(int memory) {
+    return counts(memory) || !rules.readsTheRoster();
+  }
+
+  boolean countsWrite(int memory) {
+    return counts(memory) || !rules.writesToTheRoster();
+  }
+
+  /** Takes the roster from registers that were read, if they are marks with a later one. */
+  void read(int first, List<Value> registers) {
+    if (!config.isMark(first)) {
+      return;
+    }
+    for (Value register : registers) {
+      CertificateRecord mark = CertificateRecord.decode(register, config.processes());
+      // The roster of a later epoch says nothing about the majorities of this one.
+      if (mark != null
+          && mark.head().epoch() > seenIn
+          && mark.head().epoch() <= status.epoch()
+          && proofs.certified(mark.certificate()) != null) {
+        certified(mark.certificate(), mark.head());
+      }
+    }
+  }
+
+  /** Takes the roster of a valid certificate, if its epoch is the highest so far. */
+  public void certified(Certificate certificate, LogHead head) {
+    if (head.epoch() > seenIn) {
+      seenIn = head.epoch();
+      Roster next = Roster.of(certificate);
+      if (!next.equals(roster)) {
+        roster = next;
+        changes++;
+        tried.clear();
+      }
+    }
+  }
+
+  /** How often the roster has changed here. A read that began before a change must be repeated. */
+  public long changes() {
+    return changes;
+  }
+
+  /** This replica's mark of the current epoch has reached a majority. */
+  public void committed() {
+    committed = status.epoch();
+  }
+
+  /** Whether this replica's mark with the roster has reached a majority. */
+  public boolean isCommitted() {
+    return committed >= roster.since();
+  }
+
+  /** The seat that this replica wants for a memory in an epoch with that base. */
+  private Seat wanted(Roster base, int memory) {
+    MemoryClient client = client(memory);
+    Seat seat = base.seat(memory);
+    long answering = client.incarnation();
+    // Only an answer in this epoch shows that the client's incarnation is not an outdated one.
+    if (client.answeredIn() == status.epoch() && answering != seat.incarnation()) {
+      boolean first = seat.equals(Roster.FIRST.seat(memory)) && isFirst(client);
+      return new Seat(answering, !first && rules.announcesMemories());
+    }
+    return committed >= base.since() || !rules.admitsAfterCommit()
+        ? new Seat(seat.incarnation(), false)
+        : seat;
+  }
+
+  private Roster wanted(Roster base) {
+    return base.with(status.epoch(), clients.size(), memory -> wanted(base, memory));
+  }
+
+  /** Whether this replica wants another roster, which takes a new epoch. */
+  public boolean wantsChange() {
+    return !wanted(roster).equals(roster);
+  }
+
+  /**
+   * For the leader: the roster of the current epoch. An active may be unable to confirm a change.
+   * So after a change that has failed, the same actives are once asked for none.
+   */
+  public Roster propose(Roster base) {
+    Roster next = wanted(base);
+    if (next.equals(base)) {
+      return base;
+    }
+    int place = (int) (status.epoch() % sets.cycle());
+    tried.flip(place);
+    return tried.get(place) ? next : base;
+  }
+
+  /** For another active: whether it wants each change that the leader proposes. */
+  public boolean accepts(Roster base, Roster proposed) {
+    Roster checked =
+        base.with(
+            status.epoch(),
+            clients.size(),
+            memory -> {
+              Seat seat = wanted(base, memory);
+              return seat.equals(proposed.seat(memory)) ? seat : base.seat(memory);
+            });
+    return checked.equals(proposed) || !rules.checksTheRoster();
+  }
+
+  /**
+   * The memories that have answered, and are not yet safely in the roster. While there is one, the
+   * log tolerates fewer failures of other memories.
+   */
+  public List<Integer> emptied() {
+    return those(
+        memory ->
+            client(memory).incarnation() != 0
+                && (!counts(memory) || (client(memory).hasRestarted() && !isCommitted())));
+  }
+
+  /** Describes the loss of a majority of the memories, for an operator; null if there is none. */
+  public @Nullable String loss() {
+    List<Integer> lost = those(memory -> client(memory).answeredIn() >= 0 && !counts(memory));
+    return clients.size() - lost.size() >= Quorum.majority(clients.size())
+        ? null
+        : "memories "
+            + lost
+            + " have lost their contents, and the others are no majority. The log decides nothing"
+            + " more, because it could miss an answered command. Start these memories with their"
+            + " stores again, or restore a backup into a log with another 'run'";
+  }
+
+  private List<Integer> those(IntPredicate memories) {
+    return IntStream.rangeClosed(1, clients.size()).filter(memories).boxed().toList();
+  }
+}

@@ -1,0 +1,117 @@
+package org.remora.byzantine.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.remora.byzantine.log.format.CertificateRecord;
+import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.RingEntry;
+import org.remora.byzantine.log.liars.MessageInterceptor;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.memory.Clock;
+import org.remora.memory.Value;
+import org.remora.sim.SimWorld;
+
+/** A read begins after a command was answered, and must count it. No process lies. */
+class StaleReadsTest {
+  private static final ByzantineLog LOG =
+      Scene.LOG.withRing(2).withPatienceNanos(1000 * Clock.DELAY_NANOS);
+
+  /**
+   * The leader decides entry 1 alone, and replica 3 begins to read. Before it reads the ring, the
+   * entry is certified, and the leader crashes while it overwrites it with entry 3.
+   */
+  private static long readOfATornRing(ByzantineLogRules rules) {
+    List<Runnable> toSecond = new ArrayList<>();
+    List<Runnable> toThird = new ArrayList<>();
+    boolean[] slow = {false};
+    boolean[] overwrites = {false};
+    MessageInterceptor.Script messages =
+        (from, to, message, send) -> {
+          if (slow[0] && (to == 3 || (message.kind() == Kind.PROPOSE && message.index() == 1))) {
+            (to == 3 ? toThird : toSecond).add(send);
+            return null;
+          }
+          return message;
+        };
+    Delays.Script script =
+        new Delays.Script() {
+          @Override
+          public boolean delaysWrite(int memory, long epoch, int register, Value value) {
+            overwrites[0] |= !LOG.config().isMark(register) && RingEntry.decode(value).index() == 3;
+            return false;
+          }
+
+          @Override
+          public boolean holdsRead(int first) {
+            return slow[0] && !LOG.config().isMark(first);
+          }
+        };
+    Scene scene =
+        new Scene(
+            LOG,
+            SimWorld.of(3, 3).tearing(SimWorld.Tearing.FRAMED).build(),
+            process -> new Delays(new MessageInterceptor(process, messages), script),
+            process -> rules);
+    scene.pass(60);
+    slow[0] = true;
+    var first = scene.append(1, "first");
+    scene.run(first::isDone, 10_000);
+    var read = scene.replica(3).read(Value.EMPTY);
+    scene.pass(10);
+    toSecond.forEach(Runnable::run);
+    var second = scene.append(1, "second");
+    scene.run(second::isDone, 10_000);
+    var unused = scene.append(1, "third");
+    scene.run(() -> overwrites[0], 10_000);
+    // The first half of a write lands after one delay, and the second after two.
+    scene.world.after(3 * Clock.DELAY_NANOS / 2, () -> scene.world.crashProcess(1));
+    scene.passUntil((int) scene.world.delays() + 5);
+    slow[0] = false;
+    scene.processes.get(2).releaseWrites(0);
+    scene.passUntil((int) scene.world.delays() + 40);
+    toThird.forEach(Runnable::run);
+    scene.run(read::isDone, 50_000);
+    assertThat(read).isCompleted();
+    return read.join().word();
+  }
+
+  @Test
+  void aReadFindsTheCertificateOfAnEntryThatIsTorn() {
+    assertThat(readOfATornRing(ByzantineLogRules.KEPT)).isPositive();
+    assertThat(readOfATornRing(BrokenRule.LOOK_AT_THE_MARKS_FIRST.rules())).isZero();
+  }
+
+  /** The leader's mark decides entry 1, which is in no ring yet. Then the other active reads. */
+  private static long readOfAnEmptyRing(ByzantineLogRules rules) {
+    boolean[] slow = {true};
+    Delays.Script script =
+        new Delays.Script() {
+          @Override
+          public boolean delaysWrite(int memory, long epoch, int register, Value value) {
+            boolean leaders = register < Scene.LOG.config().share();
+            return slow[0]
+                && (!Scene.isMark(register)
+                    || (!leaders && CertificateRecord.decode(value, 3).head().index() > 0));
+          }
+        };
+    Scene scene = new Scene(script, rules);
+    var first = scene.append(1, "first");
+    scene.run(first::isDone, 10_000);
+    var read = scene.replica(2).read(Value.EMPTY);
+    scene.pass(10);
+    slow[0] = false;
+    scene.processes.forEach(process -> process.releaseWrites(0));
+    scene.run(read::isDone, 10_000);
+    assertThat(read).isCompleted();
+    return read.join().word();
+  }
+
+  @Test
+  void anActiveWaitsForTheEntriesThatItHasSigned() {
+    assertThat(readOfAnEmptyRing(ByzantineLogRules.KEPT)).isEqualTo(1);
+    assertThat(readOfAnEmptyRing(BrokenRule.LOOK_PAST_OWN_SIGNATURES.rules())).isZero();
+  }
+}
