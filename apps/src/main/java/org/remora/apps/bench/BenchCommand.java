@@ -2,6 +2,7 @@ package org.remora.apps.bench;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -54,6 +55,7 @@ import picocli.CommandLine.Spec;
       "",
       "Examples:",
       "  remora bench log --seconds 2",
+      "  remora bench log --durable --against all",
       "  remora bench failover"
     })
 public final class BenchCommand implements Callable<Integer> {
@@ -76,7 +78,7 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "PEER",
       description =
           "Other logs to measure: microraft, jgroups-raft, aeron-cluster, sofajraft, ratis, or"
-              + " all.",
+              + " all. MicroRaft has no durable log.",
       converter = PeersConverter.class)
   private List<Peers> against = List.of();
 
@@ -84,13 +86,28 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--over",
       split = ",",
       paramLabel = "WAY",
-      defaultValue = "local,unix,tcp",
       description =
           "For 'bench log': where Remora's memories run. With 'local', they run in the replicas'"
               + " JVM. With 'unix' or 'tcp', they run in their own JVMs behind sockets (default"
-              + " ${DEFAULT-VALUE}).",
+              + " local,unix,tcp; with --durable, tcp).",
       converter = WayConverter.class)
   private List<LogSubjects.Way> over = List.of();
+
+  @Option(
+      names = "--durable",
+      description =
+          "For 'bench log': every log forces each command to the disk before it answers. The table"
+              + " also shows the longest waits, the bytes that the disk has written for each"
+              + " command, and the resident memory.")
+  private boolean durable;
+
+  @Option(
+      names = "--directory",
+      paramLabel = "DIR",
+      description =
+          "For --durable: a directory on the disk to measure (default: the system's temporary"
+              + " directory). The files that the benchmark makes there are deleted.")
+  private @Nullable Path directory;
 
   @Option(
       names = "--byzantine",
@@ -230,28 +247,54 @@ public final class BenchCommand implements Callable<Integer> {
     if (benchmark == Benchmark.FAILOVER) {
       return failover();
     }
-    List<Contender> contenders = new ArrayList<>(Contender.floors());
-    over.forEach(way -> contenders.add(LogSubjects.over(way)));
-    for (LogSubjects.Way way : over) {
-      if (byzantine) {
-        ByzantineSubject.contenders(way).forEach(contenders::add);
-      }
-      liars.forEach(liar -> contenders.add(ByzantineSubject.with(liar, way)));
-    }
-    Path directory = peersDirectory();
-    peers(directory).forEach(peer -> contenders.add(peer.contender(directory)));
+    List<Contender> contenders = durable ? withDisks() : withoutDisks();
+    Path built = peersDirectory();
+    peers(built).forEach(peer -> contenders.add(peer.contender(built, durable)));
     BenchResult result = new BenchResult(contenders, measure(contenders));
     PrintWriter out = spec.commandLine().getOut();
     if (json) {
       out.println(result.json());
     } else {
-      out.print(result.text());
+      out.print(durable ? result.durableText() : result.text());
     }
     out.flush();
     if (picture != null) {
       picture.write(result.plot());
     }
     return result.isComplete() ? ExitCode.HOLDS : ExitCode.FAILS;
+  }
+
+  private List<Contender> withoutDisks() {
+    List<LogSubjects.Way> ways = over.isEmpty() ? List.of(LogSubjects.Way.values()) : over;
+    List<Contender> contenders = new ArrayList<>(Contender.floors());
+    ways.forEach(way -> contenders.add(LogSubjects.over(way)));
+    for (LogSubjects.Way way : ways) {
+      if (byzantine) {
+        ByzantineSubject.contenders(way).forEach(contenders::add);
+      }
+      liars.forEach(liar -> contenders.add(ByzantineSubject.with(liar, way)));
+    }
+    return contenders;
+  }
+
+  private List<Contender> withDisks() {
+    List<Contender> contenders = new ArrayList<>(List.of(Contender.durableFloor()));
+    for (LogSubjects.Way way : over.isEmpty() ? List.of(LogSubjects.Way.TCP) : over) {
+      contenders.add(LogSubjects.durable(way));
+    }
+    return contenders;
+  }
+
+  /** The directory for durable logs. On a file system in RAM, forcing would cost nothing. */
+  private Path disk() throws IOException {
+    Path disk = directory == null ? Path.of(System.getProperty("java.io.tmpdir", ".")) : directory;
+    if (!Files.isDirectory(disk) || !Files.isWritable(disk)) {
+      throw new BadInputException("--directory: " + disk + " is not a writable directory");
+    }
+    if (Set.of("tmpfs", "ramfs").contains(Files.getFileStore(disk).type())) {
+      throw new BadInputException(disk + " is in RAM; name a directory on a disk with --directory");
+    }
+    return disk;
   }
 
   private int failover() throws IOException, InterruptedException {
@@ -286,6 +329,16 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private void check() {
+    if (directory != null && !durable) {
+      throw new BadInputException("--directory needs --durable");
+    }
+    if (durable
+        && (benchmark != Benchmark.LOG
+            || over.contains(LogSubjects.Way.LOCAL)
+            || !liars.isEmpty())) {
+      throw new BadInputException(
+          "--durable is for 'bench log' over tcp or unix, and cannot be combined with --liar");
+    }
     if (kills < 1 || kills > KILLS_MAX || misses < 1 || misses > MISSES_MAX) {
       throw new BadInputException(
           "--kills must be in 1.." + KILLS_MAX + ", --misses in 1.." + MISSES_MAX);
@@ -311,7 +364,7 @@ public final class BenchCommand implements Callable<Integer> {
    */
   private List<List<Run>> measure(List<Contender> contenders)
       throws IOException, InterruptedException {
-    Load load = new Load(outstanding, bytes, warmUp, seconds);
+    Load load = new Load(outstanding, bytes, warmUp, seconds, durable ? disk() : null);
     List<List<Run>> runs = new ArrayList<>();
     contenders.forEach(contender -> runs.add(new ArrayList<>()));
     for (int round = 1; round <= rounds; round++) {
@@ -335,7 +388,14 @@ public final class BenchCommand implements Callable<Integer> {
 
   private Set<Peer> peers(Path directory) {
     Set<Peer> peers = EnumSet.noneOf(Peer.class);
-    against.forEach(named -> peers.addAll(named.all()));
+    for (Peers named : against) {
+      List<Peer> able = named.all().stream().filter(p -> !durable || p.hasDurableLog()).toList();
+      if (able.isEmpty()) {
+        throw new BadInputException(
+            named.all().get(0).commandName() + " has no durable log, which --durable needs");
+      }
+      peers.addAll(able);
+    }
     for (Peer peer : peers) {
       if (!peer.isBuilt(directory)) {
         throw new BadInputException(

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import org.knowm.xchart.XYChart;
 import org.knowm.xchart.XYChartBuilder;
@@ -98,7 +99,9 @@ final class BenchResult {
             median(rounds, Measurement::p99),
             median(rounds, Measurement::p999),
             median(rounds, Measurement::max),
-            rounds.stream().mapToLong(Measurement::failed).sum());
+            rounds.stream().mapToLong(Measurement::failed).sum(),
+            median(rounds, Measurement::diskBytes),
+            (long) median(rounds, Measurement::residentBytes));
     return new Row(contender, median, p50[0], p50[p50.length - 1]);
   }
 
@@ -132,18 +135,43 @@ final class BenchResult {
 
   /** The result as text, with a table for each load. */
   String text() {
+    return tables("", row -> "");
+  }
+
+  /** As {@link #text}, with the columns that matter for logs on disks. */
+  String durableText() {
+    return tables(
+        String.format(
+            Locale.ROOT,
+            " %9s %9s %14s %12s",
+            "p99.9",
+            "longest",
+            "disk B/command",
+            "resident MiB"),
+        row ->
+            String.format(
+                Locale.ROOT,
+                " %9.0f %9.0f %14.0f %12d",
+                row.p999(),
+                row.max(),
+                row.diskBytes(),
+                row.residentBytes() >> 20));
+  }
+
+  private String tables(String moreTitles, Function<Measurement, String> moreColumns) {
     StringBuilder text = new StringBuilder();
     for (Measurement load : loads()) {
       text.append(
           String.format(
               Locale.ROOT,
-              "%d outstanding, %d bytes: latency in µs%n" + "%-20s %9s %17s %9s %11s %9s  %s%n",
+              "%d outstanding, %d bytes: latency in µs%n" + "%-20s %9s %17s %9s%s %11s %9s  %s%n",
               load.outstanding(),
               load.bytes(),
               "",
               "p50",
               "p50 min..max",
               "p99",
+              moreTitles,
               "commands/s",
               "failed",
               "path"));
@@ -152,11 +180,12 @@ final class BenchResult {
           text.append(
               String.format(
                   Locale.ROOT,
-                  "%-20s %9.1f %17s %9.1f %11.0f %9d  %s%n",
+                  "%-20s %9.1f %17s %9.1f%s %11.0f %9d  %s%n",
                   row.contender.name(),
                   row.median.p50(),
                   String.format(Locale.ROOT, "%.1f..%.1f", row.p50Min, row.p50Max),
                   row.median.p99(),
+                  moreColumns.apply(row.median),
                   row.median.perSecond(),
                   row.median.failed(),
                   row.contender.path()));
@@ -190,6 +219,8 @@ final class BenchResult {
             generator.writeNumberField("maxMicros", row.median.max());
             generator.writeNumberField("perSecond", row.median.perSecond());
             generator.writeNumberField("failed", row.median.failed());
+            generator.writeNumberField("diskBytesPerCommand", row.median.diskBytes());
+            generator.writeNumberField("residentBytes", row.median.residentBytes());
             generator.writeEndObject();
           }
           generator.writeEndArray();

@@ -13,9 +13,11 @@ import org.remora.bench.Run;
 
 /** A system that has completed nothing is shown as failed, and the others are still reported. */
 class BenchResultTest {
-  private static final Measurement ONE = new Measurement(1, 64, 20_000, 40, 90, 200, 900, 0);
-  private static final Measurement MANY = new Measurement(64, 64, 500_000, 120, 300, 800, 2000, 0);
-  private static final Measurement NOTHING = new Measurement(1, 64, 0, 0, 0, 0, 0, 7);
+  private static final Measurement ONE =
+      new Measurement(1, 64, 20_000, 40, 90, 200, 900, 0, 12_800, 300 << 20);
+  private static final Measurement MANY =
+      new Measurement(64, 64, 500_000, 120, 300, 800, 2000, 0, 410, 310 << 20);
+  private static final Measurement NOTHING = new Measurement(1, 64, 0, 0, 0, 0, 0, 7, 0, 0);
   private static final String WHY = "peer: completed no command with 1 outstanding, 64 bytes";
 
   private static Contender named(String name) {

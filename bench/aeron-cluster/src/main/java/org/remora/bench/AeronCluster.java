@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs Aeron Cluster for the benchmark: three Aeron media drivers communicate over UDP on loopback.
- * Their threads yield the CPU when idle. The log's directory should be on a RAM file system.
- * Commands come from a cluster client over UDP.
+ * Their threads yield the CPU when idle. The drivers' buffers are on a RAM file system, and so is
+ * the log unless it is forced to a disk. Commands come from a cluster client over UDP.
  */
 public final class AeronCluster implements Subject {
   private static final int REPLICAS = 3;
@@ -123,7 +123,7 @@ public final class AeronCluster implements Subject {
             .mapToObj(i -> i + "=" + endpoint(ports, i, 1))
             .collect(Collectors.joining(","));
     for (int i = 0; i < REPLICAS; i++) {
-      start(directory.resolve("replica-" + i), ports, i, members);
+      start(directory.resolve("replica-" + i), options.get(DISK), ports, i, members);
     }
     MediaDriver driver = MediaDriver.launchEmbedded(driver(directory.resolve("client").toString()));
     for (int attempt = 1; client == null; attempt++) {
@@ -157,13 +157,16 @@ public final class AeronCluster implements Subject {
         .termBufferSparseFile(true);
   }
 
-  private void start(Path directory, List<Integer> ports, int replica, String members) {
+  private void start(
+      Path directory, @Nullable String disk, List<Integer> ports, int replica, String members) {
     String aeron = directory.resolve("aeron").toString();
-    String cluster = directory.resolve("cluster").toString();
+    Path kept = disk == null ? directory : Path.of(disk, "replica-" + replica);
+    int syncLevel = disk == null ? 0 : 1;
+    String cluster = kept.resolve("cluster").toString();
     Archive.Context archive =
         new Archive.Context()
             .aeronDirectoryName(aeron)
-            .archiveDir(directory.resolve("archive").toFile())
+            .archiveDir(kept.resolve("archive").toFile())
             .controlChannel("aeron:udp?term-length=256k|endpoint=" + endpoint(ports, replica, 0))
             .archiveClientContext(
                 new AeronArchive.Context().controlResponseChannel("aeron:udp?endpoint=127.0.0.1:0"))
@@ -173,8 +176,8 @@ public final class AeronCluster implements Subject {
             .threadingMode(ArchiveThreadingMode.SHARED)
             .idleStrategySupplier(YieldingIdleStrategy::new)
             .deleteArchiveOnStart(true)
-            .fileSyncLevel(0)
-            .catalogFileSyncLevel(0);
+            .fileSyncLevel(syncLevel)
+            .catalogFileSyncLevel(syncLevel);
     AeronArchive.Context archiveClient =
         new AeronArchive.Context()
             .lock(NoOpLock.INSTANCE)

@@ -49,7 +49,8 @@ final class ClosedLoop {
    *
    * @throws IllegalStateException if a command is not done within {@value #STALL_SECONDS} seconds
    */
-  Measurement run(long nanos) throws Exception {
+  Measurement run(long nanos, Usage usage) throws Exception {
+    long before = usage.diskBytes();
     long start = System.nanoTime();
     if (subject.isPolled()) {
       poll(start + nanos);
@@ -58,7 +59,8 @@ final class ClosedLoop {
     }
     double seconds = (System.nanoTime() - start) / 1e9;
     Histogram seen = latencies.getIntervalHistogram();
-    return Measurement.of(outstanding, bytes, seen, seconds, failed.get());
+    return Measurement.of(
+        outstanding, bytes, seen, seconds, failed.get(), usage.diskBytes() - before);
   }
 
   /** The number of commands that succeeded. */

@@ -43,6 +43,15 @@ public record Contender(
         ofOwn("floor: TCP echo", "blocking sockets on loopback", EchoFloor.class, Map.of()));
   }
 
+  /** The floor of durable logs: one round trip and one forced write. */
+  public static Contender durableFloor() {
+    return ofOwn(
+        "floor: forced echo",
+        "a TCP echo whose server forces the bytes to the disk before it answers",
+        EchoFloor.class,
+        Map.of());
+  }
+
   /** A subject that is on this JVM's class path. */
   public static Contender ofOwn(
       String name, String path, Class<? extends Subject> subject, Map<String, String> options) {

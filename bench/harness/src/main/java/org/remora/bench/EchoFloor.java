@@ -9,7 +9,11 @@ import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -20,10 +24,11 @@ import org.jspecify.annotations.Nullable;
  * Measures the fastest possible round trip over a socket, as a baseline for the replicated logs
  * under benchmark. A command crosses a TCP connection on loopback and comes back, over plain
  * blocking sockets. With one command outstanding, no log that sends each command over a socket can
- * be faster.
+ * be faster. With a disk, the server forces the bytes into a file before it sends them back.
  */
 public final class EchoFloor implements Subject {
   private static final int BUFFER_BYTES = 1 << 16;
+  private static final int FILE_BYTES = 64 << 20;
 
   /** Commands in flight. The echo preserves their order. */
   private final Queue<UnderWay> underWay = new ConcurrentLinkedQueue<>();
@@ -38,21 +43,41 @@ public final class EchoFloor implements Subject {
   @Override
   public void start(Path directory, Map<String, String> options) throws IOException {
     ServerSocket server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-    run("echoes", () -> echo(server));
+    String disk = options.get(DISK);
+    FileChannel file = disk == null ? null : allocated(Path.of(disk, "echo"));
+    run("echoes", () -> echo(server, file));
     Socket client = new Socket(InetAddress.getLoopbackAddress(), server.getLocalPort());
     client.setTcpNoDelay(true);
     out = client.getOutputStream();
     run("client", () -> receive(client));
   }
 
-  private static void echo(ServerSocket server) throws IOException {
+  /** A file whose blocks are on the disk, so that forcing a write changes nothing else there. */
+  private static FileChannel allocated(Path path) throws IOException {
+    Files.write(path, new byte[FILE_BYTES]);
+    FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE);
+    file.force(true);
+    return file;
+  }
+
+  private static void echo(ServerSocket server, @Nullable FileChannel file) throws IOException {
     try (server;
+        file;
         Socket socket = server.accept()) {
       socket.setTcpNoDelay(true);
       InputStream in = socket.getInputStream();
       OutputStream back = socket.getOutputStream();
       byte[] buffer = new byte[BUFFER_BYTES];
+      long at = 0;
       for (int read = in.read(buffer); read > 0; read = in.read(buffer)) {
+        if (file != null) {
+          ByteBuffer bytes = ByteBuffer.wrap(buffer, 0, read);
+          while (bytes.hasRemaining()) {
+            at += file.write(bytes, at);
+          }
+          file.force(false);
+          at = at > FILE_BYTES - BUFFER_BYTES ? 0 : at;
+        }
         back.write(buffer, 0, read);
       }
     }

@@ -15,6 +15,9 @@ import org.HdrHistogram.Histogram;
  * @param p999 the 99.9th percentile, in microseconds
  * @param max the longest latency, in microseconds
  * @param failed how many commands failed
+ * @param diskBytes the bytes that the disk has written for each command, all replicas together; 0
+ *     without a disk, or if the system does not say
+ * @param residentBytes the resident memory of the JVM at the end; 0 if the system does not say
  */
 public record Measurement(
     int outstanding,
@@ -24,11 +27,13 @@ public record Measurement(
     double p99,
     double p999,
     double max,
-    long failed) {
+    long failed,
+    double diskBytes,
+    long residentBytes) {
   private static final String MARK = "measured";
 
   static Measurement of(
-      int outstanding, int bytes, Histogram latencies, double seconds, long failed) {
+      int outstanding, int bytes, Histogram latencies, double seconds, long failed, long written) {
     return new Measurement(
         outstanding,
         bytes,
@@ -37,7 +42,9 @@ public record Measurement(
         micros(latencies.getValueAtPercentile(99)),
         micros(latencies.getValueAtPercentile(99.9)),
         micros(latencies.getMaxValue()),
-        failed);
+        failed,
+        (double) written / Math.max(1, latencies.getTotalCount()),
+        Usage.residentBytes());
   }
 
   private static double micros(long nanos) {
@@ -48,7 +55,7 @@ public record Measurement(
   String line() {
     return String.format(
         Locale.ROOT,
-        "%s %d %d %.3f %.3f %.3f %.3f %.3f %d",
+        "%s %d %d %.3f %.3f %.3f %.3f %.3f %d %.3f %d",
         MARK,
         outstanding,
         bytes,
@@ -57,7 +64,9 @@ public record Measurement(
         p99,
         p999,
         max,
-        failed);
+        failed,
+        diskBytes,
+        residentBytes);
   }
 
   /**
@@ -66,7 +75,7 @@ public record Measurement(
    */
   static Optional<Measurement> parse(String line) {
     String[] parts = line.split(" ", -1);
-    if (parts.length != 9 || !parts[0].equals(MARK)) {
+    if (parts.length != 11 || !parts[0].equals(MARK)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -78,6 +87,8 @@ public record Measurement(
             Double.parseDouble(parts[5]),
             Double.parseDouble(parts[6]),
             Double.parseDouble(parts[7]),
-            Long.parseLong(parts[8])));
+            Long.parseLong(parts[8]),
+            Double.parseDouble(parts[9]),
+            Long.parseLong(parts[10])));
   }
 }

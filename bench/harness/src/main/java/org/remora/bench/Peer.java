@@ -17,18 +17,32 @@ public enum Peer {
   MICRORAFT(
       "MicroRaft",
       "MicroRaft",
-      "replicas exchange messages within one JVM; latency measured at the leader"),
+      "replicas exchange messages within one JVM; latency measured at the leader",
+      ""),
   /** JGroups-raft. */
-  JGROUPS_RAFT("JGroups-raft", "JGroupsRaft", "TCP, in-memory log; latency measured at the leader"),
+  JGROUPS_RAFT(
+      "JGroups-raft",
+      "JGroupsRaft",
+      "TCP, in-memory log; latency measured at the leader",
+      "TCP, file log with fsync; latency measured at the leader"),
   /** Aeron Cluster. */
   AERON_CLUSTER(
       "Aeron Cluster",
       "AeronCluster",
-      "replicas and client communicate over UDP; idle threads yield the CPU"),
+      "replicas and client communicate over UDP; idle threads yield the CPU",
+      "UDP, archive with fileSyncLevel 1; idle threads yield the CPU"),
   /** SOFAJRaft. */
-  SOFAJRAFT("SOFAJRaft", "SofaJRaft", "TCP, RocksDB without fsync; latency measured at the leader"),
+  SOFAJRAFT(
+      "SOFAJRaft",
+      "SofaJRaft",
+      "TCP, RocksDB without fsync; latency measured at the leader",
+      "TCP, RocksDB with fsync; latency measured at the leader"),
   /** Apache Ratis. */
-  RATIS("Apache Ratis", "Ratis", "TCP (Netty), in-memory log; latency measured at the leader");
+  RATIS(
+      "Apache Ratis",
+      "Ratis",
+      "TCP (Netty), in-memory log; latency measured at the leader",
+      "TCP (Netty), segmented log with fsync; latency measured at the leader");
 
   /** JDK packages that some of the peers access by reflection. */
   private static final List<String> OPENS =
@@ -41,10 +55,14 @@ public enum Peer {
   private final String type;
   private final String path;
 
-  Peer(String title, String type, String path) {
+  /** As {@link #path}, with a disk; empty if the peer brings no durable log. */
+  private final String durablePath;
+
+  Peer(String title, String type, String path, String durablePath) {
     this.title = title;
     this.type = type;
     this.path = path;
+    this.durablePath = durablePath;
   }
 
   /** The name that the command uses, which is its module's: {@code jgroups-raft}. */
@@ -57,12 +75,17 @@ public enum Peer {
     return Files.exists(target(peers).resolve("peer.jar"));
   }
 
+  /** Whether it can force its log to a disk. */
+  public boolean hasDurableLog() {
+    return !durablePath.isEmpty();
+  }
+
   /** The peer as it was built under {@code peers}, the directory of all. */
-  public Contender contender(Path peers) {
+  public Contender contender(Path peers, boolean durable) {
     Path target = target(peers);
     return new Contender(
         title,
-        path,
+        durable ? durablePath : path,
         "org.remora.bench." + type,
         List.of(target.resolve("peer.jar"), target.resolve("lib").resolve("*")),
         OPENS,

@@ -35,12 +35,15 @@ public record Run(List<Measurement> measurements, Optional<String> failure) {
     Path directory = Files.createTempDirectory(inMemory(), "remora-bench-");
     File errors = directory.resolve("errors").toFile();
     Path files = Files.createDirectory(directory.resolve("files"));
+    Path disk = null;
     try {
+      List<String> command = command(contender, load, files);
+      if (load.disk() != null) {
+        disk = Files.createTempDirectory(load.disk().toAbsolutePath(), "remora-bench-");
+        command.add(Subject.DISK + "=" + disk);
+      }
       Process worker =
-          new ProcessBuilder(command(contender, load, files))
-              .redirectError(errors)
-              .directory(directory.toFile())
-              .start();
+          new ProcessBuilder(command).redirectError(errors).directory(directory.toFile()).start();
       try {
         return await(worker, load, errors);
       } finally {
@@ -48,6 +51,9 @@ public record Run(List<Measurement> measurements, Optional<String> failure) {
       }
     } finally {
       delete(directory);
+      if (disk != null) {
+        delete(disk);
+      }
     }
   }
 
@@ -91,9 +97,9 @@ public record Run(List<Measurement> measurements, Optional<String> failure) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
     // Touch the whole heap at the start. Otherwise the measurements would include the time in which
-    // the kernel clears pages.
-    command.addAll(
-        List.of("-Xms1g", "-Xmx4g", "-XX:+AlwaysPreTouch", "-Djava.net.preferIPv4Stack=true"));
+    // the kernel clears pages. With disks the resident memory is shown, so the heap begins smaller.
+    command.add(load.disk() == null ? "-Xms1g" : "-Xms256m");
+    command.addAll(List.of("-Xmx4g", "-XX:+AlwaysPreTouch", "-Djava.net.preferIPv4Stack=true"));
     command.addAll(contender.jvmOptions());
     command.add("-cp");
     command.add(
@@ -116,7 +122,7 @@ public record Run(List<Measurement> measurements, Optional<String> failure) {
     return numbers.stream().map(String::valueOf).collect(Collectors.joining(","));
   }
 
-  /** A directory in memory if there is one, since no contender is measured with a disk. */
+  /** A directory in memory if there is one, for all files but those of a durable log. */
   private static Path inMemory() {
     Path shared = Path.of("/dev/shm");
     return Files.isWritable(shared) ? shared : Path.of(System.getProperty("java.io.tmpdir", "."));

@@ -11,6 +11,12 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Subject {
   /**
+   * The option that asks for a durable log. Its value is an empty directory on a disk. The subject
+   * keeps its log there, and forces each command to the disk before it answers.
+   */
+  String DISK = "disk";
+
+  /**
    * Starts the cluster and waits until it takes commands.
    *
    * @param directory an empty directory for what it keeps in files

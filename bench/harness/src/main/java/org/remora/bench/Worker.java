@@ -43,14 +43,15 @@ public final class Worker {
     Subject subject =
         Class.forName(args[0]).asSubclass(Subject.class).getDeclaredConstructor().newInstance();
     subject.start(Path.of(args[1]), options);
+    Usage usage = Usage.of(options.get(Subject.DISK));
     List<Integer> sizes = numbers(options, "bytes");
     // Warm up with many outstanding commands, even if only one is measured: a slow subject would
     // not warm up otherwise.
-    run(subject, WARM_UP_OUTSTANDING, sizes.get(0), nanos(options, "warm"));
+    run(subject, usage, WARM_UP_OUTSTANDING, sizes.get(0), nanos(options, "warm"));
     for (int bytes : sizes) {
       for (int outstanding : numbers(options, "outstanding")) {
-        run(subject, outstanding, bytes, nanos(options, "settle"));
-        Measurement measured = run(subject, outstanding, bytes, nanos(options, "seconds"));
+        run(subject, usage, outstanding, bytes, nanos(options, "settle"));
+        Measurement measured = run(subject, usage, outstanding, bytes, nanos(options, "seconds"));
         System.out.println(measured.line());
       }
     }
@@ -67,10 +68,10 @@ public final class Worker {
     Runtime.getRuntime().halt(agreed ? 0 : 1);
   }
 
-  private static Measurement run(Subject subject, int outstanding, int bytes, long nanos)
-      throws Exception {
+  private static Measurement run(
+      Subject subject, Usage usage, int outstanding, int bytes, long nanos) throws Exception {
     ClosedLoop loop = new ClosedLoop(subject, outstanding, bytes);
-    Measurement measured = loop.run(nanos);
+    Measurement measured = loop.run(nanos, usage);
     acknowledged += loop.done();
     Throwable failure = loop.failure();
     if (failure != null) {

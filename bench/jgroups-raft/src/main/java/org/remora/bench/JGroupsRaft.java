@@ -18,9 +18,9 @@ import org.jgroups.raft.StateMachine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs JGroups-raft for the benchmark, with its log in memory. The replicas communicate over TCP on
- * loopback, or within this JVM if the option {@code transport=jvm} is set. Commands are submitted
- * at the leader.
+ * Runs JGroups-raft for the benchmark, with its log in memory or forced to a disk. The replicas
+ * communicate over TCP on loopback, or within this JVM if the option {@code transport=jvm} is set.
+ * Commands are submitted at the leader.
  */
 public final class JGroupsRaft implements Subject {
   private static final String MEMBERS = "A,B,C";
@@ -53,6 +53,7 @@ public final class JGroupsRaft implements Subject {
   @Override
   public void start(Path directory, Map<String, String> options) throws Exception {
     boolean tcp = !"jvm".equals(options.get("transport"));
+    String disk = options.get(DISK);
     List<Integer> ports = Ports.free(3);
     String hosts =
         ports.stream().map(port -> "127.0.0.1[" + port + "]").collect(Collectors.joining(","));
@@ -83,12 +84,19 @@ public final class JGroupsRaft implements Subject {
             <raft.NO_DUPES/>
             <raft.ELECTION/>
             <raft.RAFT members="%s" raft_id="%s"
-                log_class="org.jgroups.protocols.raft.InMemoryLog" log_dir="%s" log_prefix="%s"
-                max_log_size="1000000000"/>
+                log_class="org.jgroups.protocols.raft.%s" log_dir="%s" log_prefix="%s"
+                log_use_fsync="%s" max_log_size="1000000000"/>
             <raft.REDIRECT/>
           </config>
           """
-              .formatted(transport, MEMBERS, id, directory, id);
+              .formatted(
+                  transport,
+                  MEMBERS,
+                  id,
+                  disk == null ? "InMemoryLog" : "FileBasedLog",
+                  disk == null ? directory : disk,
+                  id,
+                  disk != null);
       JChannel channel =
           new JChannel(new ByteArrayInputStream(configuration.getBytes(StandardCharsets.UTF_8)))
               .name(id);

@@ -31,8 +31,8 @@ import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs Apache Ratis for the benchmark, with its log in memory. The replicas communicate through
- * Netty, over TCP on loopback. Commands are submitted at the leader.
+ * Runs Apache Ratis for the benchmark, with its log in memory or forced to a disk. The replicas
+ * communicate through Netty, over TCP on loopback. Commands are submitted at the leader.
  */
 public final class Ratis implements Subject {
   private final List<Digest> digests = new ArrayList<>();
@@ -75,10 +75,12 @@ public final class Ratis implements Subject {
       RaftProperties properties = new RaftProperties();
       RaftConfigKeys.Rpc.setType(properties, SupportedRpcType.NETTY);
       RaftServerConfigKeys.setStorageDir(
-          properties, List.of(directory.resolve("replica-" + i).toFile()));
+          properties,
+          List.of(
+              Path.of(options.getOrDefault(DISK, directory.toString()), "replica-" + i).toFile()));
       NettyConfigKeys.Server.setHost(properties, "127.0.0.1");
       NettyConfigKeys.Server.setPort(properties, ports.get(i));
-      RaftServerConfigKeys.Log.setUseMemory(properties, true);
+      RaftServerConfigKeys.Log.setUseMemory(properties, !options.containsKey(DISK));
       Digest digest = new Digest();
       digests.add(digest);
       RaftServer server =

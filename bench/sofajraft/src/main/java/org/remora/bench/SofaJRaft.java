@@ -25,9 +25,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs SOFAJRaft for the benchmark, with its log in RocksDB and without fsync. The replicas
- * communicate through the RPC library Bolt, over TCP on loopback. Commands are submitted at the
- * leader.
+ * Runs SOFAJRaft for the benchmark, with its log in RocksDB, with fsync only if it has a disk. The
+ * replicas communicate through the RPC library Bolt, over TCP on loopback. Commands are submitted
+ * at the leader.
  */
 public final class SofaJRaft implements Subject {
   private final List<Digest> digests = new ArrayList<>();
@@ -66,7 +66,9 @@ public final class SofaJRaft implements Subject {
     members.parse(ports.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(",")));
     List<Node> nodes = new ArrayList<>();
     for (int port : ports) {
-      Path files = Files.createDirectories(directory.resolve("replica-" + port));
+      Path files =
+          Files.createDirectories(
+              Path.of(options.getOrDefault(DISK, directory.toString()), "replica-" + port));
       Digest digest = new Digest();
       digests.add(digest);
       NodeOptions node = new NodeOptions();
@@ -78,7 +80,7 @@ public final class SofaJRaft implements Subject {
       node.setSnapshotUri(files.resolve("snapshot").toString());
       node.setSnapshotIntervalSecs(3600);
       RaftOptions raft = new RaftOptions();
-      raft.setSync(false);
+      raft.setSync(options.containsKey(DISK));
       node.setRaftOptions(raft);
       // The default one listens on every interface.
       BoltRpcServer server = new BoltRpcServer(new RpcServer("127.0.0.1", port, true));

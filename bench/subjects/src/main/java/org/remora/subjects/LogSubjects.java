@@ -31,6 +31,22 @@ public final class LogSubjects {
     };
   }
 
+  /**
+   * Our log with its writes forced to a disk.
+   *
+   * @throws IllegalArgumentException for {@link Way#LOCAL}, whose memories have no journals
+   */
+  public static Contender durable(Way way) {
+    if (way == Way.LOCAL) {
+      throw new IllegalArgumentException("memories in the replicas' JVM have no journals");
+    }
+    return Contender.ofOwn(
+        way == Way.TCP ? "Remora, TCP" : "Remora, Unix",
+        "three members with their default settings; latency measured at the leader",
+        DurableLogSubject.class,
+        Map.of(SocketLogSubject.TRANSPORT, way == Way.TCP ? "tcp" : "unix"));
+  }
+
   private static Contender socket(String name, String way) {
     return Contender.ofOwn(
         name,

@@ -1,0 +1,68 @@
+package org.remora.bench;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Reads from Linux how much a disk has written, and how much memory this JVM takes. */
+final class Usage {
+  private static final int SECTOR_BYTES = 512;
+  private static final int SECTORS_WRITTEN_COLUMN = 6;
+
+  /** The counters of the block device; null if there are none. */
+  private final @Nullable Path counters;
+
+  private Usage(@Nullable Path counters) {
+    this.counters = counters;
+  }
+
+  /** Watches the disk that holds a directory, or no disk if that is null. */
+  static Usage of(@Nullable String directory) throws IOException {
+    Path devices = Path.of("/sys/dev/block");
+    if (directory == null || !Files.isDirectory(devices)) {
+      return new Usage(null);
+    }
+    long device = (Long) Files.getAttribute(Path.of(directory), "unix:dev");
+    long major = (device >>> 8) & 0xfff;
+    long minor = (device & 0xff) | ((device >>> 12) & 0xffffff00L);
+    Path counters = devices.resolve(major + ":" + minor).resolve("stat");
+    return new Usage(Files.isReadable(counters) ? counters : null);
+  }
+
+  /**
+   * The bytes that the disk has written so far, for all processes. The system's counter for a
+   * single process is of no use: it counts a whole block of the cache for each changed byte.
+   */
+  long diskBytes() {
+    return counters == null
+        ? 0
+        : SECTOR_BYTES * column(lines(counters).get(0), SECTORS_WRITTEN_COLUMN);
+  }
+
+  /** The resident memory of this JVM. */
+  static long residentBytes() {
+    Path status = Path.of("/proc/self/status");
+    if (!Files.isReadable(status)) {
+      return 0;
+    }
+    return lines(status).stream()
+        .filter(line -> line.startsWith("VmRSS:"))
+        .mapToLong(line -> column(line, 1) << 10)
+        .sum();
+  }
+
+  private static long column(String line, int number) {
+    return Long.parseLong(line.strip().split("\\s+", -1)[number]);
+  }
+
+  private static List<String> lines(Path file) {
+    try {
+      return Files.readAllLines(file);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

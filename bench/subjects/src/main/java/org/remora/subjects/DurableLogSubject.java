@@ -1,0 +1,70 @@
+package org.remora.subjects;
+
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.remora.bench.Digest;
+import org.remora.bench.Subject;
+import org.remora.group.Group;
+import org.remora.group.GroupBuilder;
+import org.remora.group.Member;
+import org.remora.log.Log;
+import org.remora.memory.Value;
+
+/**
+ * Runs three members of Remora's crash log for the benchmark, with the settings that a program gets
+ * by default: each hosts a memory whose writes are forced, and a replica with a store. They run in
+ * this JVM, as the other benchmarked systems do. Commands are submitted at the leader.
+ */
+public final class DurableLogSubject implements Subject {
+  private static final int MEMBERS = 3;
+
+  private final List<Digest> digests = new ArrayList<>();
+  private @Nullable Log leader;
+
+  /** Creates the subject. */
+  public DurableLogSubject() {}
+
+  @Override
+  public void start(Path directory, Map<String, String> options) throws Exception {
+    boolean unix = "unix".equals(options.get(SocketLogSubject.TRANSPORT));
+    byte[] key = new byte[32];
+    new SecureRandom().nextBytes(key);
+    GroupBuilder builder =
+        Group.builder().key(key).directory(Path.of(Objects.requireNonNull(options.get(DISK))));
+    for (int p = 1; p <= MEMBERS; p++) {
+      builder.member(
+          MemoryProcess.address(directory, unix, "replica-" + p),
+          MemoryProcess.address(directory, unix, "memory-" + p));
+    }
+    Group group = builder.build();
+    List<Member> members = new ArrayList<>();
+    for (int p = 1; p <= MEMBERS; p++) {
+      Digest digest = new Digest();
+      digests.add(digest);
+      members.add(group.member(p).withMemory(true).start(new DigestMachine(digest)));
+    }
+    for (Member member : members) {
+      member.awaitReady(Duration.ofSeconds(60));
+    }
+    leader = members.get(members.get(0).log().summary().join().leader() - 1).log();
+  }
+
+  @Override
+  public void submit(byte[] command, Done done) {
+    var unused =
+        Objects.requireNonNull(leader, "start() has not been called")
+            .append(Value.of(command))
+            .whenComplete((result, failure) -> done.done(failure));
+  }
+
+  @Override
+  public List<Digest> replicas() {
+    return digests;
+  }
+}
