@@ -1,4 +1,5 @@
 package org.remora.subjects;
+import java.util.concurrent.TimeUnit;
 
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -52,7 +53,9 @@ public final class DurableLogSubject implements Subject {
     for (Member member : members) {
       member.awaitReady(Duration.ofSeconds(60));
     }
-    leader = members.get(members.get(0).log().summary().join().leader() - 1).log();
+    Log first = members.get(0).log();
+    first.append(Value.of("awaits a leader")).get(60, TimeUnit.SECONDS);
+    leader = members.get(first.summary().join().leader() - 1).log();
   }
 
   @Override
