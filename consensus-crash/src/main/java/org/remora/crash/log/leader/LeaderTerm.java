@@ -180,6 +180,9 @@ public final class LeaderTerm {
   private final RingGuard ring;
   private final CommitAnnouncer announcer;
 
+  /** Null unless the term leads on durable memories. */
+  private @Nullable GroupCommit groupCommit;
+
   private boolean filling;
 
   /** Whether {@link #fillInTurn} is scheduled. */
@@ -360,6 +363,10 @@ public final class LeaderTerm {
     }
     leading = true;
     announcer.announced(base);
+    if (core.settings().partialEntries() <= 2
+        && memories.connection(ready.get(0).number()).isDurable()) {
+      groupCommit = new GroupCommit(core.process().clock(), this::fill);
+    }
     mend();
     if (over) {
       return;
@@ -558,8 +565,10 @@ public final class LeaderTerm {
    * append more.
    */
   private boolean isTooFew() {
-    return next - 1 - core.decided() >= core.settings().partialEntries()
-        && queue.bytes() < core.settings().entryBytes();
+    long undecided = next - 1 - core.decided();
+    return queue.bytes() < core.settings().entryBytes()
+        && (undecided >= core.settings().partialEntries()
+            || (groupCommit != null && groupCommit.holds(undecided, queue.size())));
   }
 
   private void propose(List<Command> commands) {
@@ -573,6 +582,9 @@ public final class LeaderTerm {
     acks[at] = 0;
     made[at] = commands;
     adopted[at] = null;
+    if (groupCommit != null) {
+ groupCommit.proposed(next);
+}
     next++;
     announcer.announced(core.decided());
   }
@@ -606,6 +618,7 @@ public final class LeaderTerm {
     if (++acks[at] < quorum || index != core.decided() + 1) {
       return;
     }
+    int clients = queue.size();
     while (!over && core.decided() + 1 < next) {
       long first = core.decided() + 1;
       int position = layout.position(first);
@@ -614,6 +627,7 @@ public final class LeaderTerm {
       }
       List<Command> commands = made[position];
       made[position] = null;
+      clients += commands == null ? 0 : commands.size();
       owner.decide(first, Entry.batchOf(entries[position]), commands);
       if (first == change && !over) {
         change = 0;
@@ -629,6 +643,9 @@ public final class LeaderTerm {
     if (over) {
       return;
     }
+    if (groupCommit != null) {
+ groupCommit.decided(core.decided(), clients);
+}
     notifier.tell(proposal, core.decided());
     announcer.noticeLater();
     reads.decided();
