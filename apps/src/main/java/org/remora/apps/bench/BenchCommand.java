@@ -61,6 +61,7 @@ import picocli.CommandLine.Spec;
 public final class BenchCommand implements Callable<Integer> {
   private static final int OUTSTANDING_MAX = 4096;
   private static final int BYTES_MAX = 1 << 15;
+  private static final int STATE_MIB_MAX = 1 << 16;
   private static final int KILLS_MAX = 10_000;
   private static final int MISSES_MAX = 1_000;
 
@@ -108,6 +109,15 @@ public final class BenchCommand implements Callable<Integer> {
           "For --durable: a directory on the disk to measure (default: the system's temporary"
               + " directory). The files that the benchmark makes there are deleted.")
   private @Nullable Path directory;
+
+  @Option(
+      names = "--state-mib",
+      paramLabel = "N",
+      defaultValue = "0",
+      description =
+          "For --durable: the size of the state of Remora's crash log in MiB, which its replicas"
+              + " write into their snapshots (default ${DEFAULT-VALUE}).")
+  private int stateMib;
 
   @Option(
       names = "--byzantine",
@@ -280,7 +290,7 @@ public final class BenchCommand implements Callable<Integer> {
   private List<Contender> withDisks() {
     List<Contender> contenders = new ArrayList<>(List.of(Contender.durableFloor()));
     for (LogSubjects.Way way : over.isEmpty() ? List.of(LogSubjects.Way.TCP) : over) {
-      contenders.add(LogSubjects.durable(way));
+      contenders.add(LogSubjects.durable(way, stateMib));
     }
     return contenders;
   }
@@ -329,8 +339,11 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private void check() {
-    if (directory != null && !durable) {
-      throw new BadInputException("--directory needs --durable");
+    if ((directory != null || stateMib != 0) && !durable) {
+      throw new BadInputException("--directory and --state-mib need --durable");
+    }
+    if (stateMib < 0 || stateMib > STATE_MIB_MAX) {
+      throw new BadInputException("--state-mib must be in 0.." + STATE_MIB_MAX);
     }
     if (durable
         && (benchmark != Benchmark.LOG

@@ -60,7 +60,13 @@ final class ClosedLoop {
     double seconds = (System.nanoTime() - start) / 1e9;
     Histogram seen = latencies.getIntervalHistogram();
     return Measurement.of(
-        outstanding, bytes, seen, seconds, failed.get(), usage.diskBytes() - before);
+        outstanding,
+        bytes,
+        seen,
+        seconds,
+        failed.get(),
+        usage.diskBytes() - before,
+        usage.residentBytes());
   }
 
   /** The number of commands that succeeded. */

@@ -43,6 +43,12 @@ public record Contender(
         ofOwn("floor: TCP echo", "blocking sockets on loopback", EchoFloor.class, Map.of()));
   }
 
+  /** The same with a heap of this fixed size, in place of its own options of the JVM. */
+  public Contender withHeapMib(int mib) {
+    List<String> heap = List.of("-Xms" + mib + "m", "-Xmx" + mib + "m");
+    return new Contender(name, path, subject, classPath, heap, options);
+  }
+
   /** The floor of durable logs: one round trip and one forced write. */
   public static Contender durableFloor() {
     return ofOwn(

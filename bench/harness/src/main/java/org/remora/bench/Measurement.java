@@ -17,7 +17,8 @@ import org.HdrHistogram.Histogram;
  * @param failed how many commands failed
  * @param diskBytes the bytes that the disk has written for each command, all replicas together; 0
  *     without a disk, or if the system does not say
- * @param residentBytes the resident memory of the JVM at the end; 0 if the system does not say
+ * @param residentBytes the resident memory of the JVM at the end, without the free part of its
+ *     heap; 0 without a disk, or if the system does not say
  */
 public record Measurement(
     int outstanding,
@@ -33,7 +34,13 @@ public record Measurement(
   private static final String MARK = "measured";
 
   static Measurement of(
-      int outstanding, int bytes, Histogram latencies, double seconds, long failed, long written) {
+      int outstanding,
+      int bytes,
+      Histogram latencies,
+      double seconds,
+      long failed,
+      long written,
+      long resident) {
     return new Measurement(
         outstanding,
         bytes,
@@ -44,7 +51,7 @@ public record Measurement(
         micros(latencies.getMaxValue()),
         failed,
         (double) written / Math.max(1, latencies.getTotalCount()),
-        Usage.residentBytes());
+        resident);
   }
 
   private static double micros(long nanos) {

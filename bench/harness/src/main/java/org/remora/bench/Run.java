@@ -97,9 +97,9 @@ public record Run(List<Measurement> measurements, Optional<String> failure) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
     // Touch the whole heap at the start. Otherwise the measurements would include the time in which
-    // the kernel clears pages. With disks the resident memory is shown, so the heap begins smaller.
-    command.add(load.disk() == null ? "-Xms1g" : "-Xms256m");
-    command.addAll(List.of("-Xmx4g", "-XX:+AlwaysPreTouch", "-Djava.net.preferIPv4Stack=true"));
+    // the kernel clears pages.
+    command.addAll(
+        List.of("-Xms1g", "-Xmx4g", "-XX:+AlwaysPreTouch", "-Djava.net.preferIPv4Stack=true"));
     command.addAll(contender.jvmOptions());
     command.add("-cp");
     command.add(

@@ -2,6 +2,9 @@ package org.remora.bench;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.lang.management.ManagementFactory;
+import java.lang.management.MemoryMXBean;
+import java.lang.management.MemoryUsage;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -12,10 +15,13 @@ final class Usage {
   private static final int SECTOR_BYTES = 512;
   private static final int SECTORS_WRITTEN_COLUMN = 6;
 
+  private final boolean isDurable;
+
   /** The counters of the block device; null if there are none. */
   private final @Nullable Path counters;
 
-  private Usage(@Nullable Path counters) {
+  private Usage(boolean isDurable, @Nullable Path counters) {
+    this.isDurable = isDurable;
     this.counters = counters;
   }
 
@@ -23,13 +29,13 @@ final class Usage {
   static Usage of(@Nullable String directory) throws IOException {
     Path devices = Path.of("/sys/dev/block");
     if (directory == null || !Files.isDirectory(devices)) {
-      return new Usage(null);
+      return new Usage(directory != null, null);
     }
     long device = (Long) Files.getAttribute(Path.of(directory), "unix:dev");
     long major = (device >>> 8) & 0xfff;
     long minor = (device & 0xff) | ((device >>> 12) & 0xffffff00L);
     Path counters = devices.resolve(major + ":" + minor).resolve("stat");
-    return new Usage(Files.isReadable(counters) ? counters : null);
+    return new Usage(true, Files.isReadable(counters) ? counters : null);
   }
 
   /**
@@ -42,16 +48,24 @@ final class Usage {
         : SECTOR_BYTES * column(lines(counters).get(0), SECTORS_WRITTEN_COLUMN);
   }
 
-  /** The resident memory of this JVM. */
-  static long residentBytes() {
+  /**
+   * The resident memory of this JVM, without the free part of its heap. That part is the same
+   * gigabyte for every system, whatever it needs. Collects garbage first.
+   */
+  long residentBytes() {
     Path status = Path.of("/proc/self/status");
-    if (!Files.isReadable(status)) {
+    if (!isDurable || !Files.isReadable(status)) {
       return 0;
     }
-    return lines(status).stream()
-        .filter(line -> line.startsWith("VmRSS:"))
-        .mapToLong(line -> column(line, 1) << 10)
-        .sum();
+    MemoryMXBean memory = ManagementFactory.getMemoryMXBean();
+    memory.gc();
+    MemoryUsage heap = memory.getHeapMemoryUsage();
+    return heap.getUsed()
+        - heap.getCommitted()
+        + lines(status).stream()
+            .filter(line -> line.startsWith("VmRSS:"))
+            .mapToLong(line -> column(line, 1) << 10)
+            .sum();
   }
 
   private static long column(String line, int number) {

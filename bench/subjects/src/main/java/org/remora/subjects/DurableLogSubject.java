@@ -1,5 +1,4 @@
 package org.remora.subjects;
-import java.util.concurrent.TimeUnit;
 
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -8,6 +7,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.bench.Digest;
 import org.remora.bench.Subject;
@@ -23,6 +24,9 @@ import org.remora.memory.Value;
  * this JVM, as the other benchmarked systems do. Commands are submitted at the leader.
  */
 public final class DurableLogSubject implements Subject {
+  /** Option key; the value is the size of the state in MiB. */
+  static final String STATE = "state";
+
   private static final int MEMBERS = 3;
 
   private final List<Digest> digests = new ArrayList<>();
@@ -44,11 +48,19 @@ public final class DurableLogSubject implements Subject {
           MemoryProcess.address(directory, unix, "memory-" + p));
     }
     Group group = builder.build();
+    // The replicas share these bytes in the heap, but each writes them into its own snapshots.
+    List<Value> ballast = new ArrayList<>();
+    byte[] part = new byte[1 << 18];
+    SplittableRandom random = new SplittableRandom(1);
+    for (int i = 4 * Integer.parseInt(options.getOrDefault(STATE, "0")); i > 0; i--) {
+      random.nextBytes(part);
+      ballast.add(Value.of(part));
+    }
     List<Member> members = new ArrayList<>();
     for (int p = 1; p <= MEMBERS; p++) {
       Digest digest = new Digest();
       digests.add(digest);
-      members.add(group.member(p).withMemory(true).start(new DigestMachine(digest)));
+      members.add(group.member(p).withMemory(true).start(new DigestMachine(digest, ballast)));
     }
     for (Member member : members) {
       member.awaitReady(Duration.ofSeconds(60));

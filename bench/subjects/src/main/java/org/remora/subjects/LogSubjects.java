@@ -34,17 +34,24 @@ public final class LogSubjects {
   /**
    * Our log with its writes forced to a disk.
    *
+   * @param stateMib the size of the state, and so of its snapshots, in MiB
    * @throws IllegalArgumentException for {@link Way#LOCAL}, whose memories have no journals
    */
-  public static Contender durable(Way way) {
+  public static Contender durable(Way way, int stateMib) {
     if (way == Way.LOCAL) {
       throw new IllegalArgumentException("memories in the replicas' JVM have no journals");
     }
-    return Contender.ofOwn(
-        way == Way.TCP ? "Remora, TCP" : "Remora, Unix",
-        "three members with their default settings; latency measured at the leader",
-        DurableLogSubject.class,
-        Map.of(SocketLogSubject.TRANSPORT, way == Way.TCP ? "tcp" : "unix"));
+    Contender log =
+        Contender.ofOwn(
+            way == Way.TCP ? "Remora, TCP" : "Remora, Unix",
+            "three members with their default settings; latency measured at the leader",
+            DurableLogSubject.class,
+            Map.of(
+                SocketLogSubject.TRANSPORT,
+                way == Way.TCP ? "tcp" : "unix",
+                DurableLogSubject.STATE,
+                Integer.toString(stateMib)));
+    return log.withHeapMib(1024 + stateMib);
   }
 
   private static Contender socket(String name, String way) {

@@ -1,7 +1,8 @@
 package org.remora.memory.disk;
 
 import java.io.IOException;
-import java.nio.channels.Channels;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,6 +12,7 @@ import java.util.Iterator;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.LargeFiles;
 import org.remora.memory.remote.Threads;
 
 /**
@@ -128,7 +130,7 @@ final class SnapshotWriter {
             StandardOpenOption.WRITE)) {
       boolean done =
           ArchiveFiles.writeState(
-              Channels.newOutputStream(channel),
+              new ForcedInSteps(channel),
               ArchiveFiles.Kind.SNAPSHOT,
               job.number,
               job.parts,
@@ -137,6 +139,42 @@ final class SnapshotWriter {
         channel.force(true);
       }
       return done;
+    }
+  }
+
+  /**
+   * Forces a file while it is written. If the system wrote a large state at once, the memories'
+   * forced writes would wait for all of it.
+   */
+  private static final class ForcedInSteps extends OutputStream {
+    private static final int STEP_BYTES = 1 << 20;
+
+    private final FileChannel channel;
+    private int unforced;
+
+    ForcedInSteps(FileChannel channel) {
+      this.channel = channel;
+    }
+
+    @Override
+    public void write(int oneByte) throws IOException {
+      write(new byte[] {(byte) oneByte}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int from, int length) throws IOException {
+      for (int done = 0; done < length; ) {
+        int count = Math.min(length - done, STEP_BYTES - unforced);
+        count = channel.write(ByteBuffer.wrap(bytes, from + done, count));
+        done += count;
+        unforced += count;
+        if (unforced == STEP_BYTES) {
+          unforced = 0;
+          long began = System.nanoTime();
+          channel.force(false);
+          LargeFiles.giveWay(began);
+        }
+      }
     }
   }
 
@@ -162,7 +200,7 @@ final class SnapshotWriter {
 
   private void delete(Path file) {
     try {
-      Files.deleteIfExists(file);
+      LargeFiles.delete(file);
     } catch (IOException e) {
       trouble = "deleting " + file + " failed: " + FileArchive.reason(e);
     }

@@ -1,13 +1,12 @@
 package org.remora.memory.disk;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import org.remora.memory.files.LargeFiles;
 
 /**
  * Recycles the segment files in which an archive stores its log records. When a snapshot makes such
@@ -29,18 +28,24 @@ final class SpareFiles {
   private final Queue<Path> files = new ArrayDeque<>();
   private boolean refuses;
 
-  /** Keeps a file whose records are no longer needed, or deletes it. */
-  synchronized void offer(Path replaced) throws IOException {
-    if (refuses || files.size() == FILES_MAX) {
-      Files.deleteIfExists(replaced);
-      return;
+  /**
+   * Keeps a file whose records are no longer needed, or deletes it. Freeing a large file takes
+   * long, so that happens without the lock, which the writer of records needs.
+   */
+  void offer(Path replaced) throws IOException {
+    if (!keep(replaced)) {
+      LargeFiles.delete(replaced);
+    }
+  }
+
+  private synchronized boolean keep(Path replaced) throws IOException {
+    if (refuses || files.size() == FILES_MAX || Files.size(replaced) > BYTES_MAX) {
+      return false;
     }
     Path spare = ArchiveFiles.unfinished(replaced);
     Files.move(replaced, spare, StandardCopyOption.ATOMIC_MOVE);
     files.add(spare);
-    try (FileChannel channel = FileChannel.open(spare, StandardOpenOption.WRITE)) {
-      channel.truncate(BYTES_MAX);
-    }
+    return true;
   }
 
   /**

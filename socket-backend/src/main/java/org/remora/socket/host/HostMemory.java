@@ -89,6 +89,9 @@ public final class HostMemory {
   /** The registers that were written, by region id. Guarded by the journal's lock. */
   private final Map<Integer, BitSet> written = new TreeMap<>();
 
+  /** Those that a new journal file still lacks. Guarded by the journal's lock. */
+  private final TreeMap<Integer, BitSet> uncopied = new TreeMap<>();
+
   /** The largest admitted run of each process, by its number. */
   private final Map<Integer, Run> runs = new ConcurrentHashMap<>();
 
@@ -106,7 +109,7 @@ public final class HostMemory {
    * @throws IOException if the journal cannot be read, or exceeds a limit of this memory
    */
   public void recover(Durability durability, int number) throws IOException {
-    journal = Journal.open(durability, number, this::recovered, this::snapshot);
+    journal = Journal.open(durability, number, this::recovered, new Copy());
   }
 
   private void recovered(int type, int region, int register, Value value) throws IOException {
@@ -151,6 +154,39 @@ public final class HostMemory {
     }
   }
 
+  /** Copies the contents into a new journal file: the registers in steps, all else at once. */
+  private final class Copy implements Journal.Snapshot, Journal.Rest {
+    private int next;
+
+    @Override
+    public void writeTo(JournalFile copy) throws IOException {
+      snapshot(copy);
+    }
+
+    @Override
+    public Journal.Rest rest() {
+      uncopied.clear();
+      written.forEach((id, registers) -> uncopied.put(id, (BitSet) registers.clone()));
+      next = 0;
+      return this;
+    }
+
+    @Override
+    public boolean writeNext(JournalFile copy) throws IOException {
+      for (var region = uncopied.firstEntry(); region != null; region = uncopied.firstEntry()) {
+        int register = region.getValue().nextSetBit(next);
+        next = register + 1;
+        if (register >= 0) {
+          copy.append(
+              Journal.WRITE, region.getKey(), register, table.peek(region.getKey(), register));
+          return true;
+        }
+        uncopied.pollFirstEntry();
+      }
+      return false;
+    }
+  }
+
   private void snapshot(JournalFile copy) throws IOException {
     for (Map.Entry<Integer, Run> run : runs.entrySet()) {
       copy.append(Journal.RUN, run.getKey(), 0, run.getValue().encode());
@@ -166,10 +202,6 @@ public final class HostMemory {
         }
       }
       copy.append(Journal.PERMISSION, id, 0, Wire.encode(table.permission(id)));
-      BitSet registers = region.getValue();
-      for (int i = registers.nextSetBit(0); i >= 0; i = registers.nextSetBit(i + 1)) {
-        copy.append(Journal.WRITE, id, i, table.peek(id, i));
-      }
     }
   }
 
@@ -406,6 +438,10 @@ public final class HostMemory {
 
   private void keep(Journal kept, int region, int register, Value value) {
     kept.put(Journal.WRITE, region, register, value);
+    BitSet lacking = uncopied.get(region);
+    if (lacking != null) {
+      lacking.clear(register); // the new file has got this write too
+    }
     written.computeIfAbsent(region, r -> new BitSet()).set(register);
   }
 

@@ -1,7 +1,6 @@
 package org.remora.socket.journal;
 
 import java.io.IOException;
-import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
@@ -11,11 +10,11 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Objects;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.LargeFiles;
 import org.remora.memory.files.OperatingSystem;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.LogThrottle;
@@ -25,16 +24,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The changes to a memory host's contents, recorded in a memory-mapped file ({@link JournalFile}
- * describes the format). As soon as a record is written, it survives a crash of the host's process.
- * Once the record has been forced to the disk, it also survives a crash of the operating system.
+ * The changes to a memory host's contents, recorded in a file ({@link JournalFile} describes the
+ * format). As soon as a record is written, it survives a crash of the host's process. Once the
+ * record has been forced to the disk, it also survives a crash of the operating system.
  *
  * <p>When the file has grown large or may be incomplete on the disk, it is replaced by a new file
  * that holds only the current contents. The file may be incomplete after a disk error. If the
  * operating system fails to write a page, it reports the error once and then treats the page as
  * written. Forcing the page again succeeds, but proves nothing. The whole journal is therefore
  * rewritten from the contents in RAM after an error, and also after an unclean stop of the host,
- * which may have hidden an error.
+ * which may have hidden an error. A file that has only grown large is replaced in the background,
+ * while the memory goes on answering.
  *
  * <p>The file records the boot id, which changes each time the operating system starts. If the boot
  * id has changed and not all records were forced, the file may lack acknowledged writes. The host
@@ -62,7 +62,6 @@ public final class Journal {
   /** A process wishes for an epoch. Its number is in the place of the register. */
   public static final int WISH = 6;
 
-  private static final long COMPACTION_BYTES = 64L << 20;
   private static final long INTERVAL_MILLIS = 10;
 
   /** Receives the records that recovery finds. */
@@ -75,6 +74,17 @@ public final class Journal {
   public interface Snapshot {
     /** Appends the records from which recovery rebuilds the contents. */
     void writeTo(JournalFile copy) throws IOException;
+
+    /** The contents that {@link #writeTo} has just left out, to be copied in steps. */
+    default Rest rest() {
+      return copy -> false;
+    }
+  }
+
+  /** Contents that are copied while the memory changes. */
+  public interface Rest {
+    /** Appends one more register with its present value; false if none is left. */
+    boolean writeNext(JournalFile copy) throws IOException;
   }
 
   private final JournalLock lock;
@@ -85,10 +95,10 @@ public final class Journal {
   private final Snapshot snapshot;
   private final JournalRules rules;
   private @Nullable JournalFile current;
-  private long compactAt = compactionAfter(0);
+  private final Compactor compactor;
 
   /** The position up to which the file has been forced. */
-  private volatile long forced;
+  private long forced;
 
   /** Held while the file is forced to the disk. Taken before this object's own lock. */
   public final Object forcing = new Object();
@@ -99,16 +109,13 @@ public final class Journal {
    */
   public final Object showing = new Object();
 
-  /** How many files have replaced an earlier one. */
-  private int files;
-
   /**
    * Why nothing may be answered until the file has been written anew; null if nothing has failed.
    */
   private volatile @Nullable String failure;
 
   /**
-   * The system's identifier of the last file that {@link #replace} has given the journal's name. If
+   * The system's identifier of the last file that {@link #install} has given the journal's name. If
    * that failed afterwards, {@link #current} is still the previous file.
    */
   private @Nullable Object placed;
@@ -130,6 +137,7 @@ public final class Journal {
     this.number = number;
     this.incarnation = incarnation;
     this.snapshot = snapshot;
+    compactor = new Compactor(this, file, number);
   }
 
   /**
@@ -220,11 +228,17 @@ public final class Journal {
     } else {
       long end = reader.replay(contents);
       if (reader.isClean() || !rules.writesAnew()) {
+        JournalFile continued = null;
         try {
-          journal.current = new JournalFile(channel, key, end);
-          journal.current.mark(false, journal.isEach());
+          continued = new JournalFile(channel, file, key, reader.format(), end);
+          continued.grow(0);
+          continued.mark(false, journal.isEach());
+          journal.current = continued;
         } catch (IOException e) {
           channel.truncate(end); // drops the room that was added
+          if (continued != null) {
+            continued.close();
+          }
           throw JournalLock.explained("cannot write", file, e);
         }
         journal.forced = end;
@@ -273,6 +287,7 @@ public final class Journal {
    * @throws FullException if there is none
    */
   public synchronized void reserve(int bytes) throws FullException {
+    compactor.awaitIfLate();
     String failed = failure;
     if (failed != null || closed) {
       throw new FullException(failed == null ? "the memory's journal is closed" : failed);
@@ -280,17 +295,12 @@ public final class Journal {
     if (current().fits(bytes)) {
       return;
     }
-    if (current().position() > compactAt) {
-      compact();
-      if (current().fits(bytes)) {
-        return;
-      }
-    }
-    MappedByteBuffer former;
+    compactor.beginIfDue();
+    boolean forcesRoom;
     try {
-      former = current().grow(bytes);
+      forcesRoom = current().grow(bytes);
     } catch (IOException e) {
-      if (!current().channel.isOpen()) {
+      if (!current().isOpen()) {
         // The calling thread was interrupted, which closes the channel. Only a new file helps.
         fail(file + " was closed because a thread was interrupted during I/O", e);
       }
@@ -298,34 +308,24 @@ public final class Journal {
           String.valueOf(JournalLock.explained("no room in", file, e).getMessage()));
     }
     try {
-      // The rest of the previous window is forced here. After an error nobody knows how much of it
-      // is on the disk.
-      former.force();
-    } catch (RuntimeException | Error e) {
+      if (forcesRoom) {
+        current().force();
+      }
+    } catch (IOException e) {
+      // After an error nobody knows which records are on the disk.
       fail("forcing " + file + " to the disk failed", e);
       throw new FullException("the memory's journal could not be forced to the disk");
     }
   }
 
-  private void compact() {
-    try {
-      replace();
-    } catch (IOException e) {
-      // The old file stays in use. The next attempt follows when it has doubled in size.
-      compactAt = 2 * current().position();
-      LOG.warn(
-          "memory {}: {} keeps growing because it cannot be compacted: {}",
-          number,
-          file,
-          e.getMessage());
-    }
-  }
-
   /** Puts a record into the room that was reserved for it. */
   public synchronized void put(int type, int region, int register, Value value) {
+    if (rules.addsToCompaction()) {
+      compactor.add(type, region, register, value);
+    }
     try {
-      current().put(type, region, register, value);
-    } catch (RuntimeException | Error e) {
+      current().append(type, region, register, value);
+    } catch (IOException | RuntimeException | Error e) {
       // The memory has the write, but the journal does not. No answer may report it until
       // everything has been written anew.
       fail("writing to " + file + " failed", e);
@@ -342,10 +342,7 @@ public final class Journal {
     // An answer must not report anything that is lost when this process ends. Another thread may
     // have changed the memory, and be about to record the change here.
     synchronized (showing) {
-      String failed = failure;
-      if (failed != null) {
-        throw new IOException(failed);
-      }
+      requireIntact();
     }
     if (isEach()) {
       force();
@@ -353,51 +350,50 @@ public final class Journal {
   }
 
   private void force() throws IOException {
-    long mine;
+    JournalFile mine;
+    long end;
     synchronized (this) {
-      mine = current().position();
-    }
-    if (forced >= mine) {
-      return;
-    }
-    // A thread that had to wait here may find that the previous one has forced the file for both.
-    synchronized (forcing) {
-      if (forced >= mine) {
+      mine = current();
+      end = mine.position();
+      if (forced >= end) {
         return;
       }
-      MappedByteBuffer now;
-      int filled;
-      int counted;
-      long end;
+    }
+    synchronized (forcing) {
+      long from;
       synchronized (this) {
-        counted = files;
-        now = current().window();
-        filled = now.position();
-        end = current().position();
-      }
-      try {
-        now.force(0, filled);
-        if (OperatingSystem.isMac()) {
-          synchronized (this) { // a compaction must not close the channel meanwhile
-            current().channel.force(false);
-          }
+        // Another thread may have forced the file for both. A new file was forced as a whole.
+        if (current() != mine || forced >= end) {
+          requireIntact();
+          return;
         }
+        from = forced;
+        end = mine.position();
+      }
+      Throwable error = null;
+      try {
+        mine.force(from, end);
       } catch (IOException | RuntimeException | Error e) {
-        fail("forcing " + file + " to the disk failed", e);
-        throw new IOException("forcing the journal to the disk failed", e);
+        error = e;
       }
       synchronized (this) {
+        if (current() == mine && error != null) {
+          fail("forcing " + file + " to the disk failed", error);
+        }
         // Of all threads that force a page, only one gets its error. The others succeed, although
         // the page is not on the disk.
-        String failed = failure;
-        if (failed != null) {
-          throw new IOException(failed);
-        }
-        // A new file was forced as a whole, and its positions count from its own beginning.
-        if (counted == files) {
+        requireIntact();
+        if (current() == mine) {
           forced = end;
         }
       }
+    }
+  }
+
+  private void requireIntact() throws IOException {
+    String failed = failure;
+    if (failed != null) {
+      throw new IOException(failed);
     }
   }
 
@@ -447,16 +443,6 @@ public final class Journal {
   }
 
   /**
-   * The position at which to compact a file that held {@code bytes} after the last compaction. It
-   * is random: all memories of a group get the same writes, and the group would stand still if they
-   * compacted at the same time.
-   */
-  private static long compactionAfter(long bytes) {
-    long most = Math.max(COMPACTION_BYTES, 3 * bytes);
-    return most - ThreadLocalRandom.current().nextLong(most / 3);
-  }
-
-  /**
    * Whether the journal's name leads to its file; false if there is no file of that name.
    *
    * @throws IOException if the name leads to another file, which this host must not replace
@@ -475,6 +461,7 @@ public final class Journal {
     closed = true;
     synchronized (forcing) {
       synchronized (this) {
+        compactor.abandon();
         try {
           if (failure != null) {
             replace();
@@ -484,7 +471,7 @@ public final class Journal {
           LOG.error("{}: closing failed; the next start will treat this as a crash", file, e);
         }
         try {
-          current().channel.close();
+          current().close();
           lock.release();
         } catch (IOException e) {
           LOG.debug("closing {} failed", file, e); // the descriptors are closed all the same
@@ -519,57 +506,75 @@ public final class Journal {
     thread.start();
   }
 
-  /**
-   * Writes all present contents into a new file, which then replaces the old one in one step, on
-   * the disk too. That repairs every failure.
-   */
+  /** Writes all present contents into a new file at once. That repairs every failure. */
   private synchronized void replace() throws IOException {
+    compactor.abandon();
     isInPlace();
-    Path fresh = file.resolveSibling(file.getFileName() + ".new");
-    FileChannel made = null;
+    install(beginReplacement()).release();
+  }
+
+  synchronized Replacement beginReplacement() throws IOException {
+    return Replacement.begin(file, number, incarnation, isEach(), snapshot);
+  }
+
+  /** The size of the records in the file, with its header. */
+  synchronized long bytes() {
+    return current().position();
+  }
+
+  /**
+   * Completes a new file, which then replaces the old one in one step, on the disk too. After a
+   * failure the new file is closed.
+   */
+  synchronized Former install(Replacement next) throws IOException {
     boolean moved = false;
     // The directory is opened before the file is moved, because a failure can still be undone then.
     try (DirectorySync directory = openDirectory()) {
-      Files.deleteIfExists(fresh);
-      made =
-          FileChannel.open(
-              fresh,
-              StandardOpenOption.CREATE_NEW,
-              StandardOpenOption.READ,
-              StandardOpenOption.WRITE);
-      JournalLock.lock(made, fresh);
-      Object key = Objects.requireNonNull(keyOf(fresh));
-      JournalFile copy = JournalFile.begin(made, key, number, incarnation, isEach());
-      snapshot.writeTo(copy);
-      copy.force();
-      Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      for (boolean more = true; more; ) {
+        more = next.copySome();
+      }
+      next.file.grow(0);
+      next.file.forceNew();
+      Former former = new Former(current, isInPlace() && LargeFiles.hasOneName(file));
+      Files.move(
+          next.path, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       moved = true;
-      placed = key;
+      placed = next.file.key;
       if (directory != null) {
         // The new file survives a power failure only when its directory has been forced.
         rules.forceDirectory(directory);
       }
-      JournalFile former = current;
-      current = copy;
-      forced = copy.position();
-      files++;
-      compactAt = compactionAfter(copy.position());
+      current = next.file;
+      forced = next.file.position();
+      compactor.replaced();
       failure = null;
-      if (former != null) {
-        former.channel.close();
-      }
-    } catch (IOException | RuntimeException | InternalError e) {
-      // An InternalError is thrown when the system cannot provide a page of the mapped file.
-      if (made != null) {
-        made.close();
-      }
+      return former;
+    } catch (IOException | RuntimeException e) {
       if (moved) {
         // The old file has no name any more, so nobody would ever find what is put there now.
         fail("replacing " + file + " failed", e);
-      } else {
-        Files.deleteIfExists(fresh);
       }
+      next.abandon();
       throw JournalLock.explained("cannot write", file, e);
+    }
+  }
+
+  /**
+   * A file that was replaced; null if the journal is new.
+   *
+   * @param isGone whether it has no name any more
+   */
+  record Former(@Nullable JournalFile file, boolean isGone) {
+    void release() {
+      try {
+        if (file != null && isGone) {
+          file.discard();
+        } else if (file != null) {
+          file.close();
+        }
+      } catch (IOException e) {
+        LOG.debug("closing a replaced journal failed", e); // the system frees it all the same
+      }
     }
   }
 
@@ -596,7 +601,7 @@ public final class Journal {
   }
 
   /** The system's own identifier of the file with that name; null if there is none. */
-  private static @Nullable Object keyOf(Path file) throws IOException {
+  static @Nullable Object keyOf(Path file) throws IOException {
     try {
       Object key = Files.readAttributes(file, BasicFileAttributes.class).fileKey();
       return key == null ? file : key;

@@ -1,15 +1,18 @@
 package org.remora.socket.journal;
 
+import java.io.EOFException;
 import java.io.IOException;
-import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
-import java.nio.MappedByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
 import org.remora.memory.Value;
+import org.remora.memory.files.LargeFiles;
 
 /**
- * One memory-mapped file of the {@link Journal}, in which a memory host records its writes.
+ * One file of the {@link Journal}, in which a memory host records its writes.
  *
  * <pre>
  *   offset  bytes  field
@@ -31,8 +34,8 @@ import org.remora.memory.Value;
  *
  * <p>The checksum covers the record's position in the file, its length and its content. Recovery
  * reads the records up to the first wrong checksum, which marks the point where writing was
- * interrupted. When the file grows, the new space is filled with zeros before it is mapped. So a
- * full disk causes an error while the zeros are written, and not in the middle of a record.
+ * interrupted. When the file grows, the new space is first filled with zeros. So a full disk causes
+ * an error while the zeros are written, and not in the middle of a record.
  *
  * <p>The end offset in the header is updated after each record. So a killed host leaves at most one
  * incomplete record, and that record lies after the end offset. {@link JournalReader} tells such a
@@ -48,7 +51,7 @@ import org.remora.memory.Value;
  * {@link Journal#DEFINE_FENCED} record defines such a region. A {@link Journal#WISH} record stores
  * that a process has asked for a new epoch.
  *
- * <p>Callers must hold the journal's lock.
+ * <p>Callers must hold the journal's lock, except to force the file.
  */
 public final class JournalFile {
   /** The position of the first record. */
@@ -69,47 +72,63 @@ public final class JournalFile {
   static final int SEAL_AT = 56;
   static final int PREFIX_BYTES = 8;
   static final int RECORD_BYTES = PREFIX_BYTES + 9;
-  private static final int WINDOW_BYTES = 4 << 20;
+  private static final int ROOM_BYTES = 1 << 20;
+  private static final int BUFFER_BYTES = 256 << 10;
 
-  final FileChannel channel;
+  /** Forced writes are small if there are more of them in {@link #ROOM_BYTES}. */
+  private static final int LARGE_FORCES_MAX = 64;
+
+  private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(64 << 10);
+
+  private final FileChannel channel;
+
+  /** The same file. A write returns when its bytes are on the disk. */
+  private final FileChannel synchronous;
 
   /** The system's own identifier of the file, whatever its name. */
   final Object key;
 
-  /** Maps the header. */
-  private final MappedByteBuffer header;
+  private final ByteBuffer encoded = ByteBuffer.allocateDirect(BUFFER_BYTES);
 
-  /** Maps the file from {@link #windowAt} on. Its position is that of the next record. */
-  private MappedByteBuffer window;
+  /** Used by one forcing thread at a time. */
+  private final ByteBuffer reread = ByteBuffer.allocateDirect(BUFFER_BYTES);
 
-  private long windowAt;
+  private int format;
+
+  /** The position of the next record. */
+  private volatile long position;
 
   /** Up to where the file has been filled, with records or zeros. */
   private long room;
 
+  /** The position of the last record that has changed the format in the header; −1 for none. */
+  private volatile long reformattedAt = -1;
+
+  /** The forced writes since the file has grown. */
+  private final AtomicInteger forces = new AtomicInteger();
+
   /** Continues a file that has a header, after its last complete record. */
-  JournalFile(FileChannel channel, Object key, long end) throws IOException {
+  JournalFile(FileChannel channel, Path path, Object key, int format, long end) throws IOException {
     this.channel = channel;
     this.key = key;
+    this.format = format;
     // Anything after the last complete record is cut off, because free room must read as zeros.
     channel.truncate(end);
     room = end;
-    window = map(end, WINDOW_BYTES);
-    windowAt = end;
-    header = channel.map(FileChannel.MapMode.READ_WRITE, 0, HEADER_BYTES);
-    header.putLong(END_AT, end);
+    noteEnd(end);
+    synchronous = FileChannel.open(path, StandardOpenOption.WRITE, StandardOpenOption.DSYNC);
   }
 
   /** Begins an empty file by writing its header. */
   static JournalFile begin(
-      FileChannel channel, Object key, int number, long incarnation, boolean forced)
+      FileChannel channel, Path path, Object key, int number, long incarnation, boolean forced)
       throws IOException {
     ByteBuffer made = ByteBuffer.allocate(HEADER_BYTES);
     made.putLong(MAGIC).putInt(FORMAT_MIN).putInt(number).putLong(incarnation);
     BootId.current().putInto(made);
     made.putInt(0).putInt(forced ? 1 : 0).putInt(SEAL_AT, seal(number, incarnation));
-    channel.write(made.clear(), 0);
-    return new JournalFile(channel, key, HEADER_BYTES);
+    write(channel, made.clear(), 0);
+    return new JournalFile(channel, path, key, FORMAT_MIN, HEADER_BYTES);
   }
 
   /** The checksum of the fields of the header that never change. */
@@ -122,27 +141,27 @@ public final class JournalFile {
 
   /** The position of the next record in the file. */
   long position() {
-    return windowAt + window.position();
+    return position;
   }
 
-  /** Whether a record with {@code bytes} bytes of content fits into the mapped room. */
+  /** Whether a record with {@code bytes} bytes of content fits into the room. */
   boolean fits(int bytes) {
-    return window.remaining() >= (long) RECORD_BYTES + bytes;
+    return room - position >= (long) RECORD_BYTES + bytes;
   }
 
-  /** Makes room for such a record. Returns the previous window, which may not be forced yet. */
-  MappedByteBuffer grow(int bytes) throws IOException {
-    long at = position();
-    MappedByteBuffer next = map(at, (int) Math.max(WINDOW_BYTES, (long) RECORD_BYTES + bytes));
-    MappedByteBuffer former = window;
-    window = next;
-    windowAt = at;
-    return former;
-  }
-
-  /** The mapped part of the file, to be forced up to its position. */
-  MappedByteBuffer window() {
-    return window;
+  /**
+   * Makes room for such a record.
+   *
+   * @return whether the room should be forced now. A forced write into room that is not on the disk
+   *     must also write the file system's own records. For small writes that costs more than
+   *     writing the zeros
+   */
+  boolean grow(int bytes) throws IOException {
+    long end = position + Math.max(ROOM_BYTES, (long) RECORD_BYTES + bytes);
+    while (room < end) {
+      room += channel.write(ZEROS.slice(0, (int) Math.min(ZEROS.capacity(), end - room)), room);
+    }
+    return forces.getAndSet(0) > LARGE_FORCES_MAX;
   }
 
   /** The first format that has records of this type. */
@@ -154,45 +173,84 @@ public final class JournalFile {
     };
   }
 
-  /** Puts a record, for which there must be room. */
-  void put(int type, int region, int register, Value value) {
-    int format = formatOf(type);
-    if (format > FORMAT_MIN && format > header.getInt(FORMAT_AT)) {
-      header.putInt(FORMAT_AT, format);
+  /** Adds a record. Only if room was made for it is a full disk no cause of failure. */
+  public void append(int type, int region, int register, Value value) throws IOException {
+    long at = position;
+    if (formatOf(type) > format) {
+      format = formatOf(type);
+      write(channel, ByteBuffer.allocate(Integer.BYTES).putInt(0, format), FORMAT_AT);
+      reformattedAt = at;
     }
-    long at = position();
-    int start = window.position();
-    int length = RECORD_BYTES - PREFIX_BYTES + value.length();
-    window.position(start + PREFIX_BYTES);
-    window.put((byte) type).putInt(region).putInt(register);
-    value.putInto(window);
-    ByteBuffer content = window.duplicate();
-    content.limit(window.position()).position(start + PREFIX_BYTES);
-    window.putInt(start, length).putInt(start + 4, checksum(at, content.slice()));
-    VarHandle.releaseFence(); // the end must be noted after the record
-    header.putLong(END_AT, position());
+    int bytes = RECORD_BYTES + value.length();
+    ByteBuffer record = bytes <= BUFFER_BYTES ? encoded.clear() : ByteBuffer.allocate(bytes);
+    record.putInt(bytes - PREFIX_BYTES).putInt(0).put((byte) type).putInt(region).putInt(register);
+    value.putInto(record);
+    record.putInt(Integer.BYTES, checksum(at, record.slice(PREFIX_BYTES, bytes - PREFIX_BYTES)));
+    write(channel, record.flip(), at);
+    room = Math.max(room, at + bytes);
+    noteEnd(at + bytes);
   }
 
-  /** Puts a record, after making room for it if necessary. */
-  public void append(int type, int region, int register, Value value) throws IOException {
-    if (!fits(value.length())) {
-      grow(value.length());
+  private void noteEnd(long end) throws IOException {
+    write(channel, encoded.clear().putLong(end).flip(), END_AT);
+    position = end;
+  }
+
+  /**
+   * Forces the records between two positions to the disk, by writing them again synchronously.
+   * Forcing the whole file would also write the header and the free room, and take twice as long.
+   */
+  void force(long from, long to) throws IOException {
+    forces.incrementAndGet();
+    if (to - from > BUFFER_BYTES || reformattedAt >= from) {
+      force();
+      return;
     }
-    put(type, region, register, value);
+    reread.clear().limit((int) (to - from));
+    while (reread.hasRemaining()) {
+      if (channel.read(reread, from + reread.position()) < 0) {
+        throw new EOFException("the file was cut off");
+      }
+    }
+    write(synchronous, reread.flip(), from);
   }
 
   /** Forces everything to the disk. */
   void force() throws IOException {
-    window.force();
+    channel.force(false);
+  }
+
+  /** Forces everything, and all that the file system records about the file. */
+  void forceNew() throws IOException {
     channel.force(true);
   }
 
   /** Forces everything, and marks the file as complete. */
   void end(boolean forced) throws IOException {
-    window.force();
-    channel.truncate(position());
+    channel.truncate(position);
     channel.force(true);
     mark(true, forced);
+  }
+
+  /** Whether the file can be used. An interrupt of a thread that uses it closes it. */
+  boolean isOpen() {
+    return channel.isOpen();
+  }
+
+  /** Closes the file, which also drops its lock. */
+  void close() throws IOException {
+    try (channel) {
+      synchronous.close();
+    }
+  }
+
+  /** Frees the room of a file that has no name any more, and closes it. */
+  void discard() throws IOException {
+    try {
+      LargeFiles.empty(channel);
+    } finally {
+      close();
+    }
   }
 
   /** Writes the boot id and the two flags into the header, and forces them to the disk. */
@@ -204,17 +262,10 @@ public final class JournalFile {
     channel.force(true);
   }
 
-  /**
-   * Maps {@code bytes} bytes from {@code at} on. Fills them with zeros first where the file has not
-   * been filled yet.
-   */
-  private MappedByteBuffer map(long at, int bytes) throws IOException {
-    ByteBuffer zeros = ByteBuffer.allocate(64 * 1_024);
-    while (room < at + bytes) {
-      zeros.clear().limit((int) Math.min(zeros.capacity(), at + bytes - room));
-      room += channel.write(zeros, room);
+  private static void write(FileChannel to, ByteBuffer bytes, long at) throws IOException {
+    while (bytes.hasRemaining()) {
+      to.write(bytes, at + bytes.position());
     }
-    return channel.map(FileChannel.MapMode.READ_WRITE, at, bytes);
   }
 
   static int checksum(long at, ByteBuffer content) {

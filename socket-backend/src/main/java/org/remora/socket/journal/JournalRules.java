@@ -38,6 +38,14 @@ class JournalRules {
   }
 
   /**
+   * Whether changes during a compaction go into the new file too. Otherwise it lacks those of the
+   * registers that were copied before.
+   */
+  boolean addsToCompaction() {
+    return true;
+  }
+
+  /**
    * Forces the directory to the disk after the journal's name was given to a new file. Otherwise a
    * power failure can bring back the previous file, or none.
    */

@@ -1,0 +1,173 @@
+package org.remora.socket.journal;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.Value;
+import org.remora.memory.files.LargeFiles;
+import org.remora.socket.MemoryHost;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Replaces the file of a {@link Journal} when it has grown large. A thread copies the contents in
+ * short steps, so the memory goes on answering whatever their size. Callers must hold the journal's
+ * lock.
+ */
+final class Compactor {
+  private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
+
+  private static final long COMPACTION_BYTES = 64L << 20;
+
+  /** How far a file may grow during a compaction at least, before writers wait for its end. */
+  private static final long OVERRUN_BYTES = 4L << 20;
+
+  private final Journal journal;
+  private final Path file;
+  private final int number;
+  private long compactAt = compactionAfter(0);
+
+  /** The file that is being filled; null between two compactions. */
+  private @Nullable Replacement running;
+
+  Compactor(Journal journal, Path file, int number) {
+    this.journal = journal;
+    this.file = file;
+    this.number = number;
+  }
+
+  /**
+   * The position at which to compact a file that held {@code bytes} after the last compaction. It
+   * is random: all memories of a group get the same writes, and should not be slow at the same
+   * time.
+   */
+  private static long compactionAfter(long bytes) {
+    long most = Math.max(COMPACTION_BYTES, 3 * bytes);
+    return most - ThreadLocalRandom.current().nextLong(most / 3);
+  }
+
+  /** The journal has a new file. */
+  void replaced() {
+    compactAt = compactionAfter(journal.bytes());
+  }
+
+  void beginIfDue() {
+    if (running != null || journal.bytes() <= compactAt) {
+      return;
+    }
+    try {
+      Replacement next = journal.beginReplacement();
+      Thread thread = new Thread(() -> run(next), "remora-memory-" + number + "-compact");
+      thread.setDaemon(true);
+      running = next;
+      thread.start();
+    } catch (IOException e) {
+      failed(e);
+    }
+  }
+
+  /**
+   * Waits if writers are so much faster than the compaction that the file would grow without bound.
+   * The journal's lock is released meanwhile, so the caller must not have changed anything yet.
+   */
+  void awaitIfLate() throws FullException {
+    try {
+      while (running != null
+          && journal.bytes() > compactAt + Math.max(OVERRUN_BYTES, running.file.position())) {
+        journal.wait();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new FullException("interrupted while " + file + " was compacted");
+    }
+  }
+
+  /** Adds a change to the new file, which may have got the old value already. */
+  void add(int type, int region, int register, Value value) {
+    try {
+      if (running != null) {
+        running.file.append(type, region, register, value);
+      }
+    } catch (IOException | RuntimeException | Error e) {
+      failed(JournalLock.explained("cannot write", file, e));
+    }
+  }
+
+  private void run(Replacement next) {
+    try {
+      Journal.Former former = fill(next) ? install(next) : null;
+      if (former != null) {
+        former.release();
+      }
+    } catch (IOException | RuntimeException | Error e) {
+      synchronized (journal) {
+        if (running == next) {
+          failed(e);
+        }
+      }
+    }
+  }
+
+  /** Copies the contents; false if the compaction was abandoned. */
+  private boolean fill(Replacement next) throws IOException {
+    while (true) {
+      long began = System.nanoTime();
+      boolean more;
+      synchronized (journal) {
+        if (running != next) {
+          return false;
+        }
+        more = next.copySome();
+      }
+      // Each step is forced by itself, so that no forced write of the memory waits behind much
+      // data.
+      next.file.force();
+      if (!more) {
+        return true;
+      }
+      LargeFiles.giveWay(began);
+    }
+  }
+
+  private Journal.@Nullable Former install(Replacement next) {
+    synchronized (journal) {
+      if (running != next) {
+        return null;
+      }
+      running = null;
+      journal.notifyAll();
+      try {
+        return journal.install(next);
+      } catch (IOException e) {
+        failed(e);
+        return null;
+      }
+    }
+  }
+
+  /** The old file stays in use. The next attempt follows when it has doubled in size. */
+  private void failed(Throwable cause) {
+    abandon();
+    compactAt = 2 * journal.bytes();
+    LOG.warn(
+        "memory {}: {} keeps growing because it cannot be compacted: {}",
+        number,
+        file,
+        cause.getMessage());
+  }
+
+  /** Ends a running compaction, and deletes its file. */
+  void abandon() {
+    Replacement next = running;
+    running = null;
+    journal.notifyAll();
+    try {
+      if (next != null) {
+        next.abandon();
+      }
+    } catch (IOException e) {
+      LOG.debug("removing the copy of {} failed", file, e); // the next copy replaces it
+    }
+  }
+}

@@ -1,0 +1,79 @@
+package org.remora.socket.journal;
+
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Objects;
+
+/**
+ * The file that will replace a {@link Journal}'s, while the contents are copied into it. The memory
+ * may change between two steps of the copying, if each change is added to this file too. Each
+ * record then has what the memory held when the record was added, so the last one of each register
+ * is right.
+ *
+ * <p>Callers must hold the journal's lock, except to force the file.
+ */
+final class Replacement {
+  private static final long STEP_BYTES = 256 << 10;
+
+  final Path path;
+  final JournalFile file;
+  private final Journal.Rest rest;
+
+  private Replacement(Path path, JournalFile file, Journal.Rest rest) {
+    this.path = path;
+    this.file = file;
+    this.rest = rest;
+  }
+
+  /** Creates the file beside the journal, with the contents that must be copied at once. */
+  static Replacement begin(
+      Path journal, int number, long incarnation, boolean forced, Journal.Snapshot snapshot)
+      throws IOException {
+    Path path = journal.resolveSibling(journal.getFileName() + ".new");
+    FileChannel channel = null;
+    JournalFile file = null;
+    try {
+      Files.deleteIfExists(path);
+      channel =
+          FileChannel.open(
+              path,
+              StandardOpenOption.CREATE_NEW,
+              StandardOpenOption.READ,
+              StandardOpenOption.WRITE);
+      JournalLock.lock(channel, path);
+      Object key = Objects.requireNonNull(Journal.keyOf(path));
+      file = JournalFile.begin(channel, path, key, number, incarnation, forced);
+      snapshot.writeTo(file);
+      return new Replacement(path, file, snapshot.rest());
+    } catch (IOException | RuntimeException | InternalError e) {
+      if (file != null) {
+        file.close();
+      }
+      if (channel != null) {
+        channel.close();
+        Files.deleteIfExists(path);
+      }
+      throw JournalLock.explained("cannot write", journal, e);
+    }
+  }
+
+  /** Copies a little more; false if the file is complete. */
+  boolean copySome() throws IOException {
+    long until = file.position() + STEP_BYTES;
+    while (rest.writeNext(file)) {
+      if (file.position() >= until) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** Closes and deletes the file. */
+  void abandon() throws IOException {
+    file.close();
+    Files.deleteIfExists(path);
+  }
+}

@@ -1,0 +1,170 @@
+package org.remora.socket.journal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.remora.memory.LegalChange;
+import org.remora.memory.Outcome;
+import org.remora.memory.Permission;
+import org.remora.memory.Region;
+import org.remora.memory.RegionTable;
+import org.remora.memory.Value;
+import org.remora.socket.Durability;
+import org.remora.socket.host.HostMemory;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Seeds;
+
+/** Tests that a journal loses none of the changes that are made while it is compacted. */
+@Integration
+@Timeout(300)
+final class CompactionTest {
+  private static final int REGISTERS = 256;
+  private static final int BYTES = 64 << 10;
+
+  @TempDir Path directory;
+
+  private final SplittableRandom random = new SplittableRandom(Seeds.SEED);
+
+  private Value anyValue() {
+    byte[] bytes = new byte[BYTES];
+    ByteBuffer.wrap(bytes).putLong(random.nextLong());
+    return Value.of(bytes);
+  }
+
+  private static HostMemory memory(Path file) throws IOException {
+    HostMemory memory = new HostMemory(1_000, 1L << 30, 1 << 20);
+    memory.recover(new Durability(file, Durability.Policy.NONE), 1);
+    return memory;
+  }
+
+  /** Regions are defined and written throughout, and the host is killed during the compaction. */
+  @Test
+  void aMemoryGoesOnWhileItsJournalIsCompacted() throws Exception {
+    Path file = directory.resolve("journal");
+    Path copy = directory.resolve("journal.new");
+    HostMemory memory = memory(file);
+    Object first = Journal.keyOf(file);
+    int regions = 0;
+    int writesMeanwhile = 0;
+    for (int i = 0; first.equals(Journal.keyOf(file)); i++) {
+      boolean compacts = Files.exists(copy);
+      if (regions < 2 || (compacts && regions < 8)) {
+        memory.define(
+            Region.of(regions++, "r", REGISTERS / 2, BYTES, Permission.open(1), LegalChange.NEVER));
+      }
+      ByteBuffer value = anyValue().asBuffer();
+      int region = random.nextInt(regions);
+      assertThat(
+              memory.write(
+                  1, RegionTable.UNTAGGED, region, random.nextInt(REGISTERS / 2), value, 0, BYTES))
+          .as("write %d", i)
+          .isEqualTo(Outcome.ACK);
+      memory.settle();
+      if (compacts && ++writesMeanwhile == 1) {
+        assertRecovers(Files.copy(file, directory.resolve("killed")), memory, regions);
+      }
+    }
+    memory.close();
+    assertThat(copy).doesNotExist();
+    assertRecovers(file, memory, regions);
+  }
+
+  private static void assertRecovers(Path file, HostMemory expected, int regions)
+      throws IOException {
+    HostMemory found = memory(file);
+    for (int region = 0; region < regions; region++) {
+      for (int register = 0; register < REGISTERS / 2; register++) {
+        assertThat(found.table.peek(region, register).equals(expected.table.peek(region, register)))
+            .as("register %d of region %d", register, region)
+            .isTrue();
+      }
+    }
+    found.close();
+  }
+
+  @Test
+  void aRegisterThatChangesAfterItWasCopiedIsKept() throws Exception {
+    assertThat(losesAChange(JournalRules.KEPT)).isFalse();
+  }
+
+  @Test
+  void aCompactionThatIgnoresChangesIsFound() throws Exception {
+    JournalRules broken =
+        new JournalRules() {
+          @Override
+          boolean addsToCompaction() {
+            return false;
+          }
+        };
+    assertThat(losesAChange(broken)).isTrue();
+  }
+
+  /** Contents whose copy does not end before the test has changed the first register. */
+  private static final class Contents implements Journal.Snapshot {
+    final Map<Integer, Value> registers = new TreeMap<>();
+    boolean copiedFirst;
+    boolean mayEnd = true;
+
+    @Override
+    public void writeTo(JournalFile copy) {}
+
+    @Override
+    public Journal.Rest rest() {
+      Iterator<Integer> left = List.copyOf(registers.keySet()).iterator();
+      return copy -> {
+        if (!left.hasNext() && mayEnd) {
+          return false;
+        }
+        int register = left.hasNext() ? left.next() : 1;
+        copy.append(Journal.WRITE, 0, register, registers.get(register));
+        copiedFirst = true;
+        return true;
+      };
+    }
+  }
+
+  private boolean losesAChange(JournalRules rules) throws Exception {
+    Durability durability = new Durability(directory.resolve("journal"), Durability.Policy.NONE);
+    Contents contents = new Contents();
+    Journal journal = Journal.open(durability, 1, (t, r, i, value) -> {}, contents, rules);
+    Object first = Journal.keyOf(durability.file());
+    contents.mayEnd = false;
+    write(journal, contents, 0);
+    while (!Files.exists(directory.resolve("journal.new"))) {
+      write(journal, contents, 1);
+    }
+    while (first.equals(Journal.keyOf(durability.file()))) {
+      synchronized (journal) {
+        if (contents.copiedFirst && !contents.mayEnd) {
+          write(journal, contents, 0);
+          contents.mayEnd = true;
+        }
+      }
+      Thread.sleep(1);
+    }
+    journal.close();
+    Contents found = new Contents();
+    Journal.open(durability, 1, (t, r, i, value) -> found.registers.put(i, value), found).close();
+    return !found.registers.equals(contents.registers);
+  }
+
+  private void write(Journal journal, Contents contents, int register) throws FullException {
+    synchronized (journal) {
+      journal.reserve(BYTES);
+      Value value = anyValue();
+      contents.registers.put(register, value);
+      journal.put(Journal.WRITE, 0, register, value);
+    }
+  }
+}
