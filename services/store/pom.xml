@@ -32,6 +32,10 @@
       <artifactId>jackson-core</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.pcollections</groupId>
+      <artifactId>pcollections</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.remora</groupId>
       <artifactId>remora-admin</artifactId>
       <version>${project.version}</version>

@@ -11,6 +11,7 @@ module org.remora.store {
   requires transitive java.net.http;
   requires transitive jdk.httpserver;
   requires transitive micrometer.core;
+  requires org.pcollections;
   requires org.remora.socket;
 
   exports org.remora.store;

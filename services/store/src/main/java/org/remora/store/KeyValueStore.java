@@ -5,7 +5,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
+import org.pcollections.TreePMap;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
 import org.remora.memory.MalformedValueException;
@@ -32,7 +32,8 @@ public final class KeyValueStore implements StateMachine {
   /** A part of a captured state ends once it has this many bytes. */
   private static final int PART_BYTES = 1 << 20;
 
-  private final Map<String, Value> values = new TreeMap<>();
+  /** Immutable, so that a snapshot of any size begins without a copy. */
+  private TreePMap<String, Value> values = TreePMap.empty();
 
   private long commands;
   private long digest;
@@ -180,9 +181,9 @@ public final class KeyValueStore implements StateMachine {
     Value before = value(command.key());
     boolean done = !command.conditional() || before.equals(command.expected());
     if (done && command.value().isBottom()) {
-      values.remove(command.key());
+      values = values.minus(command.key());
     } else if (done) {
-      values.put(command.key(), command.value());
+      values = values.plus(command.key(), command.value());
     }
     Value result = new Result(done, before).encode();
     commands++;
@@ -205,7 +206,7 @@ public final class KeyValueStore implements StateMachine {
       commands = original.commands;
       digest = original.digest;
     } else {
-      values.putAll(entries(piece.content()));
+      values = values.plusAll(entries(piece.content()));
     }
     if (begins) {
       backup = Value.of(piece.backup().toBytes());
@@ -250,10 +251,10 @@ public final class KeyValueStore implements StateMachine {
     return summary().encodeOrigin(writer).toValue();
   }
 
-  /** Returns the summary, and then parts of about 1 MiB each, from a copy of the map. */
+  /** Returns the summary, and then parts of about 1 MiB each, from the map as it is now. */
   @Override
   public Iterator<Value> capture() {
-    Iterator<Map.Entry<String, Value>> entries = new TreeMap<>(values).entrySet().iterator();
+    Iterator<Map.Entry<String, Value>> entries = values.entrySet().iterator();
     Value summary = summary().encode();
     return new Iterator<>() {
       private boolean begun;
@@ -290,10 +291,10 @@ public final class KeyValueStore implements StateMachine {
 
   @Override
   public void restore(Iterator<Value> parts) {
-    values.clear();
+    values = TreePMap.empty();
     take(Summary.decode(parts.next()));
     while (parts.hasNext()) {
-      values.putAll(entries(parts.next()));
+      values = values.plusAll(entries(parts.next()));
     }
   }
 
@@ -318,13 +319,14 @@ public final class KeyValueStore implements StateMachine {
 
   @Override
   public void restore(Value snapshot) {
-    values.clear();
+    Map<String, Value> read = new LinkedHashMap<>();
     ValueReader reader = new ValueReader(snapshot);
     long itsCommands = reader.takeLong();
     long itsDigest = reader.takeLong();
     for (int left = reader.takeInt(); left > 0; left--) {
-      takeEntry(reader, values);
+      takeEntry(reader, read);
     }
+    values = TreePMap.from(read);
     take(Summary.decode(itsCommands, itsDigest, reader));
   }
 }

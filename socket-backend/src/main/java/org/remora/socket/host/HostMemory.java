@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -88,6 +89,9 @@ public final class HostMemory {
 
   /** The registers that were written, by region id. Guarded by the journal's lock. */
   private final Map<Integer, BitSet> written = new TreeMap<>();
+
+  /** The ids of the regions that {@linkplain Region#holdsHeartbeats hold heartbeats}. */
+  private final Set<Integer> heartbeats = ConcurrentHashMap.newKeySet();
 
   /** Those that a new journal file still lacks. Guarded by the journal's lock. */
   private final TreeMap<Integer, BitSet> uncopied = new TreeMap<>();
@@ -350,6 +354,9 @@ public final class HostMemory {
       grown[region.id()] = new Counted();
       counted = grown;
     }
+    if (region.holdsHeartbeats()) {
+      heartbeats.add(region.id());
+    }
     table.define(region);
     descriptors.put(region.id(), descriptor);
     bytes += now;
@@ -437,7 +444,11 @@ public final class HostMemory {
   }
 
   private void keep(Journal kept, int region, int register, Value value) {
-    kept.put(Journal.WRITE, region, register, value);
+    if (heartbeats.contains(region)) {
+      kept.putUnforced(Journal.WRITE, region, register, value);
+    } else {
+      kept.put(Journal.WRITE, region, register, value);
+    }
     BitSet lacking = uncopied.get(region);
     if (lacking != null) {
       lacking.clear(register); // the new file has got this write too

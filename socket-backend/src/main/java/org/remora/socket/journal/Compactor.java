@@ -43,7 +43,7 @@ final class Compactor {
    * time.
    */
   private static long compactionAfter(long bytes) {
-    long most = Math.max(COMPACTION_BYTES, 3 * bytes);
+    long most = Math.max(COMPACTION_BYTES, 4 * bytes);
     return most - ThreadLocalRandom.current().nextLong(most / 3);
   }
 

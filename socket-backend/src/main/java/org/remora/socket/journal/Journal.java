@@ -100,6 +100,9 @@ public final class Journal {
   /** The position up to which the file has been forced. */
   private long forced;
 
+  /** The end of the last record that must be forced before an answer. */
+  private long due;
+
   /** Held while the file is forced to the disk. Taken before this object's own lock. */
   public final Object forcing = new Object();
 
@@ -320,6 +323,12 @@ public final class Journal {
 
   /** Puts a record into the room that was reserved for it. */
   public synchronized void put(int type, int region, int register, Value value) {
+    putUnforced(type, region, register, value);
+    due = current().position();
+  }
+
+  /** As {@link #put}, for a record that a failure of the system may lose. Nobody waits for it. */
+  public synchronized void putUnforced(int type, int region, int register, Value value) {
     if (rules.addsToCompaction()) {
       compactor.add(type, region, register, value);
     }
@@ -354,7 +363,7 @@ public final class Journal {
     long end;
     synchronized (this) {
       mine = current();
-      end = mine.position();
+      end = due;
       if (forced >= end) {
         return;
       }
@@ -546,6 +555,7 @@ public final class Journal {
       }
       current = next.file;
       forced = next.file.position();
+      due = forced;
       compactor.replaced();
       failure = null;
       return former;

@@ -78,7 +78,11 @@ public final class JournalFile {
   /** Forced writes are small if there are more of them in {@link #ROOM_BYTES}. */
   private static final int LARGE_FORCES_MAX = 64;
 
-  private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(64 << 10);
+  /**
+   * Small, because Linux caches a file in blocks of the size of its writes. Forcing a record also
+   * writes the zeros in the rest of its block.
+   */
+  private static final ByteBuffer ZEROS = ByteBuffer.allocateDirect(8 << 10);
 
   private final FileChannel channel;
 
