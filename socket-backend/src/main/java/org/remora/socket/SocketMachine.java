@@ -3,6 +3,7 @@ package org.remora.socket;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.channels.ServerSocketChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,8 +69,7 @@ public final class SocketMachine implements RunningMachine {
         throw new RegionConflictException("region " + region.id() + " is defined already");
       }
     } catch (FullException full) {
-      throw new IllegalStateException(
-          "internal error: a memory without a journal reported a full journal", full);
+      throw new IllegalStateException("a journal has no room for the region", full);
     }
   }
 
@@ -143,6 +143,7 @@ public final class SocketMachine implements RunningMachine {
     private final int processes;
     private final int memories;
     private @Nullable Path directory;
+    private @Nullable Path journals;
     private Function<Identity, Security> security = identity -> PreSharedKeys.ofGroup(SECRET);
     private @Nullable Long seed;
     private @Nullable IntFunction<Signer> signers;
@@ -167,6 +168,15 @@ public final class SocketMachine implements RunningMachine {
     /** Uses Unix-domain sockets in this directory. The default is TCP on the loopback address. */
     public Settings unixSockets(Path inDirectory) {
       directory = Objects.requireNonNull(inDirectory);
+      return this;
+    }
+
+    /**
+     * Gives each memory a journal in this directory, which must have none yet. Each write is forced
+     * to the disk. By default the memories keep nothing.
+     */
+    public Settings journals(Path inDirectory) {
+      journals = Objects.requireNonNull(inDirectory);
       return this;
     }
 
@@ -211,10 +221,7 @@ public final class SocketMachine implements RunningMachine {
       try {
         List<Endpoint> memoryEndpoints = new ArrayList<>();
         for (int memory = 1; memory <= memories; memory++) {
-          MemoryHost host =
-              MemoryHost.of(
-                      memory, endpoint("memory-" + memory), security.apply(Identity.memory(memory)))
-                  .start();
+          MemoryHost host = host(memory);
           machine.hosts.add(host);
           memoryEndpoints.add(host.endpoint());
         }
@@ -238,6 +245,21 @@ public final class SocketMachine implements RunningMachine {
         }
         throw e;
       }
+    }
+
+    private MemoryHost host(int memory) throws IOException {
+      String name = "memory-" + memory;
+      MemoryHost.Settings settings =
+          MemoryHost.of(memory, endpoint(name), security.apply(Identity.memory(memory)));
+      if (journals != null) {
+        Path journal = journals.resolve(name + ".journal");
+        if (Files.exists(journal)) {
+          // The processes are told that they have had no earlier runs.
+          throw new IOException(journal + " exists, but a machine begins with empty memories");
+        }
+        settings.durable(new Durability(journal, Durability.Policy.EACH));
+      }
+      return settings.start();
     }
 
     private SocketProcess.Settings settings(int process, SocketProcess.Group group) {

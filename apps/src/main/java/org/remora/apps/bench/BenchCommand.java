@@ -126,7 +126,7 @@ public final class BenchCommand implements Callable<Integer> {
               + " Remora's Byzantine log (three replicas), Hybster (three) and PBFT (four). Hybster"
               + " is measured twice: once with its trusted counters in the replicas' JVM, and once"
               + " with each counter in a separate JVM. Each log is measured with every transport"
-              + " given in --over.")
+              + " given in --over. With --durable, only Remora's is measured.")
   private boolean byzantine;
 
   @Option(
@@ -291,6 +291,9 @@ public final class BenchCommand implements Callable<Integer> {
     List<Contender> contenders = new ArrayList<>(List.of(Contender.durableFloor()));
     for (LogSubjects.Way way : over.isEmpty() ? List.of(LogSubjects.Way.TCP) : over) {
       contenders.add(LogSubjects.durable(way, stateMib));
+      if (byzantine) {
+        contenders.add(ByzantineSubject.durable(way));
+      }
     }
     return contenders;
   }

@@ -62,6 +62,10 @@ class BenchCommandTest {
         "bench log --over air | unknown transport air; known: local, unix, tcp",
         "bench failover --kills 0 | --kills must be in 1..10000, --misses in 1..1000",
         "bench failover --heartbeat-micros 1 | --heartbeat-micros must be in 100..1000000",
+        "bench log --durable --over local | --durable is for 'bench log' over tcp or unix",
+        "bench log --durable --against microraft | microraft has no durable log",
+        "bench log --durable --directory /nowhere | /nowhere is not a writable directory",
+        "bench log --state-mib 1 | --directory and --state-mib need --durable",
         "bench log --outstanding 0 | --outstanding must be in 1..4096",
         "bench log --plot /nowhere/x.svg | --plot: /nowhere/x.svg cannot be written",
         "bench log --against raft | --against: unknown system raft;"

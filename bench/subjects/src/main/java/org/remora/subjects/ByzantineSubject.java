@@ -26,12 +26,14 @@ import org.remora.byzantine.log.ClientLinks;
 import org.remora.byzantine.log.Liar;
 import org.remora.byzantine.pbft.Pbft;
 import org.remora.crash.log.StateMachine;
+import org.remora.memory.Archive;
 import org.remora.memory.Names;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.RunningMachine;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.disk.FileArchive;
 import org.remora.socket.LocalMachine;
 import org.remora.socket.SocketMachine;
 import org.remora.subjects.LogSubjects.Way;
@@ -82,6 +84,11 @@ public final class ByzantineSubject implements Subject {
   public static Stream<Contender> contenders(Way way) {
     return Stream.of(Protocol.values())
         .map(protocol -> contender(protocol.title, way, PROTOCOL, protocol));
+  }
+
+  /** Our log alone, for a run with disks: the other protocols keep nothing there. */
+  public static Contender durable(Way way) {
+    return contender("Remora Byzantine", way, PROTOCOL, Protocol.FENCED);
   }
 
   /** Our log, whose first leader lies. */
@@ -193,15 +200,16 @@ public final class ByzantineSubject implements Subject {
     IntFunction<Signer> signers =
         p -> new Ed25519Signer(Ed25519.best(), p, keys.get(p - 1), members);
     int memories = protocol == Protocol.FENCED ? MEMORIES : 0;
+    String disk = options.get(DISK);
+    SocketMachine.Settings sockets = SocketMachine.of(keys.size(), memories).signers(signers);
+    if (disk != null) {
+      sockets.journals(Path.of(disk));
+    }
     RunningMachine started =
         switch (Way.valueOf(options.getOrDefault(WAY, Way.LOCAL.name()))) {
           case LOCAL -> LocalMachine.of(keys.size(), memories).signers(signers).build();
-          case TCP -> SocketMachine.of(keys.size(), memories).signers(signers).build();
-          case UNIX ->
-              SocketMachine.of(keys.size(), memories)
-                  .signers(signers)
-                  .unixSockets(directory)
-                  .build();
+          case TCP -> sockets.build();
+          case UNIX -> sockets.unixSockets(directory).build();
         };
     String liar = options.get(LIAR);
     machine = started;
@@ -217,7 +225,14 @@ public final class ByzantineSubject implements Subject {
       } else {
         Digest digest = new Digest();
         digests.add(digest);
-        ClientLinks.serve(started.process(p), protocol.join(member, new DigestMachine(digest)));
+        StateMachine state = new DigestMachine(digest);
+        if (disk == null) {
+          ClientLinks.serve(started.process(p), protocol.join(member, state));
+        } else {
+          Archive store = FileArchive.open(Path.of(disk, "replica-" + p), true);
+          ClientLinks.serve(
+              started.process(p), log.replica(member, state).archive(store).start()::answer);
+        }
       }
     }
     ProcessContext process = started.process(keys.size());

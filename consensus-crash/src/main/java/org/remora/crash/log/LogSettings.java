@@ -17,7 +17,8 @@ import org.remora.crash.log.format.Command;
  * @param partialEntries limits when the leader may propose a partly filled entry. An entry holds a
  *     batch of commands. While at least this many entries are undecided, the leader proposes only
  *     full entries. Commands then wait until they fill an entry, or until fewer entries are
- *     undecided
+ *     undecided. While memories are slow because they force their writes, 2 counts as 1, and the
+ *     leader waits briefly for the clients that it has just answered. A larger value turns that off
  * @param entryBytes the largest size of an entry, with its commands and their headers; a command
  *     has at most {@link #commandBytes}
  * @param queueCommands how many commands may wait at the leader for room in the window; if the

@@ -4,7 +4,7 @@ package org.remora.memory.files;
 public final class OperatingSystem {
   private OperatingSystem() {}
 
-  /** Windows cannot force a directory, or shorten, replace or delete a file that is mapped. */
+  /** Windows cannot force a directory, or replace or delete a file that is open. */
   public static boolean isWindows() {
     return System.getProperty("os.name", "").startsWith("Windows");
   }

@@ -141,12 +141,8 @@ public final class LeaderTerm {
   /** The last entry that this process had learned before the term. */
   private final long base;
 
-  /**
-   * The batches found for the entries after {@link #base}, and their proposals, by ring position.
-   */
-  private final @Nullable Value[] adopted;
-
-  private final long[] adoptedProposals;
+  /** The batches found for the entries after {@link #base}. */
+  private final AdoptedBatches adopted;
 
   /**
    * The highest index for which an entry was found, and the highest one that a promise says to be
@@ -207,9 +203,7 @@ public final class LeaderTerm {
     base = core.decided();
     next = base + 1;
     quorum = core.rules().quorum(configuration.deciding().size());
-    // No room is needed for entries further ahead: finding one means that this process is behind.
-    adopted = new Value[layout.positions];
-    adoptedProposals = new long[layout.positions];
+    adopted = new AdoptedBatches(layout, core.rules());
     entries = new Value[layout.positions];
     Arrays.fill(entries, Value.EMPTY);
     acks = new int[layout.positions];
@@ -306,11 +300,7 @@ public final class LeaderTerm {
     if (leading) {
       return;
     }
-    int at = layout.position(entry.index());
-    if (adopted[at] == null || core.rules().isPreferred(entry.proposal(), adoptedProposals[at])) {
-      adopted[at] = entry.batch();
-      adoptedProposals[at] = entry.proposal();
-    }
+    adopted.found(entry);
     top = Math.max(top, entry.index());
   }
 
@@ -341,7 +331,7 @@ public final class LeaderTerm {
       return;
     }
     for (long i = base + 1; i <= saidDecided; i++) {
-      if (adopted[layout.position(i)] == null) {
+      if (adopted.get(i) == null) {
         // The entry is decided, but no memory of a majority has it: it was overwritten. It must not
         // be replaced by a no-op.
         owner.behind();
@@ -354,7 +344,7 @@ public final class LeaderTerm {
     }
     top = Math.max(top, base);
     for (long i = base + 1; i <= top; i++) {
-      Value batch = adopted[layout.position(i)];
+      Value batch = adopted.get(i);
       if (batch != null && Command.endsTerm(batch) && core.rules().endsTermWithMembership()) {
         // Later entries belong to another configuration, and to another term.
         top = i;
@@ -392,7 +382,7 @@ public final class LeaderTerm {
    * QuorumLossRecovery} says whether this term may propose it.
    */
   private boolean mayBegin() {
-    Value first = adopted[layout.position(base + 1)];
+    Value first = adopted.get(base + 1);
     if (first != null && Command.isMemories(first) && memories.found(first)) {
       stepDown();
       return false;
@@ -400,7 +390,7 @@ public final class LeaderTerm {
     if (memories.isMajorityLost()) {
       if (owner.mayFound(proposal)) {
         // Entries after the last one that any replica knows were never applied.
-        Arrays.fill(adopted, null);
+        adopted.clear();
         top = base;
         return true;
       }
@@ -491,8 +481,7 @@ public final class LeaderTerm {
 
   private boolean isOpenedByAdopted(long number) {
     for (long index = core.decided() + 1; index <= top; index++) {
-      int at = layout.position(index);
-      Value batch = index < next ? Entry.batchOf(entries[at]) : adopted[at];
+      Value batch = index < next ? Entry.batchOf(entry(index)) : adopted.get(index);
       if (batch != null && Command.opens(batch, number)) {
         return true;
       }
@@ -534,7 +523,7 @@ public final class LeaderTerm {
     long before = next;
     while (!over && next <= core.rules().limit(core.decided(), core.settings().window())) {
       if (next <= top) {
-        Value batch = adopted[layout.position(next)];
+        Value batch = adopted.get(next);
         propose(
             Entry.encode(next, proposal, core.decided(), batch == null ? Value.EMPTY : batch),
             null);
@@ -581,10 +570,10 @@ public final class LeaderTerm {
     entries[at] = entry;
     acks[at] = 0;
     made[at] = commands;
-    adopted[at] = null;
+    adopted.remove(next);
     if (groupCommit != null) {
- groupCommit.proposed(next);
-}
+      groupCommit.proposed(next);
+    }
     next++;
     announcer.announced(core.decided());
   }
@@ -644,8 +633,8 @@ public final class LeaderTerm {
       return;
     }
     if (groupCommit != null) {
- groupCommit.decided(core.decided(), clients);
-}
+      groupCommit.decided(core.decided(), clients);
+    }
     notifier.tell(proposal, core.decided());
     announcer.noticeLater();
     reads.decided();
