@@ -45,6 +45,18 @@ class BenchCommandTest {
         .contains("PBFT, n = 4");
   }
 
+  /** The build's directory, because the temporary one may be in RAM. */
+  @Integration
+  @Test
+  void measuresBothLogsWithTheirDisks() throws IOException {
+    Path disk = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "disk");
+    assertThat(measured("--durable --byzantine --state-mib 2 --directory " + disk))
+        .contains("p99.9", "disk B/command", "resident MiB")
+        .contains("floor: forced echo", "Remora, TCP", "Remora Byzantine, tcp");
+    assertThat(disk).isEmptyDirectory();
+    Files.delete(disk);
+  }
+
   private static String measured(String what) {
     Ran ran =
         Ran.remora(
