@@ -58,6 +58,13 @@ public enum Liar {
   POSES_AS_CLIENTS,
   /** Signs and offers false states, and claims that the others are far behind. */
   FORGES_CHECKPOINTS,
+  /**
+   * Keeps its state to itself, like a replica that lies about its disk. It sends no checkpoint, no
+   * chunk and no old entry, and proposes new entries to one other process only.
+   */
+  WITHHOLDS_STATE,
+  /** Asks for entries and chunks in bursts, without waiting for the answers. */
+  DEMANDS_STATE,
   /** Wishes for epoch 2⁶⁰. */
   WISHES_FAR,
   /** Adds forged requests and proposals of later epochs to each of its decisions. */
@@ -158,6 +165,17 @@ public enum Liar {
               MessageInterceptor.only(
                   new SkippedWrites(process, memory -> true),
                   (to, kind) -> (kind != Kind.SIGNED && kind != Kind.PROPOSE) || to == next));
+      case WITHHOLDS_STATE ->
+          List.of(
+              MessageInterceptor.only(
+                  process,
+                  (to, kind) ->
+                      switch (kind) {
+                        case CHECKPOINT, STABLE, CHUNK, HISTORY -> false;
+                        case PROPOSE -> to == next;
+                        default -> true;
+                      }));
+      case DEMANDS_STATE -> List.of(process);
       case NEVER_BEGINS ->
           List.of(
               MessageInterceptor.only(
@@ -203,6 +221,7 @@ public enum Liar {
       case POSES_AS_CLIENTS -> repeat(core, () -> Forgeries.orderAsClient(core));
       case CENSORS_ONE_REQUEST -> repeat(core, RequestAttacks.censorOne(core));
       case FLOODS_REQUESTS -> repeat(core, RequestAttacks.flood(core));
+      case DEMANDS_STATE -> repeat(core, () -> Forgeries.demandState(core));
       case WISHES_FAR -> core.votes.want(FAR_EPOCH);
       case CENSORS -> {
         for (int p = 1; p <= core.context.config().processes(); p++) {

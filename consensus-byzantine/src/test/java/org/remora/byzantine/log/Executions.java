@@ -1,4 +1,6 @@
 package org.remora.byzantine.log;
+import java.util.stream.LongStream;
+import java.util.Optional;
 
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -45,7 +47,11 @@ final class Executions {
     if (random.nextBoolean()) {
       worlds = worlds.clients(ChangingClients.PROCESSES).setting("clients", 1, 1);
     }
-    return worlds.draw(seed);
+    if (random.nextInt(4) == 0) {
+      worlds = worlds.setting("lost-checkpoints", 1, 1);
+    }
+    Plan plan = worlds.draw(seed);
+    return random.nextBoolean() ? RandomDisks.add(plan, replicas, random) : plan;
   }
 
   /** Whether one of these seeds breaks safety. */
@@ -57,6 +63,24 @@ final class Executions {
       }
     }
     return false;
+  }
+
+  /**
+   * The first plan with disks that fails here, by safety or by progress, but not if all rules are
+   * kept.
+   */
+  Optional<Plan> failureWithDisks(int seeds, long eventsMax) {
+    Trial kept = ReplicasProgram.trial(replicas, ByzantineLogRules.KEPT, LIARS);
+    return LongStream.rangeClosed(1, seeds)
+        .mapToObj(this::draw)
+        .filter(plan -> plan.settings().containsKey(RandomDisks.SETTING))
+        .filter(plan -> fails(trial.eventsMax(eventsMax), plan))
+        .filter(plan -> !fails(kept.eventsMax(eventsMax), plan))
+        .findFirst();
+  }
+
+  private static boolean fails(Trial trial, Plan plan) {
+    return trial.counterexample(plan).isPresent();
   }
 
   /**

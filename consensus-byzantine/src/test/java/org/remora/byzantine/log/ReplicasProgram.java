@@ -1,4 +1,5 @@
 package org.remora.byzantine.log;
+import java.util.stream.Stream;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -45,8 +46,10 @@ final class ReplicasProgram implements Program {
   /**
    * The settings that a plan may have or lack. With {@code clients}, the last processes are {@link
    * ChangingClients}. With {@code large}, bytes limit the log, and not only numbers of entries.
+   * With {@code lost-checkpoints}, messages about checkpoints are lost in the first part of a run.
+   * With {@code disks}, the replicas have {@link RandomDisks}.
    */
-  static final List<String> OPTIONS = List.of("clients", "large");
+  static final List<String> OPTIONS = List.of("clients", "large", "lost-checkpoints", RandomDisks.SETTING);
 
   static final Requirement SAFETY =
       Requirement.of(
@@ -100,6 +103,12 @@ final class ReplicasProgram implements Program {
   private boolean calm;
 
   private boolean large;
+  private boolean losesCheckpoints;
+  private RandomDisks disks;
+  private OutputMonitor monitor;
+
+  /** The earlier runs of correct replicas. */
+  private final List<ByzantineReplica> ended = new ArrayList<>();
 
   private ReplicasProgram(ByzantineLogRules rules) {
     this.rules = rules;
@@ -151,6 +160,9 @@ final class ReplicasProgram implements Program {
               .withChunkBytes(8 * log.chunkBytes());
     }
     clients = hasClients ? new ChangingClients(log, rules, ledger) : null;
+    losesCheckpoints = plan.settings().containsKey("lost-checkpoints");
+    disks = new RandomDisks(plan, (SimWorld) machine);
+    monitor = new OutputMonitor(log.config(), ledger::fail);
     liars = plan.byzantine().keySet();
     slowCheckpoints =
         plan.number("slow-checkpoints") == 0
@@ -170,28 +182,27 @@ final class ReplicasProgram implements Program {
       clients.start(process);
       return;
     }
-    int earlier = correct.stream().map(ByzantineReplica::process).toList().indexOf(process.self());
-    if (earlier >= 0) {
-      correct.remove(earlier);
-      compare(process.self(), journals.remove(earlier));
-      seen.remove(earlier);
-      ledger.abandon(process.self() + ".");
-    }
+    end(process.self());
     Journal journal = new Journal();
     Clock clock = process.clock();
     Coin coin = process.coin();
     MessageInterceptor.Script script =
         (from, to, message, send) -> {
-          boolean late =
-              slowCheckpoints > 0
-                  && (message.kind() == Kind.CHECKPOINT || message.kind() == Kind.STABLE);
+          boolean about = message.kind() == Kind.CHECKPOINT || message.kind() == Kind.STABLE;
+          if (about && losesCheckpoints && !calm && coin.below(4) > 0) {
+            return null;
+          }
+          boolean late = about && slowCheckpoints > 0;
           if (late) {
             clock.after(1 + coin.below(slowCheckpoints), send);
           }
           return late ? null : message;
         };
     ByzantineReplica replica =
-        log.join(new MessageInterceptor(member(process), script), journal, rules);
+        log.replica(monitor.watch(new MessageInterceptor(member(process), script)), journal)
+            .archive(disks.open(process, () -> calm))
+            .rules(rules)
+            .start();
     journals.add(journal);
     correct.add(invariants.watch(replica));
     seen.add(new Seen(replica.core));
@@ -199,6 +210,25 @@ final class ReplicasProgram implements Program {
       ClientLinks.serve(process, replica::answer);
     }
     live(replica, clock, coin);
+    if (replica.core.disk.exists()) {
+      process.execute(
+          () -> {
+            if (disks.hasRefused(replica)) {
+              end(process.self());
+            }
+          });
+    }
+  }
+
+  /** Stops watching the last run of a replica, if there is one. */
+  private void end(int process) {
+    int earlier = correct.stream().map(ByzantineReplica::process).toList().indexOf(process);
+    if (earlier >= 0) {
+      ended.add(correct.remove(earlier));
+      compare(process, journals.remove(earlier));
+      seen.remove(earlier);
+      ledger.abandon(process + ".");
+    }
   }
 
   private ProcessContext member(ProcessContext process) {
@@ -388,8 +418,8 @@ final class ReplicasProgram implements Program {
     if (!broken.isEmpty()) {
       return Optional.of(broken);
     }
-    for (ByzantineReplica replica : correct) {
-      if (replica.core.status.failure() != null) {
+    for (ByzantineReplica replica : Stream.concat(ended.stream(), correct.stream()).toList()) {
+      if (replica.core.status.failure() != null && !disks.hasRefused(replica)) {
         return Optional.of(
             "replica " + replica.process() + " has stopped: " + replica.core.status.failure());
       }
@@ -411,7 +441,7 @@ final class ReplicasProgram implements Program {
     }
     for (int memory = 1; memory <= world.memories(); memory++) {
       long epoch = world.epoch(memory, log.region());
-      if (correct.stream().noneMatch(r -> r.core.votes.own() >= epoch)) {
+      if (Stream.concat(ended.stream(), correct.stream()).noneMatch(r -> r.core.votes.own() >= epoch)) {
         return Optional.of("no correct process wished for epoch " + epoch);
       }
     }

@@ -34,7 +34,7 @@ public final class AnswerLimits {
     clock = context.clock();
     status = context.status();
     period = Math.min(PERIOD_NANOS_MAX, context.config().pauseNanos());
-    // A new leader fetches two histories for each report, one for itself, and perhaps a state.
+    // A correct process fetches at most n + 2 histories and one state at a time.
     waitingMax = 2 * context.config().processes() + 2;
     for (int p = 0; p <= context.config().processes(); p++) {
       byProcess.add(new Quota());

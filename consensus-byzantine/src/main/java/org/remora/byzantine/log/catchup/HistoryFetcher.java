@@ -94,6 +94,11 @@ public final class HistoryFetcher {
     followsNext = null;
   }
 
+  /** The number of open requests. */
+  public int size() {
+    return wants.size();
+  }
+
   /** The bytes of the entries that have arrived, and wait for earlier ones. */
   public long waitingBytes() {
     return wants.stream().flatMap(want -> want.entries.stream()).mapToLong(Value::length).sum();

@@ -115,6 +115,9 @@ public final class Invariants {
         core.epoch().signatures.size() <= 4L * config.ring() + 1,
         "signatures are kept for at most four rings of entries");
     require(
+        core.fetcher.size() <= config.processes() + 2,
+        "one history is fetched for each report, and two for the replica itself");
+    require(
         core.epoch().proposals.waiting() <= 3L * config.ring(),
         "at most three rings of proposals wait");
     for (int source = 1; source <= config.processes() + config.clients(); source++) {

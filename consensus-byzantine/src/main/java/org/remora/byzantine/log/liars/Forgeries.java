@@ -1,4 +1,5 @@
 package org.remora.byzantine.log.liars;
+import org.remora.byzantine.log.format.LogHead;
 
 import java.util.List;
 import java.util.SortedMap;
@@ -29,7 +30,28 @@ import org.remora.memory.Value;
 public final class Forgeries {
   private static final int FLOOD_REQUESTS = 4;
 
+  /** More than one period of {@code AnswerLimits} serves and lets wait. */
+  private static final int DEMANDS = 48;
+
   private Forgeries() {}
+
+  /** Asks one process many times for the decided entries and for chunks of the stable state. */
+  public static void demandState(Core liar) {
+    Coin coin = liar.context.process().coin();
+    int to = 1 + (int) coin.below(liar.context.config().processes());
+    Checkpoint stable = liar.checkpoints.stable();
+    for (int i = 0; i < DEMANDS; i++) {
+      LogHead wanted =
+          stable == null || coin.flip()
+              ? null
+              : new LogHead(coin.below(stable.chunks()), stable.index(), stable.root());
+      liar.peers.send(
+          to,
+          wanted == null
+              ? new Message(Kind.WANT, 0, 0, liar.history.decided().hash, Value.EMPTY, Value.EMPTY)
+              : Message.about(Kind.FETCH, wanted, Value.EMPTY, Value.EMPTY));
+    }
+  }
 
   /** Shows a false state and false claims, and asks for entries and chunks that do not exist. */
   public static void showFalseState(Core liar) {
