@@ -113,6 +113,11 @@ public interface Archive extends AutoCloseable {
     /** Adds a part. Does not fail: a part that cannot be stored is kept in memory. */
     void add(Value part);
 
+    /** The bytes of the parts that are kept in memory because they could not be stored. */
+    default long spilledBytes() {
+      return 0;
+    }
+
     /** Returns all parts, to be iterated over once; nothing may be added afterwards. */
     Iterator<Value> parts();
 

@@ -1,14 +1,14 @@
 package org.remora.byzantine.log;
-import java.util.stream.LongStream;
-import java.util.Optional;
 
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.testing.Counterexample;

@@ -5,8 +5,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.remora.byzantine.Certificate;
-import org.remora.memory.OwnSlot;
-
 import org.remora.byzantine.log.catchup.AnswerLimits;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.Checkpoint;
@@ -17,6 +15,7 @@ import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
+import org.remora.memory.OwnSlot;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
@@ -62,7 +61,8 @@ final class OutputMonitor {
     Message sent(int to, Message message) {
       switch (message.kind()) {
         case START, PROPOSE, SIGNED -> {
-          if (!equals(signers.computeIfAbsent(List.of((long) self(), message.epoch()), k -> this))) {
+          if (!equals(
+              signers.computeIfAbsent(List.of((long) self(), message.epoch()), k -> this))) {
             violation.accept("two runs of " + self() + " sign in epoch " + message.epoch());
           }
         }

@@ -48,7 +48,8 @@ final class RandomDisks {
     }
     for (int p : faulty) {
       if (!plan.isByzantine(p) && random.nextInt(4) > 0) {
-        faults.add(new Fault.LyingDisk(p, DiskLie.values()[random.nextInt(DiskLie.values().length)]));
+        faults.add(
+            new Fault.LyingDisk(p, DiskLie.values()[random.nextInt(DiskLie.values().length)]));
       }
     }
     long nanos = 0;
@@ -91,6 +92,9 @@ final class RandomDisks {
   /** Whether a replica has stopped because it was given the files of another one. */
   boolean hasRefused(ByzantineReplica replica) {
     return plan.faults().contains(new Fault.LyingDisk(replica.process(), DiskLie.OTHER_MEMBER))
-        && replica.failure().filter(why -> why.getMessage().contains("belongs to replica")).isPresent();
+        && replica
+            .failure()
+            .filter(why -> why.getMessage().contains("belongs to replica"))
+            .isPresent();
   }
 }

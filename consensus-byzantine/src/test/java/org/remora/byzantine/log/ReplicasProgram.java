@@ -1,5 +1,4 @@
 package org.remora.byzantine.log;
-import java.util.stream.Stream;
 
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -8,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.contenders.LogWorlds;
 import org.remora.byzantine.log.core.Core;
@@ -49,7 +49,8 @@ final class ReplicasProgram implements Program {
    * With {@code lost-checkpoints}, messages about checkpoints are lost in the first part of a run.
    * With {@code disks}, the replicas have {@link RandomDisks}.
    */
-  static final List<String> OPTIONS = List.of("clients", "large", "lost-checkpoints", RandomDisks.SETTING);
+  static final List<String> OPTIONS =
+      List.of("clients", "large", "lost-checkpoints", RandomDisks.SETTING);
 
   static final Requirement SAFETY =
       Requirement.of(
@@ -441,7 +442,8 @@ final class ReplicasProgram implements Program {
     }
     for (int memory = 1; memory <= world.memories(); memory++) {
       long epoch = world.epoch(memory, log.region());
-      if (Stream.concat(ended.stream(), correct.stream()).noneMatch(r -> r.core.votes.own() >= epoch)) {
+      if (Stream.concat(ended.stream(), correct.stream())
+          .noneMatch(r -> r.core.votes.own() >= epoch)) {
         return Optional.of("no correct process wished for epoch " + epoch);
       }
     }

@@ -48,8 +48,8 @@ import org.remora.memory.Value;
  *   <li>Equal states must give equal bytes and equal parts in {@link #capture}, and equal answers
  *       in {@code query}. They must not depend on the order of a hash table or on a clock. A
  *       replica stops if its state or its results differ from a checkpoint that the others signed.
- *   <li>This replica stops if {@code capture} throws. All parts are taken at once, on the event
- *       loop.
+ *   <li>This replica stops if {@code capture} throws. A replica of the Byzantine log with an
+ *       archive takes the parts on another thread. All others take them at once, on the event loop.
  * </ul>
  */
 public interface StateMachine {

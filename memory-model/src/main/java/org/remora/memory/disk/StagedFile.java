@@ -43,6 +43,7 @@ final class StagedFile implements Archive.Staging {
   private int taken;
 
   private boolean failed;
+  private long spilled;
   private final Archive.Staging inMemory = Archive.Staging.inMemory();
 
   StagedFile(Path directory) {
@@ -82,6 +83,12 @@ final class StagedFile implements Archive.Staging {
       }
     }
     inMemory.add(part);
+    spilled += part.isBottom() ? 0 : part.length();
+  }
+
+  @Override
+  public synchronized long spilledBytes() {
+    return spilled;
   }
 
   private static void write(RandomAccessFile file, Value part) throws IOException {

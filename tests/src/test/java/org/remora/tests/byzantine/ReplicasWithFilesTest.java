@@ -37,7 +37,7 @@ import org.remora.tests.support.Integration;
 
 /**
  * Three replicas with real files and sockets, in a JVM whose heap is smaller than one state. They
- * make checkpoints, transfer a state, and all restart.
+ * make checkpoints, transfer a state, and all restart. Then one loses its disk.
  */
 @Integration
 class ReplicasWithFilesTest {
@@ -192,6 +192,14 @@ class ReplicasWithFilesTest {
       start(3);
       append(1, 1);
       assertThat(running.values()).noneMatch(each -> each.replica.countsAsFaulty());
+
+      // The next checkpoint of a replica without a disk must not exhaust the heap.
+      ByzantineReplica second = start(2).replica;
+      append(2, 1);
+      Files.move(folder.resolve("replica-2"), folder.resolve("gone"));
+      append(1, 12);
+      await(() -> second.failure().isPresent());
+      assertThat(second.failure().orElseThrow()).hasMessageContaining("is full or has failed");
     }
 
     private Running start(int number) throws IOException {

@@ -142,14 +142,18 @@ public final class StateTransfer extends ChunkFetcher {
     if (chunks == null) {
       chunks = new Snapshot.Builder(room.get());
     }
-    chunks.add(chunk);
+    try {
+      chunks.add(chunk);
+    } catch (Snapshot.NoRoomException full) {
+      status.stop(full);
+    }
     return Value.EMPTY;
   }
 
   @Override
   protected void fetched(Checkpoint checkpoint, List<Value> all) {
     end();
-    if (hasEntries(checkpoint)) {
+    if (status.isStopped() || hasEntries(checkpoint)) {
       dropChunks();
       return;
     }

@@ -96,7 +96,10 @@ final class States {
   }
 
   private void failed(Throwable thrown) {
-    status.stop(new IllegalStateException("the state machine failed to make a snapshot", thrown));
+    status.stop(
+        thrown instanceof Snapshot.NoRoomException
+            ? thrown
+            : new IllegalStateException("the state machine failed to make a snapshot", thrown));
   }
 
   long hashing() {

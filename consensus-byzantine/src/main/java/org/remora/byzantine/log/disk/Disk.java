@@ -131,6 +131,8 @@ public final class Disk {
     recovering = true;
     try {
       last = archive.recover(replay);
+    } catch (Snapshot.NoRoomException full) {
+      status.stop(full);
     } catch (RuntimeException unusable) { // wrong contents, or a failed read
       status.stop(
           new IllegalStateException(

@@ -21,6 +21,9 @@ public final class Snapshot {
   private static final int MORE = 0;
   private static final int LAST = 1;
 
+  /** A small state outlasts a full disk on the heap. A large one would exhaust the heap. */
+  private static final long SPILLED_BYTES_MAX = 8 << 20;
+
   /** Identifies this state. Replicas sign it. */
   public final Checkpoint checkpoint;
 
@@ -35,6 +38,17 @@ public final class Snapshot {
     checkpoint = new Checkpoint(index, history, from.leaves.size(), tree.root());
   }
 
+  /** A state fits neither on the disk nor into the part of the heap that may stand in for it. */
+  public static final class NoRoomException extends IllegalStateException {
+    private static final long serialVersionUID = 1;
+
+    NoRoomException() {
+      super(
+          "a temporary copy of the state cannot be written to the replica's store: the disk is full"
+              + " or has failed. Free space or repair the disk, and start the replica again");
+    }
+  }
+
   /** Collects the chunks of a snapshot. Only their hashes need to be on the heap. */
   public static final class Builder {
     private final Archive.Staging chunks;
@@ -46,9 +60,16 @@ public final class Snapshot {
       chunks = room;
     }
 
-    /** Adds the next chunk. */
+    /**
+     * Adds the next chunk.
+     *
+     * @throws NoRoomException if too many chunks could not be stored
+     */
     public void add(Value chunk) {
       chunks.add(chunk);
+      if (chunks.spilledBytes() > SPILLED_BYTES_MAX) {
+        throw new NoRoomException();
+      }
       leaves.add(HashTree.leaf(chunk));
       bytes += chunk.length();
     }

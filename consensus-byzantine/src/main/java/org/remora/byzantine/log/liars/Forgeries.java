@@ -1,5 +1,4 @@
 package org.remora.byzantine.log.liars;
-import org.remora.byzantine.log.format.LogHead;
 
 import java.util.List;
 import java.util.SortedMap;
@@ -12,6 +11,7 @@ import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.ClientChange;
 import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.Operation;
