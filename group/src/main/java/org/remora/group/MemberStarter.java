@@ -201,10 +201,11 @@ public final class MemberStarter {
     }
     ByzantineGroup.Joiner joiner = byzantine.joiner();
     var signer = byzantine.ofReplica(self);
+    Archive archive = held.add(Starts.archive(group, self)); // first, as for the crash log
     startMemory(held);
     Node node = held.add(Starts.process(group, self, signer, false));
     held.watch(() -> node.failure().map(Throwable::toString));
-    Log log = joiner.join(node, machine, held::watch);
+    Log log = joiner.join(node, machine, archive, held::watch);
     FaultLogger.start(node, log.feature(FaultStatus.class).orElseThrow());
     return new Member(group, node, log, null, held);
   }

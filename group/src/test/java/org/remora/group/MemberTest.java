@@ -78,6 +78,8 @@ class MemberTest {
     List<Member> members = startAll(group);
     assertThat(members.get(0).log().toleratesLies()).isTrue();
     assertThat(add(members.get(1))).isEqualTo("1");
+    members.forEach(Member::abort);
+    assertThat(add(startAll(group).get(2))).isEqualTo("2");
 
     Path file = Files.writeString(folder.resolve("group.yaml"), builder.toYaml() + "key-file: k");
     assertThatThrownBy(() -> start(Group.read(file).member(1)))

@@ -84,7 +84,7 @@ class ArchiveTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "--tls"})
+  @ValueSource(strings = {"", "--tls", "--byzantine"})
   void aStoreHasItsDataAgainAfterKill9(String option) throws Exception {
     Process up = initAndPut(option);
     assertRefused(run("remora up 'my group'"), "another 'remora up' runs the group in my group");
@@ -93,23 +93,6 @@ class ArchiveTest {
     assertThat(output("remora client --group 'my group/group.yaml' get colour")).isEqualTo("red\n");
     up.getOutputStream().close();
     assertThat(up.waitFor()).isZero();
-  }
-
-  @Test
-  void aByzantineStoreServesOnceAndThenSaysHowToBeginAgain() throws Exception {
-    Process up = initAndPut("--byzantine");
-    assertThat(output("remora client --group 'my group/group.yaml' get colour")).isEqualTo("red\n");
-    up.destroy();
-    assertThat(up.waitFor()).isEqualTo(143);
-    Path data = work.toRealPath().resolve("my group/data");
-    assertRefused(run("remora up 'my group'"), "a new name, and delete " + data);
-    assertThat(data.resolve("member-1")).isNotEmptyDirectory();
-
-    Files.move(data, work.resolve("old"));
-    Path file = work.resolve("my group/group.yaml");
-    Files.writeString(file, Files.readString(file).replace("run: first", "run: second"));
-    up();
-    output("remora client --group 'my group/group.yaml' put colour blue");
   }
 
   /**

@@ -10,7 +10,6 @@ import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -134,17 +133,7 @@ final class LocalGroup implements AutoCloseable {
     } else if (!isStore()) {
       file.requireCrashFaults();
     }
-    // The replicas had the state in their processes only, so on these memories they would wait.
-    for (int number = 1; number <= file.memories().size(); number++) {
-      Path journal = file.journalOf(number);
-      if (journal != null && Files.exists(journal)) {
-        throw new BadInputException(
-            "a Byzantine group cannot continue after all its members have stopped. To begin empty,"
-                + " give 'run' in group.yaml a new name, and delete "
-                + dataOf(journal, number));
-      }
-    }
-    // A start that fails half way would leave such memories, so all keys are read first.
+    // All keys are read first, so that a bad one stops the start before it writes anything.
     for (int number = 1; number <= file.memories().size(); number++) {
       file.tls("memory-" + number);
     }
@@ -152,13 +141,6 @@ final class LocalGroup implements AutoCloseable {
       file.tls("process-" + number);
       byzantine.ofReplica(number);
     }
-  }
-
-  private static String dataOf(Path journal, int memory) {
-    Path ofMember = journal.resolveSibling("");
-    return ofMember.endsWith("member-" + memory)
-        ? ofMember.resolveSibling("member-*").toString()
-        : "the stores of all memories, such as " + journal;
   }
 
   private void checkFree(InetSocketAddress address) {

@@ -38,8 +38,8 @@ import picocli.CommandLine.Spec;
     usageHelpWidth = 100,
     footer = {
       "",
-      "Prints a line with 'ready' when the group serves. The next start has all data again, except"
-          + " in a Byzantine group. All members share one process, so this is for development.",
+      "Prints a line with 'ready' when the group serves. The next start has all data again."
+          + " All members share one process, so this is for development.",
       "Exit code: 0 after a requested stop, 1 if a member failed, 2 for bad usage or bad input.",
       "",
       "Examples:",

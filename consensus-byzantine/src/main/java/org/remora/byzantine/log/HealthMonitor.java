@@ -38,7 +38,8 @@ import org.remora.memory.Value;
  * </ul>
  *
  * <p>A check also pings every memory. A replica that passes is only degraded if the log tolerates
- * fewer faults than it should: a member is silent, or a replica is proven Byzantine.
+ * fewer faults than it should: a member is silent, a replica is proven Byzantine, or this replica
+ * has not rejoined since its restart.
  *
  * <p>Checks run when a caller asks for the status, and one after the other while a listener watches
  * the leadership. A check of a healthy log appends nothing. If the leader fails the check, this
@@ -254,11 +255,17 @@ final class HealthMonitor {
     if (status.isStopped()) {
       return;
     }
-    if (status.hasBegun() && !isLeaderUp() && emptyRequest.isDone()) {
+    if (!isLeaderUp()) {
+      appendEmpty();
+    }
+    finish();
+  }
+
+  private void appendEmpty() {
+    if (status.hasBegun() && emptyRequest.isDone()) {
       emptyRequest = new CompletableFuture<>();
       core.requests.append(Value.BOTTOM, emptyRequest);
     }
-    finish();
   }
 
   private void finish() {
@@ -267,6 +274,9 @@ final class HealthMonitor {
       deadline = null;
     }
     Health health = health();
+    if (health.serves() && !status.hasRejoined()) {
+      appendEmpty(); // An idle log would not make the certificate that this replica waits for.
+    }
     cutOffChecks = health == Health.CUT_OFF ? Math.min(cutOffChecks + 1, CUT_OFF_CHECKS) : 0;
     changed();
     Report result = report(health, detail(health));
@@ -324,6 +334,12 @@ final class HealthMonitor {
     if (!emptied.isEmpty()) {
       all.add("memories " + emptied + " have restarted empty, and do not count again yet");
     }
+    if (!status.hasRejoined()) {
+      all.add(
+          status.countsAsFaulty()
+              ? "it has started without a complete store, and counts as faulty until it has rejoined"
+              : "it has not rejoined since its restart");
+    }
     lies().forEach(lie -> all.add(lie.toString()));
     return all;
   }
@@ -351,6 +367,8 @@ final class HealthMonitor {
   private Health health() {
     if (core.executor.successor() != null) {
       return Health.ENDED;
+    } else if (!core.disk.trouble().isEmpty()) {
+      return Health.DISK_FAILS;
     } else if (isServing()) {
       return weaknesses().isEmpty() ? Health.UP : Health.DEGRADED;
     } else if (!hasSigners() || core.context.memories().loss() != null) {
@@ -392,7 +410,7 @@ final class HealthMonitor {
     boolean ended = health == Health.ENDED;
     return new Report(
         status(health, detail),
-        false,
+        status.countsAsFaulty(),
         ended ? List.of() : silent(),
         ended ? List.of() : silentMemories(),
         ended ? List.of() : core.context.memories().emptied(),

@@ -23,13 +23,16 @@ import org.remora.byzantine.keys.PublicKey;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ByzantineReplica;
 import org.remora.byzantine.log.FinalState;
+import org.remora.byzantine.log.ReplicaBuilder;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.GroupException;
 import org.remora.log.Log;
+import org.remora.memory.Archive;
 import org.remora.memory.Node;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.disk.StateFile;
 import org.slf4j.LoggerFactory;
 
@@ -214,10 +217,36 @@ public final class ByzantineGroup {
     return log.region();
   }
 
+  /**
+   * The store of a replica of this log. A successor has one of its own beside the configured
+   * directory, because the old replica may still run.
+   *
+   * @throws IOException if that store names another log; it is unchanged
+   */
+  Path storeAt(Path configured) throws IOException {
+    Path store =
+        predecessor == null
+            ? configured
+            : configured.resolveSibling(configured.getFileName() + "-" + log.number());
+    Optional<String> owner = IdentityFile.read(store);
+    if (owner.isPresent() && !owner.get().equals(region().name())) {
+      throw new IOException(
+          ("the store %s belongs to log %s, but the group file describes %s. If 'members', 'run',"
+                  + " 'administrator' or a size was changed, undo that: only a successor can have"
+                  + " other ones. If the store is of another group, move it away")
+              .formatted(store, owner.get(), region().name()));
+    }
+    return store;
+  }
+
   /** Starts a replica on a process. */
   public interface Joiner {
     /** Joins the log. {@code watch} gets the source of the reason why the replica has stopped. */
-    Log join(Node process, StateMachine machine, Consumer<Supplier<Optional<String>>> watch);
+    Log join(
+        Node process,
+        StateMachine machine,
+        Archive archive,
+        Consumer<Supplier<Optional<String>>> watch);
   }
 
   /**
@@ -227,17 +256,29 @@ public final class ByzantineGroup {
    */
   public Joiner joiner() {
     FinalState beginning = beginning();
-    return (process, machine, watch) -> {
-      ByzantineReplica replica =
-          beginning == null ? log.join(process, machine) : join(process, machine, beginning);
-      watch.accept(() -> replica.failure().map(Throwable::toString));
+    return (process, machine, archive, watch) -> {
+      ReplicaBuilder builder = log.replica(process, machine).archive(archive);
+      ByzantineReplica replica = beginning == null ? builder.start() : succeed(builder, beginning);
+      watch.accept(() -> replica.failure().map(ByzantineGroup::reason));
       return replica.asLog();
     };
   }
 
-  private ByzantineReplica join(Node process, StateMachine machine, FinalState beginning) {
+  /** The replica words its own failures for operators. Others need the name of their class. */
+  private static String reason(Throwable why) {
+    if (!(why instanceof IllegalStateException)) {
+      return why.toString();
+    }
+    String text = String.valueOf(why.getMessage());
+    Throwable cause = why.getCause();
+    return cause == null || text.contains(String.valueOf(cause.getMessage()))
+        ? text
+        : text + ": " + cause;
+  }
+
+  private ByzantineReplica succeed(ReplicaBuilder builder, FinalState beginning) {
     try {
-      return log.join(process, machine, beginning);
+      return builder.from(beginning).start();
     } catch (IllegalArgumentException e) {
       throw new GroupException(
           stateFile()

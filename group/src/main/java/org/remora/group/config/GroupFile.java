@@ -539,10 +539,10 @@ public final class GroupFile implements Group {
     long journals =
         IntStream.rangeClosed(1, memories.size()).filter(m -> journalOf(m) != null).count();
     String advice = ". To keep everything, set 'directory' in " + file;
-    if (toleratesLies()) {
+    if (toleratesLies() && transport == Transport.RDMA) {
       return Optional.of(
-          "replicas of the Byzantine log keep nothing on disk, so a stop of half of them or more"
-              + " loses all data");
+          "memories over RDMA keep nothing on disk, and the Byzantine log cannot continue after a"
+              + " majority of them has stopped at once. Make backups");
     } else if (saysNothingOfStores()) {
       return Optional.of(
           "nothing is kept on disk, so a stop of all members loses all data" + advice);

@@ -16,6 +16,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.RegionConflictException;
 import org.remora.memory.Signer;
 import org.remora.memory.disk.FileArchive;
+import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.DirectorySync;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.Security;
@@ -156,13 +157,33 @@ public final class Starts {
     return settings.start();
   }
 
-  /** Opens the store of a replica of the crash log; {@link Archive#NONE} if it has none. */
+  /** Opens the store of a replica; {@link Archive#NONE} if it has none. */
   public static Archive archive(GroupFile file, int self) throws IOException {
     Path store = file.storeOf(self);
     file.requireNoDataLeft(self, "replica", store);
     if (store == null) {
       return Archive.NONE;
     }
+    ByzantineGroup byzantine = file.byzantine();
+    if (byzantine == null) {
+      return archive(file, self, store);
+    }
+    Path own = byzantine.storeAt(store);
+    Archive archive = archive(file, self, own);
+    try {
+      // Contents without a name are not this log's. The replica refuses them, and they stay
+      // unnamed.
+      if (archive instanceof FileArchive files && files.isEmpty()) {
+        IdentityFile.claim(own, byzantine.region().name());
+      }
+      return archive;
+    } catch (IOException e) {
+      archive.close();
+      throw e;
+    }
+  }
+
+  private static Archive archive(GroupFile file, int self, Path store) throws IOException {
     if (!file.impliesStore(self)) {
       if (!file.namesStore(self)) {
         createDirectory(store);
