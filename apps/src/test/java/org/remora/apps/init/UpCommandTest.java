@@ -96,6 +96,27 @@ class UpCommandTest {
 
   @Integration
   @Test
+  void aByzantineStoreOutlivesKill9AndKeepsItsDataFromOtherSettings() throws Exception {
+    remora("init --byzantine");
+    start();
+    assertThat(client("put colour red --patience 60").code()).isZero();
+    up.destroyForcibly().waitFor();
+    assertThat(log()).doesNotContain("on disk");
+
+    Path file = directory.resolve("group.yaml");
+    String yaml = Files.readString(file);
+    Files.writeString(file, yaml.replace("byzantine:\n", "byzantine:\n  ring: 32\n"));
+    assertRefused(remora("up"), "byzantine-log-");
+    assertRefused(Ran.remora("replica --number 1 --group " + file), "or a size was changed");
+
+    Files.writeString(file, yaml);
+    start();
+    assertThat(client("get colour --patience 60").out()).isEqualTo("red\n");
+    assertThat(client("status --wait-ready --patience 60").err()).isEmpty();
+  }
+
+  @Integration
+  @Test
   void certificatesExpireAndAreRenewedWhileTheStoreRuns() throws Exception {
     remora("init --tls --members 1");
     start();
