@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 import org.remora.memory.Costs;
@@ -41,13 +43,14 @@ class HeldMessagesTest {
   }
 
   @Test
-  void aCommandTakesSixMessagesAndThreeChecksUntilItIsAnswered() {
+  void aCommandTakesSixMessagesFourWritesAndThreeChecksUntilItIsAnswered() {
     append();
     Costs before = scene.world.costs();
     assertThat(append()).isEqualTo(5);
     Costs after = scene.world.costs();
     // Two requests, two answers, and the proposal with the previous decision.
     assertThat(after.messages() - before.messages()).isEqualTo(6);
+    assertThat(after.memoryWrites() - before.memoryWrites()).isEqualTo(4);
     assertThat(after.verifications() - before.verifications()).isEqualTo(3);
   }
 
@@ -70,6 +73,17 @@ class HeldMessagesTest {
   void norDoesACommandThere() {
     append();
     assertThat(delays(() -> scene.replicas.get(2).append(Value.EMPTY))).isEqualTo(5);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2, 3})
+  void theLossOfAMemoryDelaysOnlyTheNextCommands(int memory) {
+    scene.world.crashMemory(memory);
+    assertThat(append()).isLessThanOrEqualTo(PROMPT + 7);
+    append();
+    assertThat(append()).isEqualTo(5);
+    scene.pass(3 * PROMPT);
+    assertThat(append()).isEqualTo(5);
   }
 
   @Test

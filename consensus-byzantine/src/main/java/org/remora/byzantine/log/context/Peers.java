@@ -83,6 +83,11 @@ public final class Peers {
     holds = true;
   }
 
+  /** Whether messages and writes may be held back. */
+  public boolean holds() {
+    return holds;
+  }
+
   /** Asks the other replicas to hold back no messages to this one for a while. */
   public void await() {
     if (holds && clock.now() >= awaitsAgain) {

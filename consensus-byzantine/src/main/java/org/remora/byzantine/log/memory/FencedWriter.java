@@ -9,6 +9,7 @@ import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 import org.remora.memory.Memory;
+import org.remora.memory.Outcome;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 
@@ -25,6 +26,7 @@ public final class FencedWriter {
   private final Region region;
   private final Status status;
   private final IntConsumer refused;
+  private final HeldWrites held;
 
   /**
    * A writer for all epochs of a replica.
@@ -40,6 +42,7 @@ public final class FencedWriter {
     region = context.region();
     status = context.status();
     this.refused = refused;
+    held = new HeldWrites(context);
   }
 
   /**
@@ -48,16 +51,22 @@ public final class FencedWriter {
    * @param ended gets whether the write took effect. No attempt is in flight after that
    */
   void write(int memory, long epoch, int register, Value value, Consumer<Boolean> ended) {
+    held.submit(memory, () -> start(memory, epoch, register, value, ended));
+  }
+
+  private void start(int memory, long epoch, int register, Value value, Consumer<Boolean> ended) {
     if (status.epoch() != epoch || status.isStopped()) {
       ended.accept(false);
       return;
     }
     Memory tagged = rules.forWrites(memories.get(memory), epoch);
+    long started = held.started(memory);
     tagged.write(
         region,
         register,
         value,
         outcome -> {
+          held.ended(memory, started, outcome == Outcome.ACK);
           switch (outcome) {
             case ACK -> ended.accept(true);
             // The write took effect already or never will, so it may be repeated.
