@@ -313,6 +313,39 @@ class IdentityTest {
     assertThat(count(start(production, 1))).isEqualTo(6);
   }
 
+  /** A copy of the whole group has gone on by itself, and one of its stores comes back. */
+  @Test
+  void aReplicaWithAnotherHistoryStopsAndStaysStopped() throws Exception {
+    Path file = write("a", "", 3);
+    fill(file, 3);
+    try (Stream<Path> all = Files.walk(folder.resolve("a"))) {
+      for (Path each : all.toList()) {
+        Files.copy(each, folder.resolve("b").resolve(folder.resolve("a").relativize(each)));
+      }
+    }
+    for (Path fork : List.of(write("b", "", 3), file)) {
+      List<Member> all = startAll(fork);
+      add(all.get(0), fork.equals(file) ? 4 : 12);
+      await(() -> status(all.get(0)).mayRestartNext());
+      stop();
+    }
+    move("a/member-3/replica", "lost");
+    move("b/member-3/replica", "a/member-3/replica");
+    List<Member> all = startAll(file);
+    await(
+        () -> {
+          add(all.get(0), 1);
+          return all.get(2).failure().isPresent();
+        });
+
+    assertThat(refusal(all.get(2))).contains("its history differs", "from entry");
+    assertThat(count(all.get(0))).isEqualTo(count(all.get(1)));
+    all.get(2).close();
+    assertThatThrownBy(() -> start(file, 3)).hasMessageContainingAll("barred", "history differs");
+    move("a/member-3/replica", "kept");
+    assertThat(count(start(file, 3))).isEqualTo(count(all.get(0)));
+  }
+
   @Test
   void aReplicaWithoutItsStoreRejoins() throws Exception {
     Path file = write("a", "", 3);

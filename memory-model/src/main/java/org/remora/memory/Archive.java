@@ -154,6 +154,15 @@ public interface Archive extends AutoCloseable {
    */
   default void identify(String log) {}
 
+  /**
+   * Keeps the contents, but lets no later run use them until an operator allows it. By default the
+   * call is ignored.
+   *
+   * @param why a sentence without its full stop, for the refusal of that run
+   * @throws java.io.UncheckedIOException if that cannot be recorded
+   */
+  default void bar(String why) {}
+
   /** The reason why nothing can be written now, as text for users; empty if there is none. */
   String trouble();
 

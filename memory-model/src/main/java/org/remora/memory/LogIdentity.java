@@ -107,6 +107,11 @@ public final class LogIdentity {
     return value;
   }
 
+  /** The {@link #text} of this process's log; empty while it has none. */
+  public String name() {
+    return isLog(value) ? text(value) : "";
+  }
+
   /** Calls a listener after each change of {@link #value}, or of what another member names. */
   public void onChange(Runnable listener) {
     listeners.add(Objects.requireNonNull(listener));

@@ -478,6 +478,7 @@ public final class ClientCommand implements Runnable {
         print(
             object -> {
               object.writeStringField("file", target.toString());
+              object.writeStringField("log", backup.log());
               object.writeNumberField("entry", backup.number());
               if (keys.isPresent()) {
                 object.writeNumberField("keys", keys.get());

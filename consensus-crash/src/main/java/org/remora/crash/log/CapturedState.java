@@ -10,10 +10,17 @@ import org.remora.memory.Value;
  *
  * @param index the index of the last log entry that the state includes
  * @param parts the parts from {@link StateMachine#capture}; any thread may iterate over them, once
+ * @param log the identity of the log; empty if it has none
  */
-public record CapturedState(long index, Iterator<Value> parts) {
+public record CapturedState(long index, Iterator<Value> parts, String log) {
   /** Checks that nothing is missing. */
   public CapturedState {
     Objects.requireNonNull(parts);
+    Objects.requireNonNull(log);
+  }
+
+  /** A state that names no log. */
+  public CapturedState(long index, Iterator<Value> parts) {
+    this(index, parts, "");
   }
 }

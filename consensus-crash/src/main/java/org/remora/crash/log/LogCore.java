@@ -584,11 +584,6 @@ final class LogCore
 
   // ---- Status.
 
-  private String logName() {
-    long log = state.identity().value();
-    return LogIdentity.isLog(log) ? LogIdentity.text(log) : "";
-  }
-
   /** The status as far as it is known without asking anybody. */
   ReplicaStatus status() {
     return status(null);
@@ -626,7 +621,7 @@ final class LogCore
         ended,
         answered != null && answered.isWhole(),
         memories.emptiedBefore().stream().boxed().toList(),
-        logName(),
+        state.identity().name(),
         comparison.agreedUpTo());
   }
 }

@@ -48,12 +48,14 @@ import org.remora.memory.files.DirectorySync;
  *   snapshot-N  's'   header | part ... | end mark (4) | checksum (4)
  *   closed      'c'   header; exists only after a clean shutdown
  *   forgotten         empty; if it exists, all other files count as deleted
+ *   barred            text; if it exists, the archive does not open, for that reason
  *   identity          a line of text that names the log; see {@link IdentityFile}
  *   lock              empty
  *   damaged-N.*       see {@link DamagedFiles}
  * </pre>
  *
- * <p>A backup ({@link StateFile}) has the layout of a snapshot, and the kind 'b'.
+ * <p>A backup ({@link StateFile}) has the layout of a snapshot, and the kind 'b'. In version 2 its
+ * first part is the identity of its log, as text.
  *
  * <p>The magic is the text {@code RMRARCHV}. N is a record number: the first record of a records
  * file, the last record that a snapshot covers, or the last record before the archive was closed.
@@ -62,8 +64,8 @@ import org.remora.memory.files.DirectorySync;
  * preceding bytes of the file. Each records file has a mask of its own, a number that clients
  * cannot predict.
  *
- * <p>Records files have format version 2; the other files have version 1. A records file of version
- * 1 has no mask, and is read as if the mask were 0.
+ * <p>Records files and backups have format version 2; the other files have version 1. A records
+ * file of version 1 has no mask, and is read as if the mask were 0.
  *
  * <p><b>Leftovers.</b> To create a records file, the archive may overwrite an obsolete one ({@link
  * SpareFiles}). Old records may then remain after the last new record, or in pages whose new
@@ -88,6 +90,7 @@ final class ArchiveFiles {
   static final int RECORD_HEADER_BYTES = 16;
   static final int END_OF_PARTS = -2;
   static final String CLOSED = "closed";
+  static final String BARRED = "barred";
   static final String LOCK = "lock";
   private static final String FORGOTTEN = "forgotten";
 
@@ -95,7 +98,7 @@ final class ArchiveFiles {
   private static final String PART_OF_FILE = ".part";
   private static final Pattern OURS =
       Pattern.compile(
-          "(records|snapshot)-\\p{Nd}{19}(\\.part)?|identity(\\.part)?|closed|forgotten|lock"
+          "(records|snapshot)-\\p{Nd}{19}(\\.part)?|identity(\\.part)?|closed|forgotten|barred|lock"
               + "|damaged-\\d+\\..+");
 
   /** The kind of a file. */
@@ -103,7 +106,7 @@ final class ArchiveFiles {
     RECORDS('r', "records-", 2),
     SNAPSHOT('s', "snapshot-", 1),
     CLOSED('c', ArchiveFiles.CLOSED, 1),
-    BACKUP('b', "backup-", 1);
+    BACKUP('b', "backup-", 2);
 
     private final int code;
     private final String prefix;
@@ -208,9 +211,13 @@ final class ArchiveFiles {
   }
 
   static ByteBuffer header(Kind kind, long number) {
+    return header(kind, kind.version, number);
+  }
+
+  private static ByteBuffer header(Kind kind, int version, long number) {
     return ByteBuffer.allocate(HEADER_BYTES)
         .putLong(MAGIC)
-        .putInt(kind.version)
+        .putInt(version)
         .putInt(kind.code)
         .putLong(number)
         .flip();
@@ -230,10 +237,10 @@ final class ArchiveFiles {
     return header == null ? -1 : header.number;
   }
 
-  private record Header(int version, long number) {}
+  record Header(int version, long number) {}
 
-  private static @Nullable Header header(Path file, Kind kind, DataInputStream in)
-      throws IOException {
+  /** Reads a header; null if it is cut off or damaged. */
+  static @Nullable Header header(Path file, Kind kind, DataInputStream in) throws IOException {
     try {
       boolean hasMagic = in.readLong() == MAGIC;
       int version = in.readInt();
@@ -374,16 +381,26 @@ final class ArchiveFiles {
   /**
    * Writes a state, as a snapshot or a backup; the stream is flushed, and stays open.
    *
+   * @param log the identity that a backup names; empty for none, which gives version 1
    * @param isObsolete asked before each part
    * @return false if it was abandoned because it is obsolete
    */
   static boolean writeState(
-      OutputStream to, Kind kind, long number, Iterator<Value> parts, BooleanSupplier isObsolete)
+      OutputStream to,
+      Kind kind,
+      String log,
+      long number,
+      Iterator<Value> parts,
+      BooleanSupplier isObsolete)
       throws IOException {
     CRC32C crc = new CRC32C();
     DataOutputStream out =
         new DataOutputStream(new CheckedOutputStream(new BufferedOutputStream(to, 1 << 18), crc));
-    out.write(header(kind, number).array());
+    out.write(header(kind, log.isEmpty() ? 1 : 2, number).array());
+    if (!log.isEmpty()) {
+      out.writeInt(log.length());
+      out.writeBytes(log);
+    }
     while (parts.hasNext()) {
       if (isObsolete.getAsBoolean()) {
         return false;

@@ -1,10 +1,13 @@
 package org.remora.memory.disk;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
@@ -131,6 +134,12 @@ public final class FileArchive implements Archive {
     }
     try {
       ArchiveFiles.checkOurs(directory);
+      Path barred = directory.resolve(ArchiveFiles.BARRED);
+      if (Files.exists(barred)) {
+        throw new IOException(
+            "the store %s is barred: %s. Move the store away, or delete %s to use it anyway"
+                .formatted(directory, new String(Files.readAllBytes(barred), UTF_8), barred));
+      }
       LockFile lock = lock(directory);
       try {
         return new FileArchive(directory, forces, isOnlyCopy, lock);
@@ -334,6 +343,20 @@ public final class FileArchive implements Archive {
       IdentityFile.claim(directory, log);
     } catch (IOException e) {
       throw new UncheckedIOException(e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public void bar(String why) {
+    try {
+      Files.writeString(
+          directory.resolve(ArchiveFiles.BARRED),
+          why,
+          StandardOpenOption.CREATE,
+          StandardOpenOption.SYNC);
+      DirectorySync.force(directory);
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot write to " + directory + ": " + reason(e), e);
     }
   }
 

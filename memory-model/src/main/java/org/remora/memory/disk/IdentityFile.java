@@ -23,6 +23,8 @@ public final class IdentityFile {
   /** The name of the file in the store's directory. */
   public static final String NAME = "identity";
 
+  static final int NAME_BYTES_MAX = 128;
+
   private static final int VERSION = 1;
   private static final int BYTES_MAX = 256;
   private static final Pattern LINE = Pattern.compile("remora log (\\d+) (\\S+) (\\S+)\\s*");
@@ -65,9 +67,7 @@ public final class IdentityFile {
    *     file cannot be read or written. An existing file is unchanged then
    */
   public static void claim(Path directory, String log) throws IOException {
-    if (!log.matches("[0-9a-z-]{1,128}")) {
-      throw new IllegalArgumentException("not the identity of a log: " + log);
-    }
+    checkName(log);
     Optional<String> recorded = read(directory);
     if (recorded.isPresent()) {
       if (!recorded.get().equals(log)) {
@@ -94,6 +94,16 @@ public final class IdentityFile {
       DirectorySync.force(directory);
     } catch (IOException e) {
       throw new IOException("cannot write " + file + ": " + FileArchive.reason(e), e);
+    }
+  }
+
+  static boolean isName(String log) {
+    return log.length() <= NAME_BYTES_MAX && log.matches("[0-9a-z-]+");
+  }
+
+  static void checkName(String log) {
+    if (!isName(log)) {
+      throw new IllegalArgumentException("not the identity of a log: " + log);
     }
   }
 

@@ -132,6 +132,7 @@ final class SnapshotWriter {
           ArchiveFiles.writeState(
               new ForcedInSteps(channel),
               ArchiveFiles.Kind.SNAPSHOT,
+              "",
               job.number,
               job.parts,
               this::isObsolete);

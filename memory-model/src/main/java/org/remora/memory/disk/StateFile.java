@@ -2,10 +2,10 @@ package org.remora.memory.disk;
 
 import java.io.DataInputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,9 +17,10 @@ import org.remora.memory.files.DirectorySync;
 
 /**
  * A backup: the whole state of a replica in one file. The file begins with a magic number, the
- * version of its format and the position of the state in the log. Then come the parts of the state,
- * each with its length. The file ends with an end mark and a checksum of everything before it. So a
- * file that is damaged, truncated, of another version or of another kind is detected.
+ * version of its format and the position of the state in the log. Then come the identity of that
+ * log, and the parts of the state, each with its length. The file ends with an end mark and a
+ * checksum of everything before it. So a file that is damaged, truncated, of another version or of
+ * another kind is detected.
  *
  * <p>Thread-safe; the file must not change while it is in use.
  */
@@ -27,12 +28,14 @@ public final class StateFile {
   private static final int BYTES_MIN = ArchiveFiles.HEADER_BYTES + 2 * Integer.BYTES;
 
   private final Path file;
+  private final String log;
   private final long number;
   private final long bytes;
   private final int checksum;
 
-  private StateFile(Path file, long number, long bytes, int checksum) {
+  private StateFile(Path file, String log, long number, long bytes, int checksum) {
     this.file = file;
+    this.log = log;
     this.number = number;
     this.bytes = bytes;
     this.checksum = checksum;
@@ -45,7 +48,8 @@ public final class StateFile {
   }
 
   /**
-   * Writes a state. The stream is flushed, and stays open.
+   * Writes a state that names no log, in the format that earlier releases read. The stream is
+   * flushed, and stays open.
    *
    * @param number the state holds everything up to this entry of the log
    * @param parts the parts of the state, fetched one by one, so that the whole state is never held
@@ -53,7 +57,20 @@ public final class StateFile {
    */
   public static void write(OutputStream out, long number, Iterator<Value> parts)
       throws IOException {
-    ArchiveFiles.writeState(out, ArchiveFiles.Kind.BACKUP, number, parts, () -> false);
+    write(out, "", number, parts);
+  }
+
+  /**
+   * As above, for the state of a log.
+   *
+   * @param log its identity, as in {@link IdentityFile#claim}; empty if it has none
+   */
+  public static void write(OutputStream out, String log, long number, Iterator<Value> parts)
+      throws IOException {
+    if (!log.isEmpty()) {
+      IdentityFile.checkName(log);
+    }
+    ArchiveFiles.writeState(out, ArchiveFiles.Kind.BACKUP, log, number, parts, () -> false);
   }
 
   /**
@@ -68,27 +85,37 @@ public final class StateFile {
     if (!Files.isRegularFile(file)) {
       throw new IOException(file + " is not a file");
     }
-    try (InputStream in = Files.newInputStream(file);
+    try (DataInputStream in = new DataInputStream(Files.newInputStream(file));
         FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
       long bytes = channel.size();
       if (bytes == 0) {
         throw new IOException(file + " is empty");
       }
-      long number =
-          ArchiveFiles.readHeader(file, ArchiveFiles.Kind.BACKUP, new DataInputStream(in));
-      if (number < 0 || bytes < BYTES_MIN) {
+      ArchiveFiles.Header header = ArchiveFiles.header(file, ArchiveFiles.Kind.BACKUP, in);
+      if (header == null || header.number() < 0 || bytes < BYTES_MIN) {
         throw damaged(file);
       }
+      String log = header.version() == 1 ? "" : readLog(file, in);
       ByteBuffer last = ByteBuffer.allocate(Integer.BYTES);
       while (last.hasRemaining()) {
         if (channel.read(last, bytes - last.remaining()) < 0) {
           throw damaged(file);
         }
       }
-      return new StateFile(file, number, bytes, last.getInt(0));
+      return new StateFile(file, log, header.number(), bytes, last.getInt(0));
     } catch (FileSystemException e) {
       throw unreadable(e);
     }
+  }
+
+  private static String readLog(Path file, DataInputStream in) throws IOException {
+    int length = in.readInt();
+    byte[] name = in.readNBytes(Math.max(0, Math.min(length, IdentityFile.NAME_BYTES_MAX)));
+    String log = new String(name, StandardCharsets.ISO_8859_1);
+    if (name.length != length || !IdentityFile.isName(log)) {
+      throw damaged(file);
+    }
+    return log;
   }
 
   private static IOException damaged(Path file) {
@@ -121,6 +148,11 @@ public final class StateFile {
     return file;
   }
 
+  /** The identity of the log that the state was taken from; empty if the file names none. */
+  public String log() {
+    return log;
+  }
+
   /** The state holds everything up to this entry of the log. */
   public long number() {
     return number;
@@ -144,7 +176,11 @@ public final class StateFile {
    * checked}.
    */
   public Parts parts() throws IOException {
-    return new ArchiveFiles.Parts(file);
+    Parts parts = new ArchiveFiles.Parts(file);
+    if (!log.isEmpty()) {
+      parts.next(); // the identity
+    }
+    return parts;
   }
 
   /**

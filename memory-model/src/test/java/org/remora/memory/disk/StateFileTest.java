@@ -89,6 +89,27 @@ class StateFileTest {
   }
 
   @Test
+  void namesItsLogApartFromItsParts() throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    StateFile.write(out, "0a1b2c3d-00000007", 5, PARTS.iterator());
+    byte[] whole = out.toByteArray();
+
+    StateFile state = StateFile.open(file(whole));
+    state.check();
+    assertThat(state.log()).isEqualTo("0a1b2c3d-00000007");
+    try (StateFile.Parts parts = state.parts()) {
+      assertThat(parts).toIterable().containsExactlyElementsOf(PARTS);
+    }
+    assertThat(StateFile.open(file(written())).log()).isEmpty();
+    for (int at = ArchiveFiles.HEADER_BYTES; at < ArchiveFiles.HEADER_BYTES + 21; at++) {
+      byte[] changed = whole.clone();
+      changed[at] ^= 1;
+      Path damaged = file(changed);
+      assertThatThrownBy(() -> openAndCheck(damaged)).hasMessageContaining("damaged");
+    }
+  }
+
+  @Test
   void whatIsNoBackupIsNamedSo() throws IOException {
     Path missing = folder.resolve("missing");
     assertThatThrownBy(() -> openAndCheck(missing)).hasMessage(missing + " does not exist");

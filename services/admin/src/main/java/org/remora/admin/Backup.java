@@ -81,7 +81,7 @@ public final class Backup {
         new Response.Stream() {
           @Override
           public void writeTo(OutputStream out) throws IOException {
-            StateFile.write(out, state.index(), state.parts());
+            StateFile.write(out, state.log(), state.index(), state.parts());
           }
 
           @Override

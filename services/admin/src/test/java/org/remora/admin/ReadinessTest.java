@@ -47,6 +47,25 @@ class ReadinessTest {
     assertThat(missing(LEADER.replace(good, bad), FOLLOWER)).isEqualTo(what);
   }
 
+  /** An empty list, like a missing one, belongs to a replica that cannot compare yet. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "[9,9] | [0,9] | null",
+        "[9,0] | [9,9] | null",
+        "[9,0] | []    | null",
+        "[9,8] | [8,9] | the history of replica 2 is not known to equal the leader's",
+      })
+  void theHistoriesMustBeEqual(String ofLeader, String ofFollower, String what) {
+    String field = ",\"agreedUpTo\":";
+    assertThat(
+            missing(
+                LEADER.replace("}", field + ofLeader + "}"),
+                FOLLOWER.replace("}", field + ofFollower + "}")))
+        .isEqualTo(what);
+  }
+
   /** Another replica, whose group file lists it, has added the memory. */
   @Test
   void aMemoryThatTheLeaderDoesNotKnowIsNamed() {

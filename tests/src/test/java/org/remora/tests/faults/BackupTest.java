@@ -42,6 +42,9 @@ class BackupTest {
       load.join();
       assertThat(StoreBackup.open(backup).check().keys()).isEqualTo(3);
 
+      String original = cluster.awaitSame(1, 2).log();
+      assertThat(StoreBackup.open(backup).file().log()).isNotEmpty().isEqualTo(original);
+
       cluster.wipe();
       cluster.replicaOptions(1, "--restore", backup.toString());
       cluster.replicaOptions(2, "--restore", backup.toString());
@@ -54,7 +57,8 @@ class BackupTest {
       assertThat(first).as("of one moment").isBetween(second, second + 1);
       StoreClient another = cluster.client(0, PATIENCE);
       assertThat(another.setIf("first", Integer.toString(first), "0").done()).isTrue();
-      cluster.awaitSame(1, 2);
+      assertThat(cluster.awaitSame(1, 2).log()).isNotEmpty().isNotEqualTo(original);
+      assertThat(cluster.logged("p1") + cluster.logged("p2")).contains("original log " + original);
 
       // A log that goes on takes no other backup.
       Path newer = directory.resolve("newer");

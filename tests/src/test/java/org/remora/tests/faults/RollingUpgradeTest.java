@@ -1,6 +1,9 @@
 package org.remora.tests.faults;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -11,13 +14,15 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.memory.disk.IdentityFile;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Seeds;
 
 /**
  * A group of an earlier release is upgraded member by member while clients use it, as
- * docs/UPGRADING.md describes. No acknowledged change is lost, and none is applied twice.
+ * docs/UPGRADING.md describes. No acknowledged change is lost, and none is applied twice. The log
+ * gets its identity on the way.
  */
 @Integration
 class RollingUpgradeTest {
@@ -70,6 +75,13 @@ class RollingUpgradeTest {
     upgrade(EarlierRelease.build(EarlierRelease.RECORDED, classes), List.of(1, -1, 2, -2, 3, -3));
   }
 
+  /** The log is named while its memories cannot record that yet. */
+  @Test
+  @Nightly
+  void replicasFirstFromCommit7143f597(@TempDir Path classes) throws Exception {
+    upgrade(EarlierRelease.build(EarlierRelease.RECORDED, classes), List.of(-3, -2, -1, 1, 2, 3));
+  }
+
   /**
    * Upgrades members in this order.
    *
@@ -91,7 +103,24 @@ class RollingUpgradeTest {
         }
         load.endAndCheck(1, 2, 3);
       }
+      checkIdentity(cluster);
     }
+  }
+
+  /** All stores name one log, and a replica that has lost its store gets that name again. */
+  private void checkIdentity(StoreCluster cluster) throws Exception {
+    StoreCluster.await("an identity", () -> !cluster.awaitSame(1, 2, 3).log().isEmpty());
+    String log = cluster.awaitSame(1, 2, 3).log();
+    StoreCluster.kill(cluster.replica(2));
+    Files.move(directory.resolve("replica-2.store"), directory.resolve("lost"));
+    cluster.startReplica(2);
+    cluster.client(0, Duration.ofMinutes(2)).awaitReady();
+    for (int n = 1; n <= 3; n++) {
+      assertThat(IdentityFile.read(directory.resolve("replica-" + n + ".store"))).contains(log);
+      assertThat(cluster.logged("m" + n)).contains("now belongs to log " + log);
+      assertThat(cluster.logged("p" + n)).doesNotContain("has stopped participating");
+    }
+    cluster.awaitSame(1, 2, 3);
   }
 
   private void restart(StoreCluster cluster, StoreLoad load, int member, String classPath)

@@ -508,6 +508,10 @@ final class StoreCluster implements AutoCloseable {
       return Long.parseLong(field("commands"));
     }
 
+    String log() {
+      return field("log");
+    }
+
     String digest() {
       return field("digest");
     }

@@ -6,6 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
@@ -35,6 +36,9 @@ public final class Reads {
   private final Owner owner;
   private final UserMachine machine;
 
+  /** The identity of the log, for backups. */
+  private final Supplier<String> log;
+
   /** The reads that are not answered yet, by their numbers. */
   private final Map<Long, Read> reads = new LinkedHashMap<>();
 
@@ -48,10 +52,11 @@ public final class Reads {
   /** Reads of other replicas that wait for this replica's term. */
   private final Set<Asked> asks = new LinkedHashSet<>();
 
-  Reads(LogContext core, Owner owner, UserMachine machine) {
+  Reads(LogContext core, Owner owner, UserMachine machine, Supplier<String> log) {
     this.core = core;
     this.owner = owner;
     this.machine = machine;
+    this.log = log;
   }
 
   /** A read that was not answered yet. */
@@ -101,7 +106,7 @@ public final class Reads {
         () -> {
           CapturedState state;
           try {
-            state = new CapturedState(core.decided(), machine.capture());
+            state = new CapturedState(core.decided(), machine.capture(), log.get());
           } catch (Throwable thrown) { // goes to the caller, as in a query: nothing has changed
             answer.completeExceptionally(thrown);
             return;

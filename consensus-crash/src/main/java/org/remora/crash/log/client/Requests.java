@@ -62,7 +62,7 @@ public final class Requests implements Appends.Owner, Reads.Owner {
     this.state = state;
     this.leadership = leadership;
     appends = new Appends(core, this);
-    reads = new Reads(core, this, state.machine());
+    reads = new Reads(core, this, state.machine(), () -> state.identity().name());
     resendNanos = core.settings().timing().resendNanos();
   }
 

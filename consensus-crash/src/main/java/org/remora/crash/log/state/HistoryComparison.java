@@ -26,7 +26,7 @@ import org.remora.memory.ProcessSet;
  * </pre>
  *
  * <p>So one wrong replica does not stop two that agree, even if it leads. A replica does not take
- * back the answers that it gave before it stopped, and leaves its store as it is.
+ * back the answers that it gave before it stopped, and keeps its store for the operator.
  */
 public final class HistoryComparison {
   /** The replica, as far as this part needs it. */
@@ -305,13 +305,16 @@ public final class HistoryComparison {
     boolean withLeader = differing.stream().anyMatch(peer -> peer.number == owner.leader());
     if (2 * differing.size() > core.configuration().replicas().size()
         || (disputed >= PERIODS_TO_ANSWER && differing.size() + (withLeader ? 1 : 0) > agreeing)) {
-      owner.refuse(
+      String why =
           "its history differs from that of replicas %s from entry %d on%s"
               .formatted(
                   ProcessSet.of(differing.stream().mapToInt(peer -> peer.number).toArray()),
                   index,
-                  latest.exact ? "" : ", or from an earlier one"),
-          "Its store is unchanged, and may hold commands that the others have lost: keep it. To"
+                  latest.exact ? "" : ", or from an earlier one");
+      state.keeper().bar(why);
+      owner.refuse(
+          why,
+          "Its store is kept, and may hold commands that the others have lost: keep it. To"
               + " join the others, move the store away, and start this replica again");
     }
   }

@@ -231,6 +231,15 @@ public final class StateKeeper {
     }
   }
 
+  /** Keeps later runs from serving this state, for example in a loop of automatic restarts. */
+  void bar(String why) {
+    try {
+      archive.bar(why);
+    } catch (UncheckedIOException e) {
+      LOG.warn("replica {} cannot bar its store: {}", core.process().self(), e.getMessage());
+    }
+  }
+
   /** Room for the state of another replica while it arrives. */
   public Archive.Staging stage() {
     return archive.stage();

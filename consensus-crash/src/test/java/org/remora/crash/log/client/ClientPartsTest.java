@@ -39,7 +39,8 @@ class ClientPartsTest {
 
     @Test
     void aReadWaitsForTheIndexThatTheLeaderNames() {
-      Reads reads = new Reads(this, this, new UserMachine(this, new Journal().new Recorder(1)));
+      Reads reads =
+          new Reads(this, this, new UserMachine(this, new Journal().new Recorder(1)), () -> "");
       reads.read(Value.EMPTY, answer);
       long id = ((LogMessage.ReadAsk) sent.get(0).message()).id();
       decided = 2;

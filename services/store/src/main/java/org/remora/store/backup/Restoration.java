@@ -193,7 +193,8 @@ public final class Restoration {
         + path
         + ", which has all changes up to entry "
         + backup.file().number()
-        + " of the original log";
+        + " of the original log"
+        + (backup.file().log().isEmpty() ? "" : " " + backup.file().log());
   }
 
   /** Whether a store was restored from this file. If the file is gone, any backup counts. */
