@@ -150,18 +150,22 @@ public interface Archive extends AutoCloseable {
   /**
    * Records which log the contents belong to. By default the call is ignored.
    *
-   * @throws java.io.UncheckedIOException if the archive names another log, or cannot be written
+   * @return why that failed, for example because the archive names another log; else empty
    */
-  default void identify(String log) {}
+  default String identify(String log) {
+    return "";
+  }
 
   /**
    * Keeps the contents, but lets no later run use them until an operator allows it. By default the
    * call is ignored.
    *
    * @param why a sentence without its full stop, for the refusal of that run
-   * @throws java.io.UncheckedIOException if that cannot be recorded
+   * @return why that could not be recorded; else empty
    */
-  default void bar(String why) {}
+  default String bar(String why) {
+    return "";
+  }
 
   /** The reason why nothing can be written now, as text for users; empty if there is none. */
   String trouble();

@@ -338,16 +338,17 @@ public final class FileArchive implements Archive {
   }
 
   @Override
-  public void identify(String log) {
+  public String identify(String log) {
     try {
       IdentityFile.claim(directory, log);
+      return "";
     } catch (IOException e) {
-      throw new UncheckedIOException(e.getMessage(), e);
+      return String.valueOf(e.getMessage());
     }
   }
 
   @Override
-  public void bar(String why) {
+  public String bar(String why) {
     try {
       Files.writeString(
           directory.resolve(ArchiveFiles.BARRED),
@@ -355,8 +356,9 @@ public final class FileArchive implements Archive {
           StandardOpenOption.CREATE,
           StandardOpenOption.SYNC);
       DirectorySync.force(directory);
+      return "";
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot write to " + directory + ": " + reason(e), e);
+      return "cannot write to " + directory + ": " + reason(e);
     }
   }
 

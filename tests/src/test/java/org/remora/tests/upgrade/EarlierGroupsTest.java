@@ -16,6 +16,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.memory.disk.IdentityFile;
+import org.remora.memory.disk.StateFile;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
 import org.remora.tests.support.Integration;
@@ -59,6 +61,14 @@ class EarlierGroupsTest {
     replica.stop();
     client = clientOf(jvms.remora("replica --group group.yaml --number 2"));
     assertThat(contents(client, "restarted")).isEqualTo(changed);
+
+    // The log gets no identity while a member may know another one.
+    Path kept = directory.resolve("replica-2.store");
+    assertThat(IdentityFile.read(kept)).isEmpty();
+    assertThat(client.change("remove-replica", 1)).isTrue();
+    assertThat(client.setIf("snapshot/2", "again", "named").done()).isTrue();
+    assertThat(contents(client, "named").keys()).containsEntry("snapshot/2", "named");
+    assertThat(IdentityFile.read(kept)).contains(StateFile.open(directory.resolve("named")).log());
   }
 
   private StoreClient clientOf(Jvm replica) throws Exception {

@@ -1,6 +1,5 @@
 package org.remora.crash.log.state;
 
-import java.io.UncheckedIOException;
 import java.util.Iterator;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
@@ -224,19 +223,17 @@ public final class StateKeeper {
 
   /** Records the log in the archive. If that fails, its snapshots and entries still name it. */
   void identify(String log) {
-    try {
-      archive.identify(log);
-    } catch (UncheckedIOException e) {
-      LOG.warn("replica {} cannot record its log: {}", core.process().self(), e.getMessage());
+    String failure = archive.identify(log);
+    if (!failure.isEmpty()) {
+      LOG.warn("replica {} cannot record its log: {}", core.process().self(), failure);
     }
   }
 
   /** Keeps later runs from serving this state, for example in a loop of automatic restarts. */
   void bar(String why) {
-    try {
-      archive.bar(why);
-    } catch (UncheckedIOException e) {
-      LOG.warn("replica {} cannot bar its store: {}", core.process().self(), e.getMessage());
+    String failure = archive.bar(why);
+    if (!failure.isEmpty()) {
+      LOG.warn("replica {} cannot bar its store: {}", core.process().self(), failure);
     }
   }
 
