@@ -22,6 +22,7 @@ import org.remora.apps.common.Version;
 import org.remora.apps.coordination.CoordinationCommand;
 import org.remora.apps.devices.DevicesCommand;
 import org.remora.apps.group.ClientCommand;
+import org.remora.apps.group.InspectCommand;
 import org.remora.apps.group.MemoryCommand;
 import org.remora.apps.group.ReplicaCommand;
 import org.remora.apps.init.CertificatesCommand;
@@ -65,6 +66,7 @@ public final class Main implements Runnable {
           MemoryCommand.class,
           CoordinationCommand.class,
           CertificatesCommand.class,
+          InspectCommand.class,
           DevicesCommand.class,
           PlanCommand.class,
           NodeCommand.class,

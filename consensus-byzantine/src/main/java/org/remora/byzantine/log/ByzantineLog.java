@@ -1,5 +1,7 @@
 package org.remora.byzantine.log;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -9,6 +11,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.core.Core;
+import org.remora.byzantine.log.disk.LastEntry;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Roster;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
@@ -17,10 +20,12 @@ import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.Machine;
+import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.disk.StoreCheck;
 
 /**
  * A replicated log that tolerates Byzantine replicas. This record is its configuration, which must
@@ -379,6 +384,22 @@ public record ByzantineLog(
    */
   public Region region() {
     return config().region();
+  }
+
+  /**
+   * The last decided entry in the store of a replica; 0 for none, and −1 if a Byzantine log has not
+   * written the store. No signature is checked.
+   *
+   * @throws IOException if the store cannot be read, or has the format of a later release
+   */
+  public static long lastEntryIn(StoreCheck store) throws IOException {
+    LastEntry last = new LastEntry();
+    try {
+      store.read(last);
+    } catch (MalformedValueException | UncheckedIOException e) {
+      throw new IOException("cannot read the store: " + e.getMessage(), e);
+    }
+    return last.index();
   }
 
   /**

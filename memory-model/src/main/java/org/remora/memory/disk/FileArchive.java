@@ -56,8 +56,8 @@ public final class FileArchive implements Archive {
       new ThreadPoolExecutor(
           0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), FileArchive::jobThread);
 
-  /** The newest complete snapshot at the start; −1 for none. */
-  private final long recoveredSnapshot;
+  /** The contents at the start. */
+  private final StoreCheck check;
 
   // Used on the event loop only.
   private long last;
@@ -75,7 +75,7 @@ public final class FileArchive implements Archive {
     this.directory = directory;
     this.lock = lock;
     ArchiveFiles.useAsciiDigits(directory);
-    StoreCheck check = new StoreCheck(directory);
+    check = new StoreCheck(directory);
     if (isOnlyCopy && check.lostSnapshot() != null) {
       throw new IOException(
           check.lostSnapshot()
@@ -85,7 +85,7 @@ public final class FileArchive implements Archive {
     DamagedFiles.keep(directory, check);
     damage = DamagedFiles.notes(directory);
     ArchiveFiles.deleteForgotten(directory);
-    recoveredSnapshot = check.snapshot();
+    recordBytes = check.recordBytes;
     last = check.last();
     whole = check.isWhole();
     distrustsDisk = forces && !whole && last > 0;
@@ -192,44 +192,17 @@ public final class FileArchive implements Archive {
       }
     }
     for (long number : ArchiveFiles.numbers(directory, ArchiveFiles.Kind.SNAPSHOT)) {
-      if (number != recoveredSnapshot) {
+      if (number != check.snapshot()) {
         Files.delete(ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, number));
-      }
-    }
-  }
-
-  /** Hands over the records after {@link #last}, up to the first gap; the rest cannot be used. */
-  private void scan(Recovery recovery) throws IOException {
-    for (long first : ArchiveFiles.numbers(directory, ArchiveFiles.Kind.RECORDS)) {
-      if (first > recoveredSnapshot) {
-        ArchiveFiles.readRecords(
-            ArchiveFiles.file(directory, ArchiveFiles.Kind.RECORDS, first),
-            first,
-            (number, record) -> {
-              if (number == last + 1) {
-                last = number;
-                recordBytes += ArchiveFiles.RECORD_HEADER_BYTES + record.length();
-                recovery.record(number, record);
-              }
-              return number <= last;
-            });
       }
     }
   }
 
   @Override
   public long recover(Recovery recovery) {
-    last = Math.max(0, recoveredSnapshot);
-    recordBytes = 0;
     records.markIncomplete(false);
     try {
-      if (recoveredSnapshot >= 0) {
-        Path file = ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, recoveredSnapshot);
-        try (ArchiveFiles.Parts parts = new ArchiveFiles.Parts(file)) {
-          recovery.snapshot(recoveredSnapshot, parts);
-        }
-      }
-      scan(recovery);
+      check.read(recovery);
     } catch (IOException e) {
       throw new UncheckedIOException("reading " + directory + " failed", e);
     }

@@ -31,6 +31,15 @@ public final class IdentityFile {
 
   private IdentityFile() {}
 
+  /** The file fails its checksum. It stays in place: nobody knows whose store this is. */
+  static final class DamagedException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    DamagedException(String message) {
+      super(message);
+    }
+  }
+
   /**
    * The log that a store belongs to; empty if the store does not exist, or names none yet.
    *
@@ -52,7 +61,7 @@ public final class IdentityFile {
           file + " has format " + line.group(1) + "; this release knows format " + VERSION);
     }
     if (!line.matches() || !line.group(3).equals(checksum(line.group(2)))) {
-      throw new IOException(
+      throw new DamagedException(
           file + " is damaged. If the store is this group's, move that file away: it is made anew");
     }
     return Optional.of(line.group(2));

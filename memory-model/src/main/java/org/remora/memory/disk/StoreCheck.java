@@ -8,8 +8,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.Archive;
 import org.remora.memory.disk.ArchiveFiles.Kind;
 import org.remora.memory.files.LockFile;
 
@@ -47,6 +49,10 @@ public final class StoreCheck {
   /** Where the usable records end in that file. */
   long usableBytes;
 
+  /** The size of the usable records. */
+  long recordBytes;
+
+  private String log = "";
   private long snapshot = -1;
   private long last;
   private long tornBytes;
@@ -79,7 +85,13 @@ public final class StoreCheck {
       if (LockFile.isHeld(directory.toRealPath().resolve(ArchiveFiles.LOCK))) {
         throw new IOException(directory + " is in use: stop its replica first");
       }
-      return new StoreCheck(directory);
+      StoreCheck check = new StoreCheck(directory);
+      try {
+        check.log = IdentityFile.read(directory).orElse("");
+      } catch (IdentityFile.DamagedException e) {
+        check.damage.add(String.valueOf(e.getMessage()));
+      }
+      return check;
     } catch (FileSystemException e) {
       throw new IOException("cannot read " + directory + ": " + FileArchive.reason(e), e);
     }
@@ -110,6 +122,7 @@ public final class StoreCheck {
       if (file.getKey() <= last + 1) {
         end = ArchiveFiles.readRecords(file.getValue(), file.getKey(), (number, record) -> true);
         last = Math.max(last, end.next() - 1);
+        recordBytes += Math.max(0, end.offset() - ArchiveFiles.RECORDS_HEADER_BYTES);
       }
     }
     NavigableMap<Long, Path> later = files.tailMap(last + 1, false);
@@ -118,7 +131,8 @@ public final class StoreCheck {
       if (closedAfter > last || !later.isEmpty() || RecordSearch.findsAfter(end)) {
         partlyUsable = end.file();
         usableBytes = end.offset();
-        damage.add(end.file() + " is damaged at byte " + end.offset() + ", in entry " + end.next());
+        damage.add(
+            end.file() + " is damaged at byte " + end.offset() + ", in record " + end.next());
       } else {
         tornBytes = rest;
       }
@@ -129,7 +143,7 @@ public final class StoreCheck {
       unusable.addAll(0, later.descendingMap().values());
       damage.add(
           directory
-              + " lacks the entries "
+              + " lacks the records "
               + (last + 1)
               + " to "
               + (later.firstKey() - 1)
@@ -146,13 +160,13 @@ public final class StoreCheck {
     }
     unusable.add(note);
     if (closedAfter < last) {
-      damage.add(note + " is damaged: it does not name the last entry, " + last);
+      damage.add(note + " is damaged: it does not name the last record, " + last);
     } else if (damage.isEmpty()) {
       damage.add(
           directory
-              + " is damaged: it was closed after entry "
+              + " is damaged: it was closed after record "
               + closedAfter
-              + ", but its entries end at "
+              + ", but its records end at "
               + last);
     }
   }
@@ -161,6 +175,40 @@ public final class StoreCheck {
   @Nullable Path lostSnapshot() {
     Map.Entry<Long, Path> lost = badSnapshots.higherEntry(last);
     return lost == null ? null : lost.getValue();
+  }
+
+  /** The identity of the store's log; empty if it names none, or if that file is damaged. */
+  public String log() {
+    return log;
+  }
+
+  /** Reads the files again, and hands over the contents up to any damage. */
+  public void read(Archive.Recovery recovery) throws IOException {
+    if (snapshot >= 0) {
+      Path file =
+          Objects.requireNonNull(ArchiveFiles.files(directory, Kind.SNAPSHOT).get(snapshot));
+      try (ArchiveFiles.Parts parts = new ArchiveFiles.Parts(file)) {
+        recovery.snapshot(snapshot, parts);
+      }
+    }
+    long next = Math.max(0, snapshot) + 1;
+    for (Map.Entry<Long, Path> file : ArchiveFiles.files(directory, Kind.RECORDS).entrySet()) {
+      long from = next;
+      if (file.getKey() > snapshot && file.getKey() <= from && from <= last) {
+        ArchiveFiles.RecordTaker taker =
+            (number, record) -> {
+              if (number >= from) {
+                recovery.record(number, record);
+              }
+              return true;
+            };
+        next =
+            Math.max(from, ArchiveFiles.readRecords(file.getValue(), file.getKey(), taker).next());
+      }
+    }
+    if (next <= last) {
+      throw new IOException(directory + " has changed since it was checked");
+    }
   }
 
   /** The last record that the newest intact snapshot covers; −1 if there is no such snapshot. */

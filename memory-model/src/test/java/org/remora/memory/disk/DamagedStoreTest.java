@@ -162,7 +162,7 @@ class DamagedStoreTest {
     flip(LATER, 8 * 30);
     try (FileArchive archive = FileArchive.open(store, false)) {
       assertThat(archive.damage()).hasSize(2);
-      assertThat(archive.damage().get(0)).contains(LATER + " is damaged at byte 46, in entry 7");
+      assertThat(archive.damage().get(0)).contains(LATER + " is damaged at byte 46, in record 7");
       assertThat(contents(archive)).endsWith("r5");
     }
     assertThat(files()).containsEntry("damaged-1." + LATER, first).containsKey("damaged-2.txt");

@@ -1,0 +1,154 @@
+package org.remora.apps.group;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Callable;
+import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.ExitCode;
+import org.remora.apps.common.JsonText;
+import org.remora.apps.common.Terminal;
+import org.remora.apps.common.Version;
+import org.remora.group.StoreReport;
+import org.remora.group.StoreReport.State;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** The {@code remora inspect} command: verifies the stores of members that do not run. */
+@Command(
+    name = "inspect",
+    mixinStandardHelpOptions = true,
+    versionProvider = Version.class,
+    description = "Verifies the stores of stopped members, and changes nothing.",
+    usageHelpWidth = 100,
+    footer = {
+      "",
+      "Prints each store's log, its last entry and any damage.",
+      "Exit code: 0 if all are intact, 1 if one is damaged, 2 if none is found or one cannot be",
+      "checked, for example because it is in use.",
+      "",
+      "Examples:",
+      "  remora inspect demo/data",
+      "  remora inspect /var/lib/remora/member-2/replica --json"
+    })
+public final class InspectCommand implements Callable<Integer> {
+  @Spec private CommandSpec spec;
+
+  @Parameters(
+      paramLabel = "DIR",
+      description =
+          "A data directory, a member's directory, a replica's store or a memory's journal.")
+  private Path path = Path.of("");
+
+  @Option(names = "--json", description = "Prints one JSON object.")
+  private boolean json;
+
+  InspectCommand() {}
+
+  @Override
+  public Integer call() {
+    List<StoreReport> reports = inspect();
+    List<String> logs =
+        reports.stream().map(StoreReport::log).filter(log -> !log.isEmpty()).distinct().toList();
+    if (json) {
+      spec.commandLine().getOut().print(JsonText.line(object -> write(object, reports, logs)));
+    } else {
+      reports.forEach(this::print);
+      if (logs.size() > 1) {
+        say("These stores belong to different logs: " + String.join(", ", logs));
+      }
+    }
+    if (reports.stream().anyMatch(report -> report.state() == State.DAMAGED)) {
+      return ExitCode.FAILS;
+    }
+    for (StoreReport report : reports) {
+      if (report.state() == State.NOT_CHECKED) {
+        spec.commandLine().getOut().flush();
+        throw new BadInputException(report.problems().get(0));
+      }
+    }
+    return ExitCode.HOLDS;
+  }
+
+  private List<StoreReport> inspect() {
+    List<Path> stores;
+    try {
+      stores = StoreReport.find(path);
+    } catch (IOException e) {
+      throw new BadInputException(String.valueOf(e.getMessage()));
+    }
+    if (stores.isEmpty()) {
+      throw new BadInputException(path + " holds no store of a replica or a memory");
+    }
+    PrintWriter err = spec.commandLine().getErr();
+    List<StoreReport> reports = new ArrayList<>();
+    for (Path store : stores) {
+      Terminal.progress(err, "store %d of %d", reports.size() + 1, stores.size());
+      reports.add(StoreReport.of(store));
+    }
+    Terminal.clear(err);
+    return reports;
+  }
+
+  private void print(StoreReport report) {
+    String head = report.path() + ": ";
+    switch (report.state()) {
+      case NOT_CHECKED -> say(head + "not checked");
+      case INTACT, DAMAGED ->
+          say(
+              head
+                  + (report.state() == State.INTACT ? "intact; " : "DAMAGED; ")
+                  + name(report.kind())
+                  + (report.log().isEmpty() ? " that names no log" : " of log " + report.log())
+                  + (report.lastEntry() == 0 ? "" : ", last entry " + report.lastEntry())
+                  + (report.closed() ? ", stopped cleanly" : ""));
+    }
+    report.problems().forEach(line -> say("  " + line));
+    report.notes().forEach(line -> say("  " + line));
+    report.keptAside().forEach(line -> say("  earlier: " + line));
+  }
+
+  /** Names of files may contain line breaks and a terminal's commands. */
+  private void say(String line) {
+    spec.commandLine().getOut().println(line.replaceAll("\\p{Cc}", "?"));
+  }
+
+  private static void write(JsonGenerator object, List<StoreReport> reports, List<String> logs)
+      throws IOException {
+    object.writeBooleanField(
+        "intact", reports.stream().allMatch(report -> report.state() == State.INTACT));
+    write(object, "logs", logs);
+    object.writeArrayFieldStart("stores");
+    for (StoreReport report : reports) {
+      object.writeStartObject();
+      object.writeStringField("path", report.path().toString());
+      object.writeStringField("kind", name(report.kind()));
+      object.writeStringField("state", name(report.state()));
+      object.writeStringField("log", report.log().isEmpty() ? null : report.log());
+      object.writeNumberField("lastEntry", report.lastEntry());
+      object.writeBooleanField("closed", report.closed());
+      write(object, "problems", report.problems());
+      write(object, "notes", report.notes());
+      write(object, "keptAside", report.keptAside());
+      object.writeEndObject();
+    }
+    object.writeEndArray();
+  }
+
+  private static void write(JsonGenerator object, String name, List<String> lines)
+      throws IOException {
+    object.writeFieldName(name);
+    object.writeArray(lines.toArray(String[]::new), 0, lines.size());
+  }
+
+  private static String name(Enum<?> constant) {
+    return constant.name().toLowerCase(Locale.ROOT).replace('_', '-');
+  }
+}

@@ -1,0 +1,197 @@
+package org.remora.group;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
+import org.remora.byzantine.log.ByzantineLog;
+import org.remora.crash.log.ReplicatedLog;
+import org.remora.memory.LogIdentity;
+import org.remora.memory.disk.StoreCheck;
+import org.remora.socket.JournalCheck;
+
+/**
+ * The result of verifying the store of a replica or of a memory that does not run. Verifying reads
+ * every file that a start would read, and changes nothing.
+ *
+ * @param path the directory of a replica's store, or the journal of a memory
+ * @param kind the kind of member that keeps the store
+ * @param state whether it is intact
+ * @param log the identity of its log; empty if it names none, like the stores of earlier releases
+ * @param lastEntry for a replica, the last entry that a start would recover. For a memory of the
+ *     crash log, the highest entry written there, decided or not. 0 for none
+ * @param closed whether the member was stopped cleanly, and nothing is missing
+ * @param problems lines for users: each damage, or the reason why the store was not checked
+ * @param notes lines for users about what is no damage, such as a torn tail
+ * @param keptAside lines for users about damaged files that earlier starts have moved aside
+ */
+public record StoreReport(
+    Path path,
+    Kind kind,
+    State state,
+    String log,
+    long lastEntry,
+    boolean closed,
+    List<String> problems,
+    List<String> notes,
+    List<String> keptAside) {
+
+  /** The deepest store is in {@code GROUP/data/member-N/}. */
+  private static final int DEPTH_MAX = 4;
+
+  /** The kind of member that keeps a store. */
+  public enum Kind {
+    /** A directory with snapshots and records. */
+    REPLICA,
+    /** A journal. */
+    MEMORY
+  }
+
+  /** The verdict on a store. */
+  public enum State {
+    /** No damage was found. */
+    INTACT,
+    /** Data that was written completely is wrong or missing. */
+    DAMAGED,
+    /** The store is in use, cannot be read, or has the format of a later release. */
+    NOT_CHECKED
+  }
+
+  /** Copies the lists. */
+  public StoreReport {
+    problems = List.copyOf(problems);
+    notes = List.copyOf(notes);
+    keptAside = List.copyOf(keptAside);
+  }
+
+  /**
+   * Finds stores, in the order of their paths.
+   *
+   * @param path one store, or a directory with stores up to four levels below it
+   * @throws IOException if the path does not exist, or a part of it cannot be read; the message is
+   *     meant for users
+   */
+  public static List<Path> find(Path path) throws IOException {
+    if (!Files.exists(path)) {
+      throw new IOException(path + " does not exist");
+    }
+    if (Files.isRegularFile(path)) {
+      return List.of(path);
+    }
+    List<Path> found = new ArrayList<>();
+    try {
+      find(path, DEPTH_MAX, new HashSet<>(), found);
+    } catch (AccessDeniedException e) {
+      throw new IOException(reason(e), e);
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+    return found;
+  }
+
+  private static void find(Path path, int depth, Set<Path> seen, List<Path> found)
+      throws IOException {
+    if (!Files.exists(path) || path.endsWith("lost+found") || !seen.add(path.toRealPath())) {
+      return;
+    }
+    if (!Files.isDirectory(path)) {
+      if (JournalCheck.isJournal(path)) {
+        found.add(path);
+      }
+    } else if (StoreCheck.isStore(path)) {
+      found.add(path);
+    } else if (depth > 0) {
+      try (Stream<Path> files = Files.list(path)) {
+        for (Path file : files.sorted().toList()) {
+          find(file, depth - 1, seen, found);
+        }
+      }
+    }
+  }
+
+  /** Verifies one store. A failure to read it is reported as {@link State#NOT_CHECKED}. */
+  public static StoreReport of(Path store) {
+    Kind kind = Files.isDirectory(store) ? Kind.REPLICA : Kind.MEMORY;
+    try {
+      return kind == Kind.REPLICA ? ofReplica(store) : ofMemory(store);
+    } catch (IOException e) {
+      return new StoreReport(
+          store, kind, State.NOT_CHECKED, "", 0, false, List.of(reason(e)), List.of(), List.of());
+    }
+  }
+
+  private static String reason(IOException e) {
+    return e instanceof AccessDeniedException denied
+        ? "no permission to read " + denied.getFile()
+        : String.valueOf(e.getMessage());
+  }
+
+  private static StoreReport ofReplica(Path directory) throws IOException {
+    StoreCheck check = StoreCheck.of(directory);
+    List<String> notes = new ArrayList<>();
+    if (check.tornBytes() > 0) {
+      notes.add(
+          "torn tail: "
+              + check.tornBytes()
+              + " bytes after the last entry are left from a crash. This is no damage");
+    }
+    return new StoreReport(
+        directory,
+        Kind.REPLICA,
+        check.damage().isEmpty() ? State.INTACT : State.DAMAGED,
+        check.log(),
+        lastEntry(check),
+        check.isWhole(),
+        check.damage(),
+        notes,
+        check.keptAside());
+  }
+
+  /** The crash log has one record for each entry. The Byzantine log has more. */
+  private static long lastEntry(StoreCheck check) throws IOException {
+    if (check.log().contains("-")) { // only the crash log's identities have a hyphen
+      return check.last();
+    }
+    try {
+      long last = ByzantineLog.lastEntryIn(check);
+      return last < 0 ? check.last() : last;
+    } catch (NoClassDefFoundError | IllegalAccessError absent) {
+      return check.last(); // the application has no Byzantine log, which is optional
+    }
+  }
+
+  private static StoreReport ofMemory(Path file) throws IOException {
+    AtomicLong last = new AtomicLong();
+    JournalCheck check =
+        JournalCheck.of(
+            file,
+            (region, value) ->
+                last.accumulateAndGet(ReplicatedLog.entryIn(region, value), Math::max));
+    List<String> notes = new ArrayList<>();
+    if (check.isTorn()) {
+      notes.add("torn tail: a crash has interrupted the last write. This is no damage");
+    }
+    if (check.isOutdated()) {
+      notes.add(
+          "the memory would start empty: its writes were not forced to the disk, and the system"
+              + " has been restarted since");
+    }
+    return new StoreReport(
+        file,
+        Kind.MEMORY,
+        check.damage().isEmpty() ? State.INTACT : State.DAMAGED,
+        check.log() == 0 ? "" : LogIdentity.text(check.log()),
+        last.get(),
+        check.isClosed() && check.damage().isEmpty(),
+        check.damage().stream().toList(),
+        notes,
+        check.keptAside().stream().map(kept -> "a damaged journal is kept as " + kept).toList());
+  }
+}
