@@ -1,6 +1,7 @@
 package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -9,11 +10,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
@@ -23,14 +23,19 @@ import org.remora.tests.support.Seeds;
 /**
  * One group of three memories and three replicas goes through one fault after another, in an order
  * that a seed determines. After each fault, every acknowledged change is present exactly once, all
- * replicas have the same state, and the clients' history is linearizable.
+ * replicas have the same state, and the clients' history is linearizable. Meanwhile a {@link
+ * StoreWitness} checks that no serving replica denies an acknowledged key, or differs from another.
  *
  * <p>{@code remora.campaign.rounds} sets the number of faults, and {@code remora.test.seed} repeats
- * an order.
+ * an order. With an even seed the group file has an {@code id}. {@code remora.campaign.faults}
+ * limits the faults to those whose names contain a match of this regular expression.
  */
 @Integration
 class FaultCampaignTest {
   private static final int ROUNDS = Integer.getInteger("remora.campaign.rounds", 100);
+
+  private static final Pattern CHOSEN =
+      Pattern.compile(System.getProperty("remora.campaign.faults", ""));
 
   /** One of them is no member. */
   private static final int MEMORIES = 4;
@@ -41,16 +46,19 @@ class FaultCampaignTest {
   /** On a small disk of its own, if there may be one. */
   private static final int MEMORY_ON_SMALL_DISK = 2;
 
-  /** So small that each round overwrites all entries. */
-  private static final String LOG = "log:\n  ring: 64\n  window: 16\n  entry-bytes: 32768\n";
+  /** The ring is so small that many rounds overwrite all entries. Rare heartbeats cost less. */
+  private static final String LOG =
+      "log:\n  ring: 64\n  window: 16\n  entry-bytes: 32768\n  heartbeat-micros: 50000\n";
 
-  private static final String OTHER_LOG = "log:\n  ring: 128\n  window: 16\n  entry-bytes: 32768\n";
+  private static final String OTHER_LOG = LOG.replace("ring: 64", "ring: 128");
 
   @TempDir private Path directory;
   private final long seed = Seeds.SEED;
   private final SplittableRandom random = new SplittableRandom(seed);
   private StoreCluster cluster;
   private StoreLoad load;
+  private StoreWitness witness;
+  private WrongFiles files;
   private boolean hasSmallDisk;
 
   /** The memories that are members, and run. */
@@ -70,7 +78,19 @@ class FaultCampaignTest {
     MEMORY_REPLACED,
     DISK_FULL,
     ALL_REPLICAS_ENDED,
-    EVERYTHING_KILLED
+    EVERYTHING_KILLED,
+    REPLICA_WITH_FLIPPED_BIT,
+    MEMORY_WITH_FLIPPED_BIT,
+    REPLICA_WITH_STORE_OF_OTHER_MEMBER,
+    MEMORY_WITH_STORE_OF_OTHER_MEMBER,
+    REPLICA_WITH_STORE_OF_OTHER_GROUP,
+    MEMORY_WITH_STORE_OF_OTHER_GROUP,
+    REPLICA_STORE_DELETED,
+    MEMORY_STORE_DELETED,
+    MACHINE_FROM_OLDER_COPY,
+    MACHINE_FROM_OLDER_COPY_WHILE_ANOTHER_IS_DOWN,
+    ADDED_MEMORY_IS_DOWN,
+    MEMORIES_CHANGED_WHILE_ONE_IS_DOWN
   }
 
   @Test
@@ -79,30 +99,41 @@ class FaultCampaignTest {
     Path disk = Files.createDirectory(directory.resolve("disk"));
     hasSmallDisk = mount(disk);
     try (StoreCluster started =
-        new StoreCluster(directory, MEMORIES - 1, 1, REPLICAS - 1, 1, false, LOG)) {
+        new StoreCluster(directory, MEMORIES - 1, 1, REPLICAS - 1, 1, false, id("1d") + LOG)) {
       cluster = started;
       for (int m = 1; m <= MEMORIES; m++) {
         keepContents(m);
       }
       cluster.forget(REPLICAS);
-      startMemories();
+      cluster.startMemories(); // a group with an id asks its spare before it begins
       startReplicas();
-      try (StoreLoad clients = new StoreLoad(cluster, 4, REPLICAS, seed)) {
+      try (StoreLoad clients = new StoreLoad(cluster, 4, REPLICAS, seed);
+          StoreWitness watching = new StoreWitness(cluster, clients, REPLICAS, seed)) {
         load = clients;
+        witness = watching;
+        files =
+            new WrongFiles(directory, cluster, load, witness, random, this::store, id("2d") + LOG);
+        StoreCluster.kill(cluster.memory(spareMemory));
+        load.saveProcessorTime();
         load.awaitAnswers(20);
         List<Fault> faults = new ArrayList<>();
         for (int round = 1; round <= ROUNDS; round++) {
           if (faults.isEmpty()) {
             // Each kind once before any comes again, so that a short campaign has them all.
             faults.addAll(Arrays.asList(Fault.values()));
+            faults.removeIf(fault -> !CHOSEN.matcher(fault.name()).find());
           }
+          witness.write();
+          load.awaitAnswers(20); // so that the fault meets clients at full speed
           happens(round, faults.remove(random.nextInt(faults.size())));
           load.awaitAnswers(20);
           awaitAllWell();
+          witness.check(cluster.members());
           load.check(cluster.members());
         }
         load.awaitAnswers(20);
         load.endAndCheck(cluster.members());
+        System.out.println(witness.answers() + " answers of single replicas were right");
       }
     } finally {
       if (hasSmallDisk) {
@@ -110,6 +141,10 @@ class FaultCampaignTest {
       }
       KeptLogs.keep(directory, "fault-campaign");
     }
+  }
+
+  private String id(String end) {
+    return seed % 2 == 0 ? "id: c0ffee" + end + "\n" : "";
   }
 
   private static boolean mount(Path disk) throws Exception {
@@ -159,7 +194,7 @@ class FaultCampaignTest {
       case MEMORY_EMPTIED -> {
         StoreCluster.kill(cluster.memory(memory));
         load.awaitAnswers(random.nextInt(100));
-        delete(store(memory));
+        StoreFiles.delete(store(memory));
         cluster.startMemory(memory);
       }
       case MEMORY_EMPTIED_AND_FILLED_AGAIN -> {
@@ -189,13 +224,75 @@ class FaultCampaignTest {
         startMemories();
         startReplicas();
       }
+      case REPLICA_WITH_FLIPPED_BIT -> files.flipBit(files.replica(replica));
+      case MEMORY_WITH_FLIPPED_BIT -> files.flipBit(files.memory(memory));
+      case REPLICA_WITH_STORE_OF_OTHER_MEMBER ->
+          files.giveStoreOf(files.replica(replicaAfter(replica, 1)), files.replica(replica));
+      case MEMORY_WITH_STORE_OF_OTHER_MEMBER ->
+          files.giveStoreOf(files.memory(memoryAfter(memory, 1)), files.memory(memory));
+      case REPLICA_WITH_STORE_OF_OTHER_GROUP -> files.giveStoreOfOtherGroup(files.replica(replica));
+      case MEMORY_WITH_STORE_OF_OTHER_GROUP -> files.giveStoreOfOtherGroup(files.memory(memory));
+      case REPLICA_STORE_DELETED -> files.deleteStore(files.replica(replica));
+      case MEMORY_STORE_DELETED -> files.deleteStore(files.memory(memory));
+      case MACHINE_FROM_OLDER_COPY -> restoreOlderCopy(memory, false);
+      case MACHINE_FROM_OLDER_COPY_WHILE_ANOTHER_IS_DOWN -> restoreOlderCopy(memory, true);
+      case ADDED_MEMORY_IS_DOWN -> addMemoryThatIsDown(memory);
+      case MEMORIES_CHANGED_WHILE_ONE_IS_DOWN -> changeMemoriesWhileDown(memory);
     }
+  }
+
+  private int memoryAfter(int memory, int steps) {
+    return memories.get((memories.indexOf(memory) + steps) % memories.size());
+  }
+
+  private int replicaAfter(int replica, int steps) {
+    int[] members = cluster.members();
+    return members[(Arrays.binarySearch(members, replica) + steps) % members.length];
+  }
+
+  /** The leader stays until it has noticed. No other replica knows what the memory has lost. */
+  private void restoreOlderCopy(int memory, boolean whileAnotherIsDown) throws Exception {
+    int leader = cluster.awaitLeader();
+    files.restoreOlderCopy(
+        machine(memory, leader, 2),
+        whileAnotherIsDown ? machine(memory, leader, 1) : List.of(),
+        whileAnotherIsDown ? machine(memory, leader, 0) : List.of());
+  }
+
+  /** A memory and a replica that fail together. */
+  private List<WrongFiles.Part> machine(int memory, int replica, int steps) {
+    return List.of(
+        files.memory(memoryAfter(memory, steps)), files.replica(replicaAfter(replica, steps)));
+  }
+
+  /** The added memory must not count: the group would not survive the loss of another one. */
+  private void addMemoryThatIsDown(int memory) throws Exception {
+    StoreClient operator = cluster.client(0, Duration.ofSeconds(60));
+    operator.change("add-memory", spareMemory);
+    StoreCluster.kill(cluster.memory(memory));
+    witness.write();
+    load.awaitAnswers(random.nextInt(100));
+    operator.change("remove-memory", spareMemory);
+    cluster.startMemory(memory);
+  }
+
+  /** Each of these changes would leave no live majority. */
+  private void changeMemoriesWhileDown(int memory) throws Exception {
+    StoreClient operator = cluster.client(0, Duration.ofSeconds(60));
+    StoreCluster.kill(cluster.memory(memory));
+    int other = memoryAfter(memory, 1);
+    assertThatThrownBy(() -> operator.change("remove-memory", other))
+        .hasMessageContaining("cannot remove memory " + other);
+    assertThatThrownBy(() -> operator.change("add-memory", spareMemory))
+        .hasMessageContaining("cannot add memory " + spareMemory);
+    witness.write();
+    cluster.startMemory(memory);
   }
 
   /** It must not take part: it would look for entries where the others do not write them. */
   private void restartWithAnotherRing(int replica) throws Exception {
     StoreCluster.end(cluster.replica(replica));
-    cluster.launchReplica(replica, OTHER_LOG);
+    cluster.launchReplica(replica, id("1d") + OTHER_LOG);
     assertThat(cluster.replica(replica).waitFor(120, TimeUnit.SECONDS)).isTrue();
     assertThat(cluster.replica(replica).exitValue()).isEqualTo(1);
     assertThat(cluster.logged("p" + replica)).contains("The log uses the settings ring=64 ");
@@ -214,7 +311,7 @@ class FaultCampaignTest {
     StoreCluster.kill(cluster.replica(replica));
     cluster.forget(replica);
     if (random.nextBoolean()) {
-      delete(directory.resolve("replica-" + spare + ".store"));
+      StoreFiles.delete(directory.resolve("replica-" + spare + ".store"));
     }
     cluster.startReplica(spare);
     cluster.change(operator, "add-replica", spare);
@@ -228,7 +325,7 @@ class FaultCampaignTest {
     cluster.change(operator, "remove-memory", memory);
     load.awaitAnswers(random.nextInt(100));
     if (random.nextBoolean()) {
-      delete(store(spareMemory));
+      StoreFiles.delete(store(spareMemory));
     }
     cluster.startMemory(spareMemory);
     cluster.change(operator, "add-memory", spareMemory);
@@ -316,18 +413,5 @@ class FaultCampaignTest {
 
   private void keepContents(int memory) {
     cluster.memoryOptions(memory, "--store", store(memory).toString(), "--fsync", "none");
-  }
-
-  private static void delete(Path store) throws IOException {
-    if (Files.exists(store)) {
-      List<Path> files;
-      try (Stream<Path> all = Files.walk(store)) {
-        files = new ArrayList<>(all.toList());
-      }
-      Collections.reverse(files); // a folder after what is in it
-      for (Path file : files) {
-        Files.delete(file);
-      }
-    }
   }
 }

@@ -17,11 +17,13 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -62,6 +64,9 @@ final class StoreCluster implements AutoCloseable {
 
   /** From replica p, from 1, to memory m: at (p, m); to replica q: at (p, memories + q). */
   private final Gate[][] gates;
+
+  /** The clients that ask for the status. A new one for each question would start a thread. */
+  private final Map<InetSocketAddress, StoreClient> observers = new ConcurrentHashMap<>();
 
   private final Set<Integer> forgotten = new HashSet<>();
 
@@ -338,7 +343,7 @@ final class StoreCluster implements AutoCloseable {
     assertThat(firstLine(replica(p))).startsWith("replica " + p + " at");
   }
 
-  private static @Nullable String firstLine(Process process) throws IOException {
+  static @Nullable String firstLine(Process process) throws IOException {
     BufferedReader out = process.inputReader(StandardCharsets.UTF_8);
     return out.readLine();
   }
@@ -378,6 +383,12 @@ final class StoreCluster implements AutoCloseable {
 
   Process replica(int p) {
     return Objects.requireNonNull(replicaProcesses.get(p - 1));
+  }
+
+  /** Whether the process of replica p is alive. Any thread may ask; the answer may be old. */
+  boolean runs(int p) {
+    Process process = replicaProcesses.get(p - 1);
+    return process != null && process.isAlive();
   }
 
   Process memory(int m) {
@@ -482,7 +493,10 @@ final class StoreCluster implements AutoCloseable {
   /** What replica p says of itself; empty if it does not answer. */
   Optional<Status> status(int p) throws InterruptedException {
     try {
-      return client(0, Duration.ofSeconds(5)).status(p - 1).map(Status::new);
+      return observers
+          .computeIfAbsent(doors.get(p - 1), door -> clientOf(p, Duration.ofSeconds(5)))
+          .status(0)
+          .map(Status::new);
     } catch (StoreClient.NoAnswerException e) {
       throw new AssertionError(e);
     }

@@ -54,6 +54,11 @@ final class StoreLoad implements AutoCloseable {
   private final Map<String, String> settled = new TreeMap<>();
 
   private volatile boolean ending;
+
+  /** The pause of each client between two requests, unless {@link #awaitAnswers} waits. */
+  private volatile long pauseMillis;
+
+  private volatile boolean awaited;
   private long lastAnswer = System.nanoTime();
   private long longestGapNanos;
 
@@ -83,6 +88,9 @@ final class StoreLoad implements AutoCloseable {
     String[] known = new String[KEYS];
     int knownRound = -1;
     for (long i = 0; !ending; i++) {
+      if (!awaited) {
+        TimeUnit.MILLISECONDS.sleep(pauseMillis);
+      }
       asking.readLock().lock();
       try {
         int now = round.get();
@@ -155,6 +163,11 @@ final class StoreLoad implements AutoCloseable {
     return new Answer(changed.done(), changed.before());
   }
 
+  /** Lets the clients pause between their requests while nobody waits for answers. */
+  void saveProcessorTime() {
+    pauseMillis = 100;
+  }
+
   /** Other keys from now on. */
   void nextRound() {
     round.incrementAndGet();
@@ -179,12 +192,14 @@ final class StoreLoad implements AutoCloseable {
   /** Waits until so many more were answered. */
   void awaitAnswers(long more) throws InterruptedException {
     long target = acknowledged() + more;
+    awaited = true;
     StoreCluster.await(
         more + " answers",
         () -> {
           assertThat(failures).isEmpty();
           return acknowledged() >= target;
         });
+    awaited = false;
   }
 
   /**
