@@ -8,8 +8,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.crash.log.ReplicatedLog;
@@ -45,6 +47,9 @@ public record StoreReport(
 
   /** The deepest store is in {@code GROUP/data/member-N/}. */
   private static final int DEPTH_MAX = 4;
+
+  /** The beginning of a Byzantine log's identity, which is also the name of its region. */
+  private static final String BYZANTINE = "byzantine-log-";
 
   /** The kind of member that keeps a store. */
   public enum Kind {
@@ -156,7 +161,7 @@ public record StoreReport(
 
   /** The crash log has one record for each entry. The Byzantine log has more. */
   private static long lastEntry(StoreCheck check) throws IOException {
-    if (check.log().contains("-")) { // only the crash log's identities have a hyphen
+    if (!check.log().isEmpty() && !check.log().startsWith(BYZANTINE)) {
       return check.last();
     }
     try {
@@ -169,11 +174,16 @@ public record StoreReport(
 
   private static StoreReport ofMemory(Path file) throws IOException {
     AtomicLong last = new AtomicLong();
+    AtomicReference<String> byzantine = new AtomicReference<>("");
     JournalCheck check =
         JournalCheck.of(
             file,
-            (region, value) ->
-                last.accumulateAndGet(ReplicatedLog.entryIn(region, value), Math::max));
+            (region, value) -> {
+              last.accumulateAndGet(ReplicatedLog.entryIn(region, value), Math::max);
+              if (region.name().startsWith(BYZANTINE)) {
+                byzantine.set(region.name());
+              }
+            });
     List<String> notes = new ArrayList<>();
     if (check.isTorn()) {
       notes.add("torn tail: a crash has interrupted the last write. This is no damage");
@@ -187,7 +197,7 @@ public record StoreReport(
         file,
         Kind.MEMORY,
         check.damage().isEmpty() ? State.INTACT : State.DAMAGED,
-        check.log() == 0 ? "" : LogIdentity.text(check.log()),
+        check.log() == 0 ? Objects.requireNonNull(byzantine.get()) : LogIdentity.text(check.log()),
         last.get(),
         check.isClosed() && check.damage().isEmpty(),
         check.damage().stream().toList(),

@@ -33,6 +33,7 @@ final class DamagedJournalTest {
   // Positions in the header of a journal.
   private static final int BOOT_AT = 24;
   private static final int CLEAN_AT = 40;
+  private static final int END_AT = 48;
   private static final int RECORDS_AT = 64;
 
   @TempDir Path directory;
@@ -73,7 +74,9 @@ final class DamagedJournalTest {
 
   @Test
   void aFlippedBitInAnyRecordIsDamageAlsoAfterAPowerFailure() throws IOException {
-    for (byte[] before : List.of(intact, afterPowerFailure())) {
+    byte[] withOldEnd = afterPowerFailure();
+    ByteBuffer.wrap(withOldEnd).putLong(END_AT, RECORDS_AT);
+    for (byte[] before : List.of(intact, afterPowerFailure(), withOldEnd)) {
       assertThat(check(before).damage()).isEmpty();
       for (int at = RECORDS_AT; at < intact.length; at++) {
         byte[] flipped = before.clone();

@@ -9,7 +9,7 @@ public final class OperatingSystem {
     return System.getProperty("os.name", "").startsWith("Windows");
   }
 
-  /** On macOS, forcing a mapping does not empty the drive's cache. Forcing a channel does. */
+  /** On macOS, only forcing a channel empties the drive's cache. A synchronous write does not. */
   public static boolean isMac() {
     return System.getProperty("os.name", "").startsWith("Mac");
   }

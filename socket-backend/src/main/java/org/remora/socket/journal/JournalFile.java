@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
 import org.remora.memory.Value;
 import org.remora.memory.files.LargeFiles;
+import org.remora.memory.files.OperatingSystem;
 
 /**
  * One file of the {@link Journal}, in which a memory host records its writes.
@@ -206,7 +207,7 @@ public final class JournalFile {
    */
   void force(long from, long to) throws IOException {
     forces.incrementAndGet();
-    if (to - from > BUFFER_BYTES || reformattedAt >= from) {
+    if (to - from > BUFFER_BYTES || reformattedAt >= from || OperatingSystem.isMac()) {
       force();
       return;
     }

@@ -14,12 +14,15 @@ import org.remora.memory.Value;
 /**
  * Reads and verifies a {@link JournalFile}, and changes nothing.
  *
- * <p>Reading stops at the first record that fails its checksum. At or after the end offset of the
- * header, that record was being written when the host ended: it is a <em>torn tail</em>. Before the
- * end offset it is damage, with one exception. A failure of the system can leave the end offset on
- * the disk without the last records, which were not forced yet and so not acknowledged. Free room
- * holds zeros, and a disk writes a sector as a whole. So such a record has lost its checksum or all
- * its bytes in some sector. A flipped bit does not look like that.
+ * <p>Reading stops at the first record that fails its checksum. That is damage, unless the record
+ * is a <em>torn tail</em>: it was being written when the host ended, and so was not acknowledged.
+ *
+ * <ul>
+ *   <li>If only the host has ended, a torn tail lies at or after the end offset of the header.
+ *   <li>If the system went down, that offset may be ahead of the records on the disk, or behind
+ *       them. But free room holds zeros, and a disk writes a sector as a whole. So a torn record
+ *       has only zeros in its checksum, or in some sector. A flipped bit does not look like that.
+ * </ul>
  */
 public final class JournalReader {
   /** The smallest unit that a disk writes. */
@@ -130,7 +133,7 @@ public final class JournalReader {
           record.get(0), record.getInt(1), record.getInt(5), Value.copyOf(record, 9, length - 9));
       at += PREFIX_BYTES + length;
     }
-    if (at < notedEnd() && !isOutdated() && !(wentDown() && isUnwritten(at))) {
+    if (wentDown() ? !isOutdated() && !isUnwritten(at) : at < notedEnd()) {
       throw new DamagedJournalException(file, at);
     }
     return at;
@@ -148,22 +151,33 @@ public final class JournalReader {
   /** The content of the record at a position; null if no intact one is there. */
   private @Nullable ByteBuffer record(long at) throws IOException {
     ByteBuffer prefix = read(at, PREFIX_BYTES);
-    int length = prefix.getInt(0);
+    return record(at, prefix.getInt(0), prefix.getInt(4));
+  }
+
+  private @Nullable ByteBuffer record(long at, int length, int checksum) throws IOException {
     if (length < RECORD_BYTES - PREFIX_BYTES || length > size - at - PREFIX_BYTES) {
       return null;
     }
     ByteBuffer record = read(at + PREFIX_BYTES, length);
-    return JournalFile.checksum(at, record) == prefix.getInt(4) ? record.clear() : null;
+    return JournalFile.checksum(at, record) == checksum ? record.clear() : null;
   }
 
   /** Whether a part of the record at a position has never reached the disk. */
   private boolean isUnwritten(long at) throws IOException {
     ByteBuffer prefix = read(at, PREFIX_BYTES);
-    if (prefix.getInt(4) == 0) {
-      return true; // the checksum is written last
+    int length = prefix.getInt(0);
+    int checksum = prefix.getInt(4);
+    if (checksum == 0) {
+      return true;
     }
-    long next = at + PREFIX_BYTES + prefix.getInt(0);
-    boolean isPossible = next >= at + RECORD_BYTES && next <= notedEnd();
+    // A flipped bit in the length would make the record reach into the free room.
+    for (int bit = 0; bit < Integer.SIZE; bit++) {
+      if (record(at, length ^ (1 << bit), checksum) != null) {
+        return false;
+      }
+    }
+    long next = at + PREFIX_BYTES + length;
+    boolean isPossible = next >= at + RECORD_BYTES && (at >= notedEnd() || next <= notedEnd());
     boolean isLengthRight = isPossible && (next == notedEnd() || record(next) != null);
     long end = isPossible ? next : at + PREFIX_BYTES;
     long from = at;
