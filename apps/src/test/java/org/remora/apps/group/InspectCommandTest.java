@@ -7,7 +7,9 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
@@ -16,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.apps.Ran;
 import org.remora.group.Group;
+import org.remora.group.GroupBuilder;
 import org.remora.group.Member;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
@@ -123,10 +126,52 @@ class InspectCommandTest {
     start("b").close();
     Path store = folder.resolve("a/member-1/replica");
     Files.delete(store.resolve("closed"));
-    Files.write(store.resolve(RECORDS), new byte[7], java.nio.file.StandardOpenOption.APPEND);
+    Files.write(store.resolve(RECORDS), new byte[7], StandardOpenOption.APPEND);
     Ran ran = inspect("");
     assertThat(ran.code()).isZero();
     assertThat(ran.out()).contains("torn tail: 7 bytes", "These stores belong to different logs");
+  }
+
+  /** Its stores have more records than entries. The second run also writes snapshots. */
+  @Test
+  void theStoresOfAByzantineLogShowTheirLastEntry() throws Exception {
+    GroupBuilder builder = Group.builder().key(new byte[32]).directory(folder.resolve("data"));
+    for (int n = 1; n <= 3; n++) {
+      builder.member(
+          Endpoint.unix(folder.resolve("p" + n)), Endpoint.unix(folder.resolve("m" + n)));
+    }
+    Group group =
+        builder
+            .byzantineTrial(folder.resolve("keys"), 1)
+            .set("byzantine.checkpoint-entries", 4)
+            .build();
+    Path store = folder.resolve("data/member-1/replica");
+    for (int run = 1; run <= 2; run++) {
+      long last;
+      try (Member one = group.member(1).withMemory(true).start(new KeyValueStore());
+          Member two = group.member(2).withMemory(true).start(new KeyValueStore());
+          Member three = group.member(3).withMemory(true).start(new KeyValueStore())) {
+        for (Member member : List.of(one, two, three)) {
+          member.awaitReady(Duration.ofMinutes(1));
+        }
+        for (int i = 0; i < 10 || (run == 2 && lacksSnapshot(store)); i++) {
+          one.log().append(StoreCommand.set("key", Value.of("v")).encode()).get(60, SECONDS);
+        }
+        last = one.log().summary().get(60, SECONDS).applied();
+      }
+      Ran ran = inspect("data/member-1");
+      assertThat(ran.code()).isZero();
+      assertThat(ran.out())
+          .matches(
+              "(?s).*intact; memory of log (byzantine-log-\\w+),.*intact; replica of log \\1, last entry "
+                  + last
+                  + "\\b.*");
+      Files.deleteIfExists(store.resolve("closed")); // as after a crash
+    }
+  }
+
+  private static boolean lacksSnapshot(Path store) {
+    return store.toFile().list((in, name) -> name.matches("snapshot-\\d+")).length == 0;
   }
 
   @Test
