@@ -74,10 +74,13 @@ final class Bundles {
     links.send(to, message.toValue());
   }
 
-  /** Gives the parts of a message to a receiver, up to the first malformed one. */
+  /**
+   * Gives the parts of a message to a receiver, up to the first malformed one, and no more than a
+   * correct sender bundles: each part costs the receiver far more memory than its bytes.
+   */
   static void open(Value message, Receiver receiver) {
     ValueReader reader = new ValueReader(message);
-    while (!reader.isAtEnd()) {
+    for (long bytes = 0; bytes < BYTES_MAX && !reader.isAtEnd(); ) {
       long number;
       Value content;
       try {
@@ -87,6 +90,7 @@ final class Bundles {
       } catch (MalformedValueException garbage) {
         return;
       }
+      bytes += Long.BYTES + ValueWriter.sizeOf(content);
       receiver.received(number, content);
     }
   }

@@ -2,11 +2,18 @@ package org.remora.byzantine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.function.IntBinaryOperator;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.remora.byzantine.Certificate;
+import org.remora.byzantine.Finding;
+import org.remora.byzantine.log.format.LogHead;
+import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.liars.SkippedWrites;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
@@ -110,6 +117,32 @@ class SlowActiveTest {
   @Test
   void theLeaderAndTheThirdReplicaEndTheEpoch() {
     assertThat(delays(3, ByzantineLogRules.KEPT, (from, to) -> 130)).isLessThan(DELAYS_MAX);
+  }
+
+  /** The leader has an entry that the other active does not sign. That one forges certificates. */
+  @Test
+  void forgedCertificatesDecideNothingAndCostOneCheck() {
+    Scene scene =
+        new Scene(
+            Scene.LOG,
+            (from, to, message, send) ->
+                from == 1 && to == 2 && message.kind() == Kind.PROPOSE ? null : message);
+    scene.pass(20);
+    var unused = scene.append(1, "unsigned");
+    scene.pass(5);
+    Value head = new LogHead(1, 1, scene.decided(1, 1)).encode();
+    long before = scene.world.costs().verifications();
+    for (int i = 0; i < 20; i++) {
+      Value forged = Value.ofWord(i);
+      Certificate certificate = new Certificate(head, new TreeMap<>(Map.of(1, forged, 2, forged)));
+      scene.replica(2).core.peers.send(3, Message.of(Kind.CERTIFIED, 1, certificate.encode()));
+    }
+    scene.pass(5);
+    assertThat(scene.journals.get(2).applied).isEmpty();
+    assertThat(scene.world.costs().verifications() - before).isOne();
+    assertThat(scene.replica(3).core.peers.findings())
+        .extracting(Finding::process)
+        .containsExactly(2);
   }
 
   @Test

@@ -44,6 +44,13 @@ class WaitingRequestsTest {
     assertThat(other).isNotDone();
   }
 
+  @Test
+  void aBundleOfAMillionEmptyRequestsIsCutShort() {
+    int[] parts = {0};
+    Bundles.open(Value.of(new byte[12_000_000]), (number, content) -> parts[0]++);
+    assertThat(parts[0]).isBetween(5_000, 6_000);
+  }
+
   @Search
   @Test
   void theRandomRunsFindAReplicaWithoutQuotas() {

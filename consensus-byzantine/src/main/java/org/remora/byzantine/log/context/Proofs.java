@@ -132,7 +132,7 @@ public final class Proofs {
     SortedMap<Integer, Value> bare = new TreeMap<>();
     signatures.forEach((process, signature) -> bare.put(process, Roster.detach(signature)));
     return new Certificate(
-        Roster.attachedTo(signatures.get(signatures.firstKey())).content(head), bare);
+        Roster.attachedTo(signatures.values().iterator().next()).content(head), bare);
   }
 
   /**

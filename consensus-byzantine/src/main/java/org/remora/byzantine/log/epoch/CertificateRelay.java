@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.epoch;
 
+import java.util.BitSet;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.context.Context;
@@ -40,6 +41,9 @@ public final class CertificateRelay {
 
   /** The latest of those times; 0 if nobody has asked. */
   private long last;
+
+  /** The processes that have sent a false certificate. Their further ones are not checked. */
+  private final BitSet forgers = new BitSet();
 
   CertificateRelay(Context context, History history, CertificateWriter mark) {
     this.context = context;
@@ -91,8 +95,11 @@ public final class CertificateRelay {
     LogHead head = certificate == null ? null : LogHead.claimed(certificate);
     if (certificate == null || head == null || head.epoch() != epoch || epoch == 0) {
       peers.guilty(from, Finding.Guilt.MALFORMED_MESSAGE);
-    } else if (head.isAbove(mark.shown()) && history.find(head.hash()) != null) {
+    } else if (!forgers.get(from)
+        && head.isAbove(mark.shown())
+        && history.find(head.hash()) != null) {
       if (context.proofs().certified(certificate) == null) {
+        forgers.set(from);
         peers.guilty(from, Finding.Guilt.FALSE_STEP);
       } else {
         mark.show(certificate, head);
