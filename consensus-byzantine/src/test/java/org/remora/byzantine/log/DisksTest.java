@@ -53,24 +53,34 @@ class DisksTest {
   }
 
   @Test
-  void theLeaderAndTheActiveForceAtTheSameTimeAndForManyEntries() {
+  void theLeaderAndTheActiveForceAtTheSameTime() {
     DiskScene scene = new DiskScene(Scene.LOG.withRing(16), ByzantineLogRules.KEPT, List.of());
     scene.forceDelays = 20;
     long before = scene.world.now();
     fill(scene, 2, 1);
     // To the leader 1, the proposal 1, the force 20, the marks 2.
     assertThat(scene.world.now() - before).isEqualTo(24 * DiskScene.D);
-
-    scene.pass(50);
-    int forces = scene.disks.get(1).forces;
-    for (int i = 0; i < 8; i++) {
-      scene.append(1, "together " + i);
-      scene.pass(1);
-    }
-    scene.runUntil(() -> scene.answered.size() == 9);
-    assertThat(scene.replicas.get(1).core.history.decided().index).isEqualTo(9);
-    assertThat(scene.disks.get(1).forces - forces).isEqualTo(1);
     assertThat(scene.disks.get(3).forces).as("nothing waits for the passive replica").isZero();
+  }
+
+  @Test
+  void sendersThatBeginApartComeToShareTheirForces() {
+    DiskScene scene = new DiskScene(Scene.LOG.withRing(16), ByzantineLogRules.KEPT, List.of());
+    scene.forceDelays = 8;
+    int forces = scene.disks.get(1).forces;
+    for (int sender = 0; sender < 4; sender++) {
+      appendInTurn(scene, "sender " + sender, 10);
+      scene.pass(3);
+    }
+    scene.runUntil(() -> scene.answered.size() == 40);
+    assertThat(scene.answered).hasSize(40);
+    assertThat(scene.disks.get(1).forces - forces).isLessThanOrEqualTo(11);
+  }
+
+  private static void appendInTurn(DiskScene scene, String sender, int left) {
+    if (left > 0) {
+      scene.append(2, sender + "." + left).thenRun(() -> appendInTurn(scene, sender, left - 1));
+    }
   }
 
   @ParameterizedTest

@@ -32,6 +32,9 @@ final class RecordWriter {
 
   private static final int BUFFER_BYTES = 256 << 10;
 
+  /** How far a file is filled with zeros ahead of its records, if callers wait for each write. */
+  private static final int AHEAD_BYTES = 1 << 20;
+
   private static final long QUEUE_BYTES_MAX = 256L << 20;
   private static final long LOOK_MILLIS = 10;
 
@@ -92,6 +95,7 @@ final class RecordWriter {
   private volatile boolean incomplete;
   private volatile String trouble = "";
   private volatile Runnable keptListener = () -> {};
+  private volatile boolean fillsAhead;
 
   // Used by the thread only.
   private @Nullable FileChannel channel;
@@ -109,6 +113,9 @@ final class RecordWriter {
 
   /** The end of what was written to the open file, also by writes that have failed since. */
   private long reached;
+
+  /** The size of the open file, as far as {@link #fillAhead} knows. */
+  private long filled;
 
   RecordWriter(Path directory, boolean forces, long last, SpareFiles spares) {
     this(directory, forces, last, spares, forces ? FORCED_GATHER_MILLIS : LOOK_MILLIS);
@@ -133,6 +140,7 @@ final class RecordWriter {
 
   void onKept(Runnable listener) {
     keptListener = listener;
+    fillsAhead = forces;
   }
 
   String trouble() {
@@ -309,6 +317,7 @@ final class RecordWriter {
       return first;
     }
     buffer.clear();
+    long from = end;
     long at = end;
     int next = first;
     long begin = System.nanoTime();
@@ -341,8 +350,27 @@ final class RecordWriter {
     } else {
       wrote(items.get(next - 1).number);
       keptListener.run();
+      fillAhead(to, at - from);
     }
     return next;
+  }
+
+  /**
+   * Writes zeros after the records. Forcing an overwrite takes about half as long as forcing a file
+   * that grows, because the file system need not write its own journal. Long writes gain nothing.
+   */
+  private void fillAhead(FileChannel to, long lastBytes) {
+    if (!fillsAhead || lastBytes > PIECE_BYTES || end + PIECE_BYTES <= filled) {
+      return;
+    }
+    try {
+      filled = Math.max(end, to.size());
+      while (filled < end + AHEAD_BYTES) {
+        filled += to.write(ByteBuffer.allocate(PIECE_BYTES), filled);
+      }
+    } catch (IOException noRoom) {
+      filled = Long.MAX_VALUE; // The records go on without, and report a failure if they meet it.
+    }
   }
 
   /**
@@ -428,6 +456,7 @@ final class RecordWriter {
                 StandardOpenOption.WRITE);
     try {
       reached = 0;
+      filled = 0;
       mask++; // the leftovers of other files must not match
       end = write(made, ArchiveFiles.header(number, mask), 0);
       if (forces) {

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -91,6 +92,31 @@ class FileArchiveTest {
       }
       assertThat(contents(archive)).containsExactly("last 0");
       assertThat(folder.resolve("snapshot-9223372036854775807.part")).doesNotExist();
+    }
+  }
+
+  /** A listener makes the archive fill its file with zeros ahead of the records. */
+  @Test
+  void aListenerHearsOfKeptRecordsAndACrashThenIsNoDamage(@TempDir Path copy) throws Exception {
+    try (FileArchive archive = FileArchive.open(folder, true)) {
+      contents(archive);
+      Semaphore heard = new Semaphore(0);
+      archive.onKept(heard::release);
+      for (int number = 1; number <= 2; number++) {
+        archive.append(number, Value.of("r" + number));
+        archive.hurry();
+        heard.acquire();
+        assertThat(archive.kept()).isEqualTo(number);
+      }
+      Path records = ArchiveFiles.file(folder, ArchiveFiles.Kind.RECORDS, 1);
+      assertThat(Files.size(records)).isGreaterThan(1 << 20);
+      Files.copy(records, copy.resolve(records.getFileName()));
+    }
+    for (Path directory : List.of(folder, copy)) {
+      try (FileArchive archive = FileArchive.open(directory, true)) {
+        assertThat(contents(archive)).hasSize(3).endsWith("last 2");
+        assertThat(archive.damage()).isEmpty();
+      }
     }
   }
 

@@ -67,6 +67,7 @@ final class Leader {
   private final CertificateWriter mark;
   private final RingWriter ring;
   private final Supplier<List<Request>> batches;
+  private final EntryGatherer gatherer;
   private final LongConsumer proposed;
   private final TreeSet<Integer> heard = new TreeSet<>();
   private final SortedMap<Integer, EpochReport> reports = new TreeMap<>();
@@ -128,6 +129,7 @@ final class Leader {
     this.mark = mark;
     this.ring = ring;
     this.batches = batches;
+    gatherer = new EntryGatherer(context, batches, this::requested);
     this.proposed = proposed;
   }
 
@@ -267,7 +269,8 @@ final class Leader {
   /** Appends the waiting requests, as far as the limits allow. */
   void append() {
     while (last != null && !status.isStopped() && mayAppend(last)) {
-      List<Request> requests = batches.get();
+      List<Request> requests =
+          disk.exists() ? gatherer.take(last.index > history.decided().index) : batches.get();
       if (requests.isEmpty()) {
         return;
       }
