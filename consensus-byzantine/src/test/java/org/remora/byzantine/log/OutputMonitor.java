@@ -4,13 +4,17 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.log.catchup.AnswerLimits;
+import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.liars.MessageInterceptor;
+import org.remora.byzantine.log.state.History.Node;
+import org.remora.memory.Archive;
 import org.remora.memory.ForwardingMemory;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Memory;
@@ -25,6 +29,7 @@ import org.remora.memory.Value;
  *
  * <ul>
  *   <li>At most one run of a process signs in an epoch.
+ *   <li>A signature leaves a replica only when its archive has confirmed the entries.
  *   <li>Neither the certificate nor the checkpoint of an acknowledged mark goes back.
  *   <li>No process gets more entries and chunks in a period than its limit allows.
  * </ul>
@@ -44,21 +49,48 @@ final class OutputMonitor {
     this.violation = violation;
   }
 
-  /** Wraps a new run of a process. */
-  ProcessContext watch(ProcessContext process) {
-    Run run = new Run(process);
-    return new MessageInterceptor(run, (from, to, message, send) -> run.sent(to, message));
+  /** Starts a new run of a process, which {@code starter} makes on the given context. */
+  ByzantineReplica watch(
+      ProcessContext process, Archive archive, Function<ProcessContext, ByzantineReplica> starter) {
+    Run run = new Run(process, archive);
+    ByzantineReplica replica =
+        starter.apply(
+            new MessageInterceptor(run, (from, to, message, send) -> run.sent(to, message)));
+    run.core = replica.core;
+    return replica;
   }
 
   private final class Run extends ForwardingProcess {
     private final long[] periods = new long[config.processes() + 1];
     private final int[] answers = new int[periods.length];
 
-    Run(ProcessContext process) {
+    private final Archive archive;
+    private Core core;
+
+    Run(ProcessContext process, Archive archive) {
       super(process);
+      this.archive = archive;
+    }
+
+    private void checkKept(Message message) {
+      Node node =
+          switch (message.kind()) {
+            case START, SIGNED -> core.history.find(message.hash());
+            case CHECKPOINT -> core.history.find(Checkpoint.decode(message.body()).history());
+            default -> null;
+          };
+      if (node != null
+          && node.parent() != null
+          && (node.record == 0 || node.record > archive.kept())) {
+        violation.accept(
+            self() + " sends " + message.kind() + " before its disk has entry " + node.index);
+      }
     }
 
     Message sent(int to, Message message) {
+      if (core.disk.exists()) {
+        checkKept(message);
+      }
       switch (message.kind()) {
         case START, PROPOSE, SIGNED -> {
           if (!equals(

@@ -65,6 +65,24 @@ class RandomRunsTest {
         .isTrue();
   }
 
+  @Search
+  @ParameterizedTest
+  @EnumSource(
+      names = {
+        "SIGN_BEFORE_KEPT",
+        "LEAD_BEFORE_KEPT",
+        "BEGIN_BEFORE_KEPT",
+        "SIGN_BEFORE_INSTALLED",
+        "CHECKPOINT_BEFORE_KEPT",
+        "DROP_SIGNED_TAIL",
+        "APPLY_ALL_KEPT",
+        "SIGN_AGAIN"
+      })
+  void aBrokenRuleOfDisksIsFound(BrokenRule rule) {
+    assertThat(new Executions(3, rule.rules()).failureWithDisks(500, 10 * EVENTS_OF_MUTANT))
+        .isPresent();
+  }
+
   /** The other rules have tests of their own: these runs rarely or never depend on them. */
   @Search
   @ParameterizedTest

@@ -17,6 +17,7 @@ import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History.Node;
+import org.remora.memory.Archive;
 import org.remora.memory.Clock;
 import org.remora.memory.Coin;
 import org.remora.memory.Machine;
@@ -199,11 +200,12 @@ final class ReplicasProgram implements Program {
           }
           return late ? null : message;
         };
+    Archive archive = disks.open(process, () -> calm);
     ByzantineReplica replica =
-        log.replica(monitor.watch(new MessageInterceptor(member(process), script)), journal)
-            .archive(disks.open(process, () -> calm))
-            .rules(rules)
-            .start();
+        monitor.watch(
+            new MessageInterceptor(member(process), script),
+            archive,
+            watched -> log.replica(watched, journal).archive(archive).rules(rules).start());
     journals.add(journal);
     correct.add(invariants.watch(replica));
     seen.add(new Seen(replica.core));
