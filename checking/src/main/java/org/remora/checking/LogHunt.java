@@ -111,7 +111,7 @@ public record LogHunt(
 
   /** The trial for one plan. If the log may stop in it, that shall not take long. */
   Trial trial(Plan plan) {
-    boolean mayStop = LogPlan.of(plan).mayStop(plan.faults(), true);
+    boolean mayStop = LogPlan.of(plan).mayStop(plan, true);
     return mayStop && eventsMax == 0 && !isBroken()
         ? trial().eventsMax(LogProgram.EVENTS_MAX_IF_STOPPED)
         : trial();

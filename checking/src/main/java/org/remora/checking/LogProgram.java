@@ -1,21 +1,21 @@
 package org.remora.checking;
 
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.IntUnaryOperator;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.remora.checking.plan.LogPlan;
+import org.remora.checking.program.Answers;
+import org.remora.checking.program.DiskFaults;
 import org.remora.checking.program.FencingCheck;
+import org.remora.checking.program.Handshakes;
 import org.remora.checking.program.LogEvents;
+import org.remora.checking.program.ShortList;
 import org.remora.crash.ScriptedOmega;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.Configuration;
@@ -23,21 +23,19 @@ import org.remora.crash.log.LogMutation;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaListener;
+import org.remora.crash.log.ReplicaStarter;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.crash.log.testing.Journal;
 import org.remora.memory.Archive;
-import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Machine;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
 import org.remora.sim.SimulationException;
 import org.remora.sim.SlowArchive;
-import org.remora.sim.history.Linearizability;
-import org.remora.sim.history.Operation;
-import org.remora.sim.history.Specification;
 import org.remora.testing.Input;
 import org.remora.testing.LeaderChange;
 import org.remora.testing.Participant;
@@ -61,6 +59,10 @@ import org.remora.testing.Run;
  * and reads together are linearizable. After each event, no replica {@linkplain
  * Replica#violatedInvariant violates an invariant}. {@link #progress} requires that every request
  * is answered in the end.
+ *
+ * <p>All that also holds if disks lie, unless the faults exceed what the log can notice ({@link
+ * DiskFaults}). From then on the requirements are only that no process throws, and that in the end
+ * no two replicas take part whose commands contradict each other.
  */
 public final class LogProgram implements Program {
   /** How long replicas may take to catch up, in events; a mutant may never do. */
@@ -79,19 +81,15 @@ public final class LogProgram implements Program {
   private @Nullable Plan plan;
   private @Nullable LogPlan log;
   private @Nullable Journal journal;
+  private @Nullable SimWorld world;
+  private @Nullable DiskFaults disks;
+  private @Nullable Handshakes handshakes;
 
   /** The newest run of each process. */
   private final NavigableMap<Integer, Part> parts = new TreeMap<>();
 
   private final List<Client> clients = new ArrayList<>();
-  private final List<Operation<Long, Long>> history = new ArrayList<>();
-
-  /** Requests that failed. Whether they took effect is known at the end. */
-  private final List<Runnable> unanswered = new ArrayList<>();
-
-  /** Commands that a state machine refused. */
-  private final Set<Value> refused = new HashSet<>();
-
+  private final Answers answers = new Answers();
   private long time;
   private final LogEvents events = new LogEvents();
   private boolean judged;
@@ -114,11 +112,14 @@ public final class LogProgram implements Program {
   }
 
   /**
-   * Whether every request must be answered in the end, although a rule is broken. The one behind
-   * {@link LogMutation#REUSE_UNKEPT} is there for progress alone.
+   * Whether every request must be answered in the end, although a rule is broken. Some rules are
+   * there for progress alone.
    */
   static boolean mustAnswer(@Nullable LogMutation mutation) {
-    return mutation == null || mutation == LogMutation.REUSE_UNKEPT;
+    return mutation == null
+        || mutation == LogMutation.REUSE_UNKEPT
+        || mutation == LogMutation.CHANGE_UNGUARDED
+        || mutation == LogMutation.JOIN_UNFILLED;
   }
 
   /** The names of the settings of this program, for {@link org.remora.testing.Trial#settings}. */
@@ -137,6 +138,9 @@ public final class LogProgram implements Program {
     }
     checked.failAlone(described.sick(), described.sickAt());
     journal = checked;
+    world = (SimWorld) machine;
+    disks = new DiskFaults(newPlan, described, world);
+    handshakes = described.identified() ? new Handshakes(world) : null;
     int processes = newPlan.processes();
     machine.defineEverywhere(ReplicatedLog.region(described.settings(), processes));
     LogSettings next = described.settings();
@@ -183,7 +187,11 @@ public final class LogProgram implements Program {
 
   /** A broken rule is exempt: it must be found by a violation that a client could see. */
   private void checkInvariants() {
-    if (mutation != null || !violations.isEmpty()) {
+    if (handshakes != null) {
+      handshakes.greet();
+    }
+    disks().look(process -> Objects.requireNonNull(parts.get(process)).gone);
+    if (mutation != null || !violations.isEmpty() || disks().areUnnoticeable()) {
       return;
     }
     Optional.ofNullable(fencing.violation()).ifPresent(this::fail);
@@ -208,8 +216,20 @@ public final class LogProgram implements Program {
     return Objects.requireNonNull(journal);
   }
 
+  private SimWorld world() {
+    return Objects.requireNonNull(world);
+  }
+
+  private DiskFaults disks() {
+    return Objects.requireNonNull(disks);
+  }
+
   /** Records a violation, after which the run may end. */
   private void fail(String violation) {
+    if (disks().areUnnoticeable()) {
+      events.misled = true;
+      return;
+    }
     violations.add(violation);
     parts.values().forEach(part -> part.participant.abort().run());
   }
@@ -225,12 +245,18 @@ public final class LogProgram implements Program {
     private final ProcessContext process;
     private final Journal.Recorder machine;
     private final List<Client> own = new ArrayList<>();
-    private final Archive disk;
+    private final @Nullable SlowArchive disk;
+
+    /** Its disk has another group's files, so it must stop without an answer. */
+    private final boolean foreign;
+
     private @Nullable Replica replica;
     private boolean decided;
 
-    /** The replica has stopped by itself. */
+    /** The replica has stopped by itself, or was closed after its removal. */
     private boolean gone;
+
+    private boolean dismissed;
 
     /** The last membership that it learned of; null if none. */
     private @Nullable Configuration members;
@@ -260,16 +286,11 @@ public final class LogProgram implements Program {
         }
       }
       clients.addAll(own);
-      boolean keepsState =
-          plan().faults().stream().anyMatch(Fault.ProcessRestart.class::isInstance);
-      IntUnaryOperator below = bound -> (int) process.coin().below(bound);
-      disk =
-          !keepsState
-              ? Archive.NONE
-              : earlier != null && earlier.disk instanceof SlowArchive left
-                  // An earlier run that is still awake has lost the disk to this one.
-                  ? left.afterCrash(below)
-                  : new SlowArchive(below);
+      disk = log().hasDisks(plan()) ? world().disks().open(process) : null;
+      foreign = disk != null && disks().isForeign(disk);
+      if (foreign) {
+        machine.exempt();
+      }
     }
 
     void join() {
@@ -287,10 +308,18 @@ public final class LogProgram implements Program {
       LogSettings settings = log().settings();
       Configuration begin = log().begin();
       Watch watch = new Watch(this);
-      Replica joined =
-          mutation == null
-              ? ReplicatedLog.join(seen, omega, machine, settings, begin, watch, disk)
-              : mutation.join(seen, omega, machine, settings, begin, watch, disk);
+      Archive archive = disk == null ? Archive.NONE : disk;
+      Replica joined;
+      if (handshakes != null && disk != null) {
+        ReplicaStarter starter =
+            handshakes.starter(seen, machine, settings, begin, disk).omega(omega).listener(watch);
+        joined = mutation == null ? starter.start() : mutation.start(starter);
+      } else {
+        joined =
+            mutation == null
+                ? ReplicatedLog.join(seen, omega, machine, settings, begin, watch, archive)
+                : mutation.join(seen, omega, machine, settings, begin, watch, archive);
+      }
       replica = joined;
       if (mutation == null) {
         joined.watchLeadership(fencing.listener(machine::size));
@@ -330,18 +359,13 @@ public final class LogProgram implements Program {
     }
   }
 
-  /** A process whose settings list only the first memories. */
-  private static final class ShortList extends ForwardingProcess {
-    private final int listed;
-
-    ShortList(ProcessContext process, int listed) {
-      super(process);
-      this.listed = listed;
-    }
-
-    @Override
-    public int memories() {
-      return listed;
+  /** Closes a replica that was removed, as its operator does. It gets no further notices. */
+  private void dismiss(int process) {
+    Part part = parts.get(process);
+    if (part != null && part.replica != null && !part.gone) {
+      part.gone = true;
+      part.dismissed = true;
+      var unused = part.replica.close(0);
     }
   }
 
@@ -366,6 +390,8 @@ public final class LogProgram implements Program {
         events.healed++;
       }
       memories = configuration.incarnations();
+      ProcessSet before = (part.members == null ? log().begin() : part.members).replicas();
+      before.without(configuration.replicas()).stream().forEach(LogProgram.this::dismiss);
       part.members = configuration;
     }
 
@@ -387,21 +413,6 @@ public final class LogProgram implements Program {
     @Override
     public void ended(String why) {
       part.gone = true;
-    }
-  }
-
-  /** A word that is read or replaced. Both return the previous word, and no word is used twice. */
-  private record Exchange() implements Specification<Long, Long, Long> {
-    static final long READ = 0;
-
-    @Override
-    public Long initial() {
-      return 0L;
-    }
-
-    @Override
-    public Outcome<Long, Long> apply(Long state, Long input) {
-      return new Outcome<>(input == READ ? state : input, state);
     }
   }
 
@@ -447,10 +458,10 @@ public final class LogProgram implements Program {
       called = ++time;
       Replica replica = Objects.requireNonNull(part.replica);
       boolean reads = call == null ? part.process.coin().below(4) == 0 : call.reads();
-      input = reads ? Exchange.READ : called;
+      input = reads ? Answers.READ : called;
       Value command = Value.ofWord(called);
       CompletableFuture<Value> answer;
-      if (input == Exchange.READ) {
+      if (input == Answers.READ) {
         answer = replica.read(Value.EMPTY);
       } else {
         journal().append(command);
@@ -463,32 +474,20 @@ public final class LogProgram implements Program {
       busy = false;
       boolean isSick = part.machine.isSick();
       Value command = Value.ofWord(input);
-      if (!isSick && failed instanceof CommandFailedException) {
-        refused.add(command);
+      if (part.foreign && value != null) {
+        fail("replica " + part.process.self() + " answered from another group's store");
+      } else if (!isSick && failed instanceof CommandFailedException) {
+        answers.refused(command);
       } else if (value != null && !isSick) {
-        if (input != Exchange.READ && !journal().contains(command)) {
+        if (input != Answers.READ && !journal().contains(command)) {
           fail("a command was acknowledged, but not applied: " + input);
         }
-        history.add(
-            new Operation<>(part.process.self(), "word", input, value.word(), called, ++time));
+        answers.answered(part.process.self(), input, value.word(), called, ++time);
       } else {
         events.unanswered++;
-        long failedInput = input;
-        long failedCall = called;
-        unanswered.add(() -> addUnanswered(failedInput, failedCall));
+        answers.unanswered(part.process.self(), input, called);
       }
       part.process.execute(this::next);
-    }
-
-    /** A request without an answer. Whether it took effect, and on what state, is known. */
-    private void addUnanswered(long word, long since) {
-      journal()
-          .before(word)
-          .ifPresent(
-              before ->
-                  history.add(
-                      new Operation<>(
-                          part.process.self(), "word", word, before, since, Operation.NEVER - 1)));
     }
   }
 
@@ -515,13 +514,28 @@ public final class LogProgram implements Program {
     return sick && healthy;
   }
 
+  /** Whether two replicas take part although neither has a prefix of the other's commands. */
+  private boolean servingReplicasDiffer(Run run) {
+    List<Journal.Recorder> serving =
+        parts.values().stream()
+            .filter(part -> !isLost(run, part) && !part.foreign)
+            .map(part -> part.machine)
+            .toList();
+    return serving.stream().anyMatch(one -> !serving.stream().allMatch(one::agreesWith));
+  }
+
   private boolean haveCaughtUp(Run run) {
+    if (disks().areUnnoticeable()) {
+      return !servingReplicasDiffer(run);
+    }
     return !isSickAmongHealthy(run)
         && parts.values().stream()
             .allMatch(
                 part ->
                     !isAlive(run, part.process.self())
                         || part.machine.isSick()
+                        || part.dismissed
+                        || (part.foreign && part.gone)
                         || part.machine.size() == journal().size());
   }
 
@@ -583,18 +597,25 @@ public final class LogProgram implements Program {
   }
 
   private boolean mayStop() {
-    return log().mayStop(plan().faults(), journal().size() > 0);
+    return log().mayStop(plan(), journal().size() > 0);
   }
 
   private void judge(Run run, SimWorld.End end) {
     events.finished = end == SimWorld.End.DONE && violations.isEmpty();
     events.wrapped = journal().highestIndex() > 4L * log().settings().ring();
+    events.wentBack = run.world().disks().rollbacks().size();
+    events.unnoticeable = disks().areUnnoticeable();
+    if (events.unnoticeable) {
+      if (violations.isEmpty() && servingReplicasDiffer(run)) {
+        violations.add("replicas with different histories go on serving");
+      }
+      return;
+    }
     for (Client client : clients) {
       if (client.busy) {
-        client.addUnanswered(client.input, client.called);
+        answers.unanswered(client.part.process.self(), client.input, client.called);
       }
     }
-    unanswered.forEach(Runnable::run);
     boolean stopped = end == SimWorld.End.LIMIT && violations.isEmpty();
     events.stuck = stopped && mayBeStuck(run);
     if (stopped && !events.stuck) {
@@ -608,30 +629,10 @@ public final class LogProgram implements Program {
                   .map(part -> part.own.stream().mapToInt(client -> client.left).sum())
                   .toList();
     }
-    for (Value command : refused) {
-      if (journal().contains(command)) {
-        violations.add(
-            "a command was reported to its client as failed, but was applied: " + command.word());
-      }
-    }
     if (isSickAmongHealthy(run)) {
       violations.add("a replica failed to stop after its state diverged from the other replicas");
     }
-    Linearizability.check(new Exchange(), history)
-        .ifPresent(
-            window ->
-                violations.add(
-                    "not linearizable: "
-                        + window.operations().stream()
-                            .map(LogProgram::text)
-                            .collect(Collectors.joining(", "))));
-  }
-
-  private static String text(Operation<Long, Long> operation) {
-    String who = "process " + operation.process();
-    return operation.input() == Exchange.READ
-        ? who + " reads " + operation.output()
-        : who + " replaces " + operation.output() + " by " + operation.input();
+    violations.addAll(answers.violations(journal()));
   }
 
   /**
@@ -650,8 +651,10 @@ public final class LogProgram implements Program {
     if (leader.gone) {
       return true; // its state came from a replica that failed alone, and nobody else is to lead
     }
-    return events.leftBehind > 0
-        && parts.values().stream().anyMatch(part -> isLost(run, part))
+    boolean lied = plan().faults().stream().anyMatch(Fault.LyingDisk.class::isInstance);
+    return (lied
+            || (events.leftBehind > 0
+                && parts.values().stream().anyMatch(part -> isLost(run, part))))
         && parts.values().stream()
             .allMatch(
                 part ->

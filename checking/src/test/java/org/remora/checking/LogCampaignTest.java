@@ -57,6 +57,20 @@ class LogCampaignTest extends LogProperties {
     assertThat(healed).as("memories that were members again").isGreaterThan(10);
   }
 
+  /** The weaker requirements for faults that cannot be noticed must not cover all rollbacks. */
+  @Test
+  void mostRollbacksMustBeNoticed() {
+    int healed = 0;
+    int misled = 0;
+    for (long seed = 1; seed <= 100; seed++) {
+      LogEvents events = check(Kind.RESTORED, seed);
+      healed += events.wentBack > 0 && !events.unnoticeable && events.healed > 0 ? 1 : 0;
+      misled += events.misled ? 1 : 0;
+    }
+    assertThat(healed).as("memories that went back and were replaced").isGreaterThan(30);
+    assertThat(misled).as("logs that split before anybody could notice").isPositive();
+  }
+
   @Test
   void holdsOverManySchedules() {
     Kind[] kinds = {
@@ -77,6 +91,8 @@ class LogCampaignTest extends LogProperties {
   void holdsOverManyLossesAndRestarts() {
     for (long seed = Seeds.SEED; seed < Seeds.SEED + SCHEDULES / 5; seed++) {
       check(Kind.LOST, seed);
+      check(Kind.DISKS, seed);
+      check(Kind.RESTORED, seed);
       assertThat(check(Kind.RESTARTED, seed).finished).isTrue();
     }
   }

@@ -223,6 +223,38 @@ class LogDirectedTest {
     assertThat(violation(plan, LogMutation.KEEP_OLD_MEMBERS)).contains("disagreement");
   }
 
+  /** Memory 4 is down when it is added. The log must still survive the crash of memory 1. */
+  @Test
+  void aMemoryThatIsDownDoesNotCount() {
+    Plan plan =
+        plan(
+            """
+            n=1 m=4 members=1.2.3 clients=0 faults=m4@0,m1@300000,back:m2@1:1
+            changes=p1:add-memory-4@20000 calls=p1:append@0,p1:append@310000
+            """);
+    assertThat(run(plan).events().finished).isTrue();
+    assertThat(violation(plan, LogMutation.JOIN_UNFILLED)).startsWith("no progress");
+  }
+
+  /**
+   * Only memories 1 and 4 get the entries after the addition of memory 4, which is no member yet.
+   * Process 2 then takes over memories 2 and 3.
+   */
+  @Test
+  void aMemoryThatIsBeingFilledDecidesNothing() {
+    Plan plan =
+        plan(
+            """
+            n=2 m=4 members=1.2.3 clients=0 ring=8 lead=2:310000>2
+            faults=back:m2@1:1,slow:m4+60000:50000-100000,slow:m2+3000000:105000-300000,\
+            slow:m3+3000000:105000-300000,slow:p1>p2+100000000:105000-400000,p1@300000,m1@300000
+            changes=p1:add-memory-4@40000
+            calls=p1:append@0,p1:append@106000,p2:append@320000
+            """);
+    assertThat(run(plan).events().finished).isTrue();
+    assertThat(violation(plan, LogMutation.COUNT_JOINING_MEMORY)).contains("disagreement");
+  }
+
   /**
    * Process 1 has decided with memories 1 and 3. Then it crashes, memory 1 restarts empty, and
    * process 2 reaches that and memory 2 first.

@@ -109,6 +109,16 @@ abstract class LogProperties {
     check(Kind.CROWDED, seed);
   }
 
+  @Property(tries = 200, edgeCases = EdgeCasesMode.NONE)
+  void holdsWhileDisksLie(@ForAll long seed) {
+    check((seed & 1) == 0 ? Kind.RESTORED : Kind.DISKS, seed);
+  }
+
+  @Property(tries = 100, edgeCases = EdgeCasesMode.NONE)
+  void holdsWhileMembersChangeAfterACrash(@ForAll long seed) {
+    assertThat(check(Kind.SHRINKING, seed).finished).isTrue();
+  }
+
   /** Commands fail, at all replicas or at one alone. */
   @Property(tries = 200, edgeCases = EdgeCasesMode.NONE)
   void holdsWhileCommandsFail(@ForAll long seed) {

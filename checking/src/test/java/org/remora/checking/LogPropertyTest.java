@@ -16,9 +16,9 @@ import org.remora.tests.support.Sample;
 class LogPropertyTest extends LogProperties {
   /** The outage of this seed spares only memory 2, and the log begins with memories 1 and 3. */
   @Test
-  void oneInitialMemberKeepsItsContents() {
+  void aSpareThatKeptItsContentsPreventsASecondLog() {
     Plan plan = new LogPlans().random(Kind.REBORN, -9_026_581, Given.nothing());
-    assertThat(plan.toString()).contains("members=1.3", "reborn:m3").doesNotContain("reborn:m1");
+    assertThat(plan.toString()).contains("members=1.3", "reborn:m1", "reborn:m3");
     check(plan);
   }
 }

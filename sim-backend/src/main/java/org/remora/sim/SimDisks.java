@@ -1,6 +1,7 @@
 package org.remora.sim;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -125,9 +126,24 @@ public final class SimDisks {
     return other;
   }
 
+  /** The number of a memory's newest incarnation. */
+  public long incarnationOf(int memory) {
+    return world.memory(memory).incarnation;
+  }
+
+  /** The log that the journal of a memory names; 0 if it names none, as in an emptied memory. */
+  public long logOf(int memory) {
+    return world.memory(memory).log;
+  }
+
+  /** Records a log in the journal of a memory. The simulator itself does not use it. */
+  public void join(int memory, long log) {
+    world.memory(memory).log = log;
+  }
+
   /** The rollbacks of memories so far that have undone writes, the oldest first. */
   public List<Rollback> rollbacks() {
-    return List.copyOf(rollbacks);
+    return Collections.unmodifiableList(rollbacks);
   }
 
   /** Schedules a fault of a disk, and checks the numbers in it. Ignores other faults. */

@@ -28,6 +28,9 @@ final class SimMemory {
   /** The rollbacks of this incarnation that have undone writes. */
   final List<SimDisks.Rollback> rollbacks = new ArrayList<>();
 
+  /** The log that the journal names; 0 for none. */
+  long log;
+
   private long writes;
   private @Nullable SimProcess lastWriter;
 
@@ -90,28 +93,27 @@ final class SimMemory {
     if (unaware.isEmpty()) {
       crash();
     }
-    succeed(incarnation + 1, new RegionTable());
+    succeed(incarnation + 1, null);
   }
 
   /** Begins the next incarnation with the present contents; see {@code Memory.retire}. */
   void retire() {
     crash();
-    succeed(incarnation + 1, table);
+    succeed(incarnation + 1, this);
   }
 
   /** Restarts the memory with the journal of its namesake in another world; null for none. */
   void replaceBy(@Nullable SimWorld other) {
     crashed = true;
     SimMemory source = other == null ? null : other.memory(number);
-    succeed(
-        Math.max(incarnation + 1, source == null ? 0 : source.incarnation),
-        source == null ? new RegionTable() : source.table);
+    succeed(Math.max(incarnation + 1, source == null ? 0 : source.incarnation), source);
   }
 
-  private void succeed(long as, RegionTable contents) {
+  private void succeed(long as, @Nullable SimMemory source) {
     SimMemory reborn = new SimMemory(world, number, as);
     reborn.regions.addAll(regions);
-    reborn.table = copyOf(contents);
+    reborn.table = copyOf(source == null ? new RegionTable() : source.table);
+    reborn.log = source == null ? 0 : source.log;
     next = reborn;
   }
 

@@ -22,6 +22,7 @@ public class SlowArchive implements Archive {
   private long written;
   private long last;
   private int slowness;
+  private String log = "";
 
   /** The contents before the last snapshot, for {@link #older}; null if there was none. */
   private @Nullable SlowArchive beforeSnapshot;
@@ -44,6 +45,7 @@ public class SlowArchive implements Archive {
     found.records.putAll(records.headMap(written, true));
     found.written = written;
     found.last = written;
+    found.log = log;
     found.beforeSnapshot = beforeSnapshot;
     return found;
   }
@@ -130,6 +132,17 @@ public class SlowArchive implements Archive {
   @Override
   public void hurry() {
     slowness = Math.max(1, slowness / 2); // so that it writes in the end
+  }
+
+  @Override
+  public String identify(String identity) {
+    log = identity;
+    return "";
+  }
+
+  /** The log that this disk was {@linkplain #identify told} to belong to; empty if none. */
+  public String log() {
+    return log;
   }
 
   @Override

@@ -15,7 +15,10 @@ import org.remora.memory.Clock;
 import org.remora.memory.Names;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Quorum;
+import org.remora.sim.DiskLie;
 import org.remora.sim.Fault;
+import org.remora.sim.SimWorld;
+import org.remora.testing.Order;
 import org.remora.testing.Plan;
 
 /**
@@ -41,6 +44,8 @@ import org.remora.testing.Plan;
  * requests=5       each client sends 5 requests
  * replicas=1.2     the initial replicas; all by default
  * members=1.2.3    the initial memories; all by default
+ * identified=yes   the group has an id, and its memories admit only processes of their log.
+ *                  Implied by the files of another group
  * refusing=yes     all state machines refuse the same subset of the commands
  * sick=p3#5        the state machine of process 3, and no other, fails after 5 commands
  * calls=p1:append@0,p2:read@5000
@@ -62,6 +67,7 @@ import org.remora.testing.Plan;
  * @param calls the requests that processes send at given times
  * @param changes the reconfigurations that processes request
  * @param listed the number of memories that processes other than 1 know
+ * @param identified whether the group has an id and handshakes
  * @param refusing whether state machines refuse commands
  * @param sick the process whose state machine fails while the other state machines work; 0 for none
  * @param sickAt the number of commands after which that state machine fails
@@ -74,6 +80,7 @@ public record LogPlan(
     List<Call> calls,
     List<Change> changes,
     int listed,
+    boolean identified,
     boolean refusing,
     int sick,
     int sickAt) {
@@ -143,6 +150,7 @@ public record LogPlan(
   static final String MEMBERS = "members";
   private static final String CALLS = "calls";
   private static final String CHANGES = "changes";
+  static final String IDENTIFIED = "identified";
   static final String REFUSING = "refusing";
   static final String SICK_ONE = "sick";
 
@@ -150,7 +158,7 @@ public record LogPlan(
   public static String[] names() {
     return Stream.concat(
             Names.all(Setting.class).stream(),
-            Stream.of(REPLICAS, MEMBERS, CALLS, CHANGES, REFUSING, SICK_ONE))
+            Stream.of(REPLICAS, MEMBERS, CALLS, CHANGES, IDENTIFIED, REFUSING, SICK_ONE))
         .toArray(String[]::new);
   }
 
@@ -291,6 +299,8 @@ public record LogPlan(
             .toList();
     String refusing = plan.settings().getOrDefault(REFUSING, "no");
     require(refusing.matches("yes|no"), REFUSING, refusing);
+    String identified = plan.settings().getOrDefault(IDENTIFIED, "no");
+    require(identified.matches("yes|no"), IDENTIFIED, identified);
     String sick = plan.settings().getOrDefault(SICK_ONE, "p0#0");
     Matcher one = SICK.matcher(sick);
     require(one.matches(), SICK_ONE, sick);
@@ -302,6 +312,7 @@ public record LogPlan(
         calls,
         changes,
         listed,
+        identified.equals("yes") || plan.faults().stream().anyMatch(LogPlan::isForeign),
         refusing.equals("yes"),
         Integer.parseInt(one.group(1)),
         Integer.parseInt(one.group(2)));
@@ -418,20 +429,40 @@ public record LogPlan(
     return before.withRing(ring, 1 + ring / 2).withEntryBytes(before.entryBytes() + 16);
   }
 
+  /** Whether the replicas keep their state on disks. */
+  public boolean hasDisks(Plan plan) {
+    return identified || plan.faults().stream().anyMatch(Fault.ProcessRestart.class::isInstance);
+  }
+
+  private static boolean isForeign(Fault fault) {
+    return fault instanceof Fault.ForeignMemory
+        || (fault instanceof Fault.LyingDisk disk && disk.lie() == DiskLie.OTHER_GROUP);
+  }
+
   /**
    * Whether the log may stop for good because memories lose their contents: a majority may be gone
-   * at once, or one before the log has begun, which then waits for it.
+   * at once, or one before the log has begun, which then waits for it. A replica with a foreign
+   * store may take an emptied memory for its own log.
    */
-  public boolean mayStop(List<Fault> faults, boolean hasBegun) {
-    long reborn = faults.stream().filter(Fault.MemoryRebirth.class::isInstance).count();
-    long crashes =
-        faults.stream()
-            .filter(f -> f instanceof Fault.MemoryCrash || f instanceof Fault.MemoryCrashAfter)
-            .count();
+  public boolean mayStop(Plan plan, boolean hasBegun) {
+    long reborn = 0;
+    long crashes = 0;
+    for (Fault fault : plan.faults()) {
+      // A restart that loses nothing causes a false alarm only where registers tear.
+      boolean harmless =
+          fault instanceof Fault.MemoryRollback back
+              && back.copyNanos() == back.nanos()
+              && plan.order() instanceof Order.InTime
+              && plan.tearing() == SimWorld.Tearing.NONE;
+      reborn += fault.restartsMemory() && !harmless ? 1 : 0;
+      crashes +=
+          fault instanceof Fault.MemoryCrash || fault instanceof Fault.MemoryCrashAfter ? 1 : 0;
+    }
+    boolean foreign = plan.faults().stream().anyMatch(LogPlan::isForeign);
     int members = begin.memories().size();
     return reborn > 0
         && (changes.stream().anyMatch(change -> !change.member.isEmpty())
             || crashes + reborn > members - Quorum.majority(members)
-            || (crashes > 0 && !hasBegun));
+            || ((crashes > 0 || foreign) && !hasBegun));
   }
 }

@@ -13,6 +13,7 @@ import org.remora.crash.log.Configuration.Change;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.sim.DiskLie;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
 import org.remora.testing.Flights;
@@ -42,7 +43,7 @@ public final class LogPlans {
     MEMBERS,
     /** Short and dense: rival leaders, and events in any order. */
     RIVALS,
-    /** Memories restart empty, but never all initial members. Some replicas join late. */
+    /** Memories restart empty, but never all of them. Some replicas join late. */
     REBORN,
     /**
      * One memory lacks the newest entries when another loses its contents and a new leader takes
@@ -78,20 +79,34 @@ public final class LogPlans {
      * Like {@link #RIVALS}, but more commands wait at a leader than the ring holds. The leader
      * hardly waits for replicas that lag, so only the window keeps it from overwriting entries.
      */
-    CROWDED
+    CROWDED,
+
+    /**
+     * A memory restarts from an older copy while another one lacks the newest entries. Later a
+     * replica without state leads, and reaches the third memory last.
+     */
+    RESTORED,
+
+    /** A plan of another kind, in which the disks of replicas and memories lie in any way. */
+    DISKS,
+
+    /** A memory crashes, and then replicas and memories are added and removed. */
+    SHRINKING
   }
 
   /** The plan of a seed. */
   public Plan random(long seed, Given given) {
     SplittableRandom random = new SplittableRandom(seed);
     Kind[] kinds = Kind.values();
-    // The last two kinds have shares of their own. The others share the rest equally.
-    Kind kind = kinds[random.nextInt(kinds.length - 2)];
+    // The kinds from DEPOSED on have shares of their own. The others share the rest equally.
+    Kind kind = kinds[random.nextInt(Kind.DEPOSED.ordinal())];
     if (random.nextInt(DEPOSED_ONE_IN) == 0) {
       kind = Kind.DEPOSED;
     } else if ((kind == Kind.REFUSING || kind == Kind.SICK) && random.nextBoolean()) {
       // These two kinds are nearly the same, so one share is enough for both.
       kind = Kind.CROWDED;
+    } else if (random.nextInt(5) == 0) {
+      kind = List.of(Kind.RESTORED, Kind.DISKS, Kind.DISKS, Kind.SHRINKING).get(random.nextInt(4));
     }
     return random(AgreementPlans.leavesFaults(given) ? kind : Kind.FAULTS, seed, given);
   }
@@ -101,12 +116,13 @@ public final class LogPlans {
     SplittableRandom random = new SplittableRandom(seed ^ 0x5DEECE66DL);
     int processes = random.nextInt(8) == 0 ? 1 + random.nextInt(4) : 2 + random.nextInt(2);
     int memories =
-        kind == Kind.MEMBERS
+        kind == Kind.MEMBERS || kind == Kind.SHRINKING
             ? 4
             : kind == Kind.LISTED_ONCE || kind == Kind.LISTED_APART
                 ? 5
                 : kind == Kind.FAULTS && random.nextInt(5) == 0 ? 1 + random.nextInt(5) : 3;
     if (kind == Kind.TAKEOVER
+        || kind == Kind.RESTORED
         || kind == Kind.GROWN
         || kind == Kind.LISTED_APART
         || kind == Kind.DEPOSED) {
@@ -131,7 +147,8 @@ public final class LogPlans {
     boolean permits(Kind kind) {
       return switch (kind) {
         case MEMBERS -> memories >= 2;
-        case TAKEOVER -> memories == 3 && processes >= 2;
+        case SHRINKING -> memories == 4;
+        case TAKEOVER, RESTORED -> memories == 3 && processes >= 2;
         case GROWN, SICK, DEPOSED -> processes >= 2;
         case LISTED_ONCE -> memories >= 3;
         case LISTED_APART -> memories == 5 && processes >= 2;
@@ -157,6 +174,9 @@ public final class LogPlans {
       case SICK -> sick(size, random);
       case DEPOSED -> deposed(size, random);
       case CROWDED -> crowded(size, random);
+      case RESTORED -> restored(size, random);
+      case DISKS -> disks(size, random);
+      case SHRINKING -> shrinking(size, random);
     };
   }
 
@@ -293,30 +313,14 @@ public final class LogPlans {
           default -> rivals(size, random);
         };
     List<Fault> faults = new ArrayList<>(base.faults());
-    List<Fault> restarts = size.draw(Outage.someMemoriesEmptied(300 * DELAY), random);
-    faults.addAll(sparingOneOf(LogPlan.of(base).begin().memories(), restarts));
+    faults.addAll(size.draw(Outage.someMemoriesEmptied(300 * DELAY), random));
+    if (base.settings().containsKey(LogPlan.MEMBERS)) {
+      // The memory that keeps its contents may be a spare. Only a group with an id asks its spares.
+      base = base.withSetting(LogPlan.IDENTIFIED, "yes");
+    }
     List<Input> inputs =
         inputs(size, p -> p > 1 && random.nextInt(3) == 0 ? random.nextLong(400 * DELAY) : 0L);
     return Setting.ENTRY.set(base.withFaults(faults).withInputs(inputs), 256);
-  }
-
-  /**
-   * Removes the restarts of one initial member if all initial members would be emptied. A replica
-   * that joins late could not know then that a log exists, and would begin another one. That is a
-   * limit of the log (docs/OPERATING.md). The outage spares one memory, but that may be no member.
-   */
-  private static List<Fault> sparingOneOf(ProcessSet members, List<Fault> restarts) {
-    ProcessSet emptied =
-        ProcessSet.of(restarts.stream().mapToInt(LogPlans::emptied).distinct().toArray());
-    if (!members.without(emptied).isEmpty()) {
-      return restarts;
-    }
-    int spared = members.stream().min().orElseThrow();
-    return restarts.stream().filter(restart -> emptied(restart) != spared).toList();
-  }
-
-  private static int emptied(Fault restart) {
-    return ((Fault.MemoryRebirth) restart).memory();
   }
 
   private static Plan takeover(Size size, SplittableRandom random) {
@@ -376,6 +380,102 @@ public final class LogPlans {
     plan = ring(plan, 2 + random.nextInt(3), window, window);
     plan = Setting.HOLD.set(plan, (wraps ? 5 : 300) * DELAY);
     return LogPlan.withCalls(Setting.CLIENTS.set(plan, 0), calls);
+  }
+
+  private static Plan restored(Size size, SplittableRandom random) {
+    int back = 1 + random.nextInt(3);
+    int lacks = 1 + (back + random.nextInt(2)) % 3;
+    int keeps = 6 - back - lacks;
+    long copy = (20 + random.nextInt(40)) * DELAY;
+    long at = copy + (1 + random.nextInt(40)) * DELAY;
+    // Sometimes the leader changes before the first one can notice anything.
+    long second =
+        at + (random.nextInt(4) == 0 ? random.nextInt(30) : 110 + random.nextInt(60)) * DELAY;
+    List<LogPlan.Call> calls = new ArrayList<>(List.of(new LogPlan.Call(1, 0, false)));
+    for (int i = 1 + random.nextInt(4); i > 0; i--) {
+      calls.add(new LogPlan.Call(1, copy + random.nextLong(at - copy + 5 * DELAY), false));
+    }
+    for (int p = 2; p <= size.processes; p++) {
+      calls.add(new LogPlan.Call(p, random.nextLong(20 * DELAY), random.nextInt(4) == 0));
+    }
+    Plan plan =
+        Plan.of(size.processes, size.memories, 0)
+            .withFlights(random.nextBoolean() ? Flights.ONE_DELAY : Flights.UNIFORM)
+            .withFaults(
+                List.of(
+                    new Fault.SlowMemory(
+                        lacks, copy - random.nextLong(5 * DELAY), second, 600 * DELAY),
+                    new Fault.MemoryRollback(back, at, copy),
+                    new Fault.Partition(ProcessSet.of(1), 0, second + 60 * DELAY),
+                    new Fault.SlowMemory(keeps, second, second + 60 * DELAY, 300 * DELAY)))
+            // The times of a process count from its start.
+            .withLeaders(
+                IntStream.rangeClosed(1, size.processes)
+                    .mapToObj(p -> List.of(new LeaderChange(p == 1 ? second : 0, 2)))
+                    .toList())
+            .withInputs(inputs(size, p -> p > 1 ? second : 0L));
+    if (random.nextInt(5) == 0) {
+      // The first leader restarts with the memory, so no process knows what that had.
+      List<Fault> faults = new ArrayList<>(plan.faults());
+      faults.add(new Fault.ProcessRestart(1, at, 0));
+      plan = plan.withFaults(faults);
+    }
+    plan = ring(plan, 2 + random.nextInt(7), 1 + random.nextInt(2), 2);
+    return LogPlan.withCalls(Setting.CLIENTS.set(plan, 0), calls);
+  }
+
+  private Plan disks(Size size, SplittableRandom random) {
+    Kind[] others = {
+      Kind.RESTARTED, Kind.RESTARTED, Kind.RIVALS, Kind.FAULTS, Kind.REBORN, Kind.RESIZED, Kind.LOST
+    };
+    Plan base = other(others, size, random);
+    List<Fault> faults = new ArrayList<>(base.faults());
+    for (int lies = 1 + random.nextInt(3); lies > 0; lies--) {
+      long at = random.nextLong(400 * DELAY);
+      int process = 1 + random.nextInt(size.processes);
+      int memory = 1 + random.nextInt(size.memories);
+      switch (random.nextInt(8)) {
+        case 0 -> faults.add(new Fault.MemoryRollback(memory, at, random.nextLong(at + 1)));
+        case 1 -> // lost or torn writes
+            faults.add(
+                new Fault.MemoryRollback(memory, at + 3 * DELAY, at + random.nextLong(3 * DELAY)));
+        case 2 -> faults.add(new Fault.MemoryRollback(memory, at, at));
+        case 3 -> faults.add(new Fault.ForeignMemory(memory, at));
+        default -> {
+          DiskLie[] all = DiskLie.values();
+          faults.add(new Fault.LyingDisk(process, all[random.nextInt(all.length)]));
+          if (base.isCorrect(process)) {
+            faults.add(new Fault.ProcessRestart(process, at, 0));
+          }
+        }
+      }
+    }
+    Plan plan = Setting.ENTRY.set(base.withFaults(faults), 256);
+    return plan.withSetting(LogPlan.IDENTIFIED, "yes");
+  }
+
+  private static Plan shrinking(Size size, SplittableRandom random) {
+    int dead = 1 + random.nextInt(size.memories);
+    List<LogPlan.Change> changes = new ArrayList<>();
+    Plan plan = inTime(rivals(size, random), 30);
+    // One process makes all changes: those of two replicas are not checked together.
+    int operator = 1 + random.nextInt(size.processes);
+    for (int i = 1 + random.nextInt(4); i > 0; i--) {
+      Change.Kind kind = random.nextBoolean() ? Change.Kind.ADD_MEMORY : Change.Kind.REMOVE_MEMORY;
+      long at = (100 + random.nextInt(200)) * DELAY;
+      changes.add(change(operator, at, kind, 1 + random.nextInt(size.memories)));
+    }
+    int leaves = 1 + random.nextInt(size.processes);
+    if (leaves != last(plan)) {
+      changes.add(
+          change(operator, random.nextLong(300 * DELAY), Change.Kind.REMOVE_REPLICA, leaves));
+    }
+    ProcessSet members =
+        ProcessSet.all(size.memories).without(ProcessSet.of(1 + random.nextInt(4)));
+    return LogPlan.withChanges(
+        plan.withFaults(List.of(new Fault.MemoryCrash(dead, random.nextLong(100 * DELAY))))
+            .withSetting(LogPlan.MEMBERS, text(members)),
+        changes);
   }
 
   private static Plan lost(Size size, SplittableRandom random) {

@@ -23,6 +23,15 @@ public final class LogEvents {
   /** Moves of a replica to another region. */
   public int resized;
 
+  /** Restarts of memories that undid writes. */
+  public int wentBack;
+
+  /** Whether the faults of disks exceeded what the log can notice. */
+  public boolean unnoticeable;
+
+  /** Whether that has led to a violation of the usual requirements. */
+  public boolean misled;
+
   /** Requests that ended without an answer. */
   public int unanswered;
 

@@ -396,6 +396,12 @@ public enum LogMutation {
     this.rules = rules;
   }
 
+  /** As {@link ReplicaStarter#start}, with this rule broken. */
+  public Replica start(ReplicaStarter starter) {
+    starter.rules = rules;
+    return starter.start();
+  }
+
   /**
    * Starts a replica with this rule broken. The parameters are those of {@link
    * ReplicatedLog#join(ProcessContext, Omega, StateMachine, LogSettings, Configuration,

@@ -9,6 +9,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.Omega;
+import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.context.Memories;
 import org.remora.crash.log.format.Entry;
 import org.remora.crash.log.format.Layout;
@@ -42,6 +43,7 @@ public final class ReplicaStarter {
   private @Nullable LogIdentity identity;
   private String founded = "";
   private boolean rehearses;
+  LogRules rules = LogRules.KEPT;
   private boolean addsSessionLimits;
 
   ReplicaStarter(Node node, StateMachine machine, LogSettings settings) {
@@ -155,7 +157,8 @@ public final class ReplicaStarter {
     Omega detector =
         omega != null ? omega : HeartbeatOmega.start(node, heartbeats.grownFrom(first));
     Replica replica =
-        ReplicatedLog.held(node, detector, machine, settings, members, listener, archive);
+        ReplicatedLog.joinUnder(
+            node, detector, machine, settings, members, listener, archive, rules, true);
     if (identity != null) {
       replica.identify(identity, founded);
     }

@@ -195,19 +195,7 @@ public final class ReplicatedLog {
     return replicas;
   }
 
-  /** As {@link #join}, but the replica waits for its {@link Admission}. */
-  static Replica held(
-      ProcessContext process,
-      Omega omega,
-      StateMachine machine,
-      LogSettings settings,
-      Configuration begin,
-      ReplicaListener listener,
-      Archive archive) {
-    return joinUnder(
-        process, omega, machine, settings, begin, listener, archive, LogRules.KEPT, true);
-  }
-
+  /** As {@link #join}; if {@code held}, the replica waits for its {@link Admission}. */
   static Replica joinUnder(
       ProcessContext process,
       Omega omega,

@@ -20,10 +20,12 @@ import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.Configuration.Change;
 import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.LossReport;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.memory.LegalChange;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
@@ -31,6 +33,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
+import org.remora.memory.disk.IdentityFile;
 import org.remora.socket.Durability;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
@@ -64,6 +67,7 @@ class RestoredMemoryTest {
   private int replicaCount = 3;
   private int memoryCount = 3;
   private ProcessSet members = ProcessSet.all(3);
+  private int groupId;
   private long sum;
 
   private List<Endpoint> endpoints(String kind, int count) {
@@ -78,6 +82,7 @@ class RestoredMemoryTest {
 
   private MemoryHost.Settings host(int memory) {
     return MemoryHost.of(memory, endpoints("m", 3).get(memory - 1), KEYS)
+        .group(groupId)
         .durable(new Durability(journal(memory), Durability.Policy.NONE));
   }
 
@@ -85,16 +90,22 @@ class RestoredMemoryTest {
     hosts[memory] = host(memory).start();
   }
 
-  private SocketProcess startProcess(int self) throws IOException {
+  private SocketProcess startProcess(int self, LogIdentity identity) throws IOException {
     var group = new SocketProcess.Group(endpoints("p", replicaCount), endpoints("m", memoryCount));
-    processes[self] = SocketProcess.of(self, group, KEYS).start();
+    processes[self] = SocketProcess.of(self, group, KEYS).identity(identity).start();
     return processes[self];
   }
 
   private void startReplica(int self) throws IOException {
     archives[self] = FileArchive.open(directory.resolve("store" + self), false);
+    long known =
+        IdentityFile.read(directory.resolve("store" + self))
+            .map(LogIdentity::parse)
+            .orElse(LogIdentity.ofGroup(groupId));
+    LogIdentity identity = new LogIdentity(known, replicaCount, memoryCount, members);
     replicas[self] =
-        ReplicatedLog.starter(startProcess(self), new Sum(), SETTINGS)
+        ReplicatedLog.starter(startProcess(self, identity), new Sum(), SETTINGS)
+            .identity(identity, "")
             .heartbeats(DETECTOR)
             .members(new Configuration(0, ProcessSet.all(replicaCount), members))
             .archive(archives[self])
@@ -246,6 +257,38 @@ class RestoredMemoryTest {
     assertAllHaveEverything();
   }
 
+  /** The replica that starts first has no store, and finds no log in either member memory. */
+  @Test
+  void aSpareThatKeptItsContentsPreventsASecondLog() throws Exception {
+    groupId = 7;
+    replicaCount = 2;
+    members = ProcessSet.all(2);
+    startMemory(3);
+    start(1, 2);
+    append(5, 2);
+    long log = LogIdentity.parse(status(2).log());
+    await(() -> hosts[3].counts().admitted() > 2); // one replica has come again, to name its log
+    stop(1);
+    get(replicas[2].close());
+    stop(2);
+    for (String lost : List.of("journal1", "journal2", "store1")) {
+      Files.move(directory.resolve(lost), directory.resolve("lost-" + lost));
+    }
+
+    startMemory(2);
+    start(1);
+    await(() -> get(replicas[1].loss()).loss() == LossReport.Loss.LOG);
+    assertThat(status(1).applied()).isZero();
+
+    startReplica(2);
+    await(() -> status(1).applied() > 0 && status(1).applied() == status(2).applied());
+    replicas[1].acceptLoss(status(2).applied()); // replica 1 may have answered more
+    replicas[2].acceptLoss(status(2).applied());
+    append(1, 1);
+    assertAllHaveEverything();
+    assertThat(status(1).log()).isEqualTo(LogIdentity.text(log));
+  }
+
   @Test
   void aChangeThatWouldStopTheLogIsRefused() throws Exception {
     replicaCount = 1;
@@ -279,7 +322,7 @@ class RestoredMemoryTest {
     Region own = Region.of(0, "own", 1, 8, Permission.soleWriter(1, 3), LegalChange.NEVER);
     hosts[1] = host(1).regions(List.of(own)).definers(ProcessSet.none()).start();
     long first = hosts[1].incarnation();
-    SocketProcess process = startProcess(1);
+    SocketProcess process = startProcess(1, new LogIdentity(0, 3, 1, ProcessSet.all(1)));
     Memory memory = process.memory(1);
     CompletableFuture<Outcome> next = new CompletableFuture<>();
     process.execute(

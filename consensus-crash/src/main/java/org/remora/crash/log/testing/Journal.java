@@ -98,7 +98,7 @@ public final class Journal {
   }
 
   private void check(Recorder machine, Applied next) {
-    if (machine.isSick) {
+    if (machine.isSick || machine.isExempt) {
       return; // the log itself has to notice
     }
     int place = machine.size() - 1;
@@ -133,6 +133,7 @@ public final class Journal {
     private final List<Applied> own = new ArrayList<>();
     private long register;
     private boolean isSick;
+    private boolean isExempt;
 
     /** The state machine of a process that starts. */
     public Recorder(int process) {
@@ -147,6 +148,17 @@ public final class Journal {
     /** Whether this machine has failed alone, or has its state from one that did. */
     public boolean isSick() {
       return isSick;
+    }
+
+    /** Whether the commands of one of the two machines are a prefix of the other's. */
+    public boolean agreesWith(Recorder other) {
+      int both = Math.min(size(), other.size());
+      return own.subList(0, both).equals(other.own.subList(0, both));
+    }
+
+    /** Stops the checks of this machine, because its replica has started with a foreign store. */
+    public void exempt() {
+      isExempt = true;
     }
 
     @Override
