@@ -30,7 +30,8 @@ import org.remora.socket.JournalCheck;
  * @param lastEntry for a replica, the last entry that a start would recover. For a memory of the
  *     crash log, the highest entry written there, decided or not. 0 for none
  * @param closed whether the member was stopped cleanly, and nothing is missing
- * @param problems lines for users: each damage, or the reason why the store was not checked
+ * @param problems lines for users: each damage, or the reason why the store is barred or was not
+ *     checked
  * @param notes lines for users about what is no damage, such as a torn tail
  * @param keptAside lines for users about damaged files that earlier starts have moved aside
  */
@@ -65,6 +66,10 @@ public record StoreReport(
     INTACT,
     /** Data that was written completely is wrong or missing. */
     DAMAGED,
+    /**
+     * The files are intact, but their replica has found that its history differs from the others'.
+     */
+    BARRED,
     /** The store is in use, cannot be read, or has the format of a later release. */
     NOT_CHECKED
   }
@@ -140,6 +145,7 @@ public record StoreReport(
 
   private static StoreReport ofReplica(Path directory) throws IOException {
     StoreCheck check = StoreCheck.of(directory);
+    State undamaged = check.barred().isEmpty() ? State.INTACT : State.BARRED;
     List<String> notes = new ArrayList<>();
     if (check.tornBytes() > 0) {
       notes.add(
@@ -150,11 +156,11 @@ public record StoreReport(
     return new StoreReport(
         directory,
         Kind.REPLICA,
-        check.damage().isEmpty() ? State.INTACT : State.DAMAGED,
+        check.damage().isEmpty() ? undamaged : State.DAMAGED,
         check.log(),
         lastEntry(check),
         check.isWhole(),
-        check.damage(),
+        Stream.concat(check.damage().stream(), check.barred().stream()).toList(),
         notes,
         check.keptAside());
   }

@@ -31,8 +31,8 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Prints each store's log, its last entry and any damage.",
-      "Exit code: 0 if all are intact, 1 if one is damaged, 2 if none is found or one cannot be",
-      "checked, for example because it is in use.",
+      "Exit code: 0 if all are intact, 1 if one is damaged or barred, 2 if none is found or one",
+      "cannot be checked, for example because it is in use.",
       "",
       "Examples:",
       "  remora inspect demo/data",
@@ -65,7 +65,8 @@ public final class InspectCommand implements Callable<Integer> {
         say("These stores belong to different logs: " + String.join(", ", logs));
       }
     }
-    if (reports.stream().anyMatch(report -> report.state() == State.DAMAGED)) {
+    if (reports.stream()
+        .anyMatch(report -> report.state() == State.DAMAGED || report.state() == State.BARRED)) {
       return ExitCode.FAILS;
     }
     for (StoreReport report : reports) {
@@ -101,10 +102,11 @@ public final class InspectCommand implements Callable<Integer> {
     String head = report.path() + ": ";
     switch (report.state()) {
       case NOT_CHECKED -> say(head + "not checked");
-      case INTACT, DAMAGED ->
+      case INTACT, DAMAGED, BARRED ->
           say(
               head
-                  + (report.state() == State.INTACT ? "intact; " : "DAMAGED; ")
+                  + (report.state() == State.INTACT ? "intact" : report.state().name())
+                  + "; "
                   + name(report.kind())
                   + (report.log().isEmpty() ? " that names no log" : " of log " + report.log())
                   + (report.lastEntry() == 0 ? "" : ", last entry " + report.lastEntry())

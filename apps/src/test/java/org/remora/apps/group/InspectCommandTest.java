@@ -21,6 +21,7 @@ import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
 import org.remora.group.Member;
 import org.remora.memory.Value;
+import org.remora.memory.disk.FileArchive;
 import org.remora.socket.Endpoint;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreCommand;
@@ -121,7 +122,7 @@ class InspectCommandTest {
   }
 
   @Test
-  void aTornTailIsNoDamageAndOtherLogsAreNamed() throws Exception {
+  void itNamesTornTailsOtherLogsAndBarredStores() throws Exception {
     start("a").close();
     start("b").close();
     Path store = folder.resolve("a/member-1/replica");
@@ -130,6 +131,13 @@ class InspectCommandTest {
     Ran ran = inspect("");
     assertThat(ran.code()).isZero();
     assertThat(ran.out()).contains("torn tail: 7 bytes", "These stores belong to different logs");
+
+    try (FileArchive archive = FileArchive.open(store, false)) {
+      assertThat(archive.bar("its history differs")).isEmpty();
+    }
+    Ran barred = inspect("a");
+    assertThat(barred.code()).isEqualTo(1);
+    assertThat(barred.out()).contains("replica: BARRED; ", "is barred: its history differs");
   }
 
   /** Its stores have more records than entries. The second run also writes snapshots. */

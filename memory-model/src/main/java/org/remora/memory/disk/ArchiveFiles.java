@@ -11,6 +11,7 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NoSuchElementException;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
@@ -299,6 +301,17 @@ final class ArchiveFiles {
   static void markForgotten(Path directory) throws IOException {
     Files.write(directory.resolve(FORGOTTEN), new byte[0]);
     DirectorySync.force(directory);
+  }
+
+  /** The reason why the archive must not be opened, for users; empty if it is not barred. */
+  static Optional<String> barred(Path directory) throws IOException {
+    Path note = directory.resolve(BARRED);
+    return Files.exists(note)
+        ? Optional.of(
+            "the store %s is barred: %s. Move the store away, or delete %s to use it anyway"
+                .formatted(
+                    directory, new String(Files.readAllBytes(note), StandardCharsets.UTF_8), note))
+        : Optional.empty();
   }
 
   static boolean isForgotten(Path directory) {

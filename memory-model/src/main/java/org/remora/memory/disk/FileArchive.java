@@ -1,7 +1,5 @@
 package org.remora.memory.disk;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;
@@ -11,6 +9,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -134,11 +133,9 @@ public final class FileArchive implements Archive {
     }
     try {
       ArchiveFiles.checkOurs(directory);
-      Path barred = directory.resolve(ArchiveFiles.BARRED);
-      if (Files.exists(barred)) {
-        throw new IOException(
-            "the store %s is barred: %s. Move the store away, or delete %s to use it anyway"
-                .formatted(directory, new String(Files.readAllBytes(barred), UTF_8), barred));
+      Optional<String> barred = ArchiveFiles.barred(directory);
+      if (barred.isPresent()) {
+        throw new IOException(barred.get());
       }
       LockFile lock = lock(directory);
       try {

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
@@ -36,6 +37,7 @@ public final class StoreCheck {
   private final Path directory;
   private final List<String> damage = new ArrayList<>();
   private final List<String> keptAside;
+  private final @Nullable String barred;
 
   /** The damaged snapshots, by their numbers. */
   private final NavigableMap<Long, Path> badSnapshots = new TreeMap<>();
@@ -61,6 +63,7 @@ public final class StoreCheck {
   /** Reads a store whose lock the caller holds. */
   StoreCheck(Path directory) throws IOException {
     this.directory = directory;
+    barred = ArchiveFiles.barred(directory).orElse(null);
     keptAside = DamagedFiles.notes(directory);
     if (ArchiveFiles.isForgotten(directory)) {
       closedAfter = -1;
@@ -237,6 +240,13 @@ public final class StoreCheck {
   /** Each damage as a line for users, which names the file; empty if the store is intact. */
   public List<String> damage() {
     return List.copyOf(damage);
+  }
+
+  /**
+   * The reason why the store was {@linkplain Archive#bar barred}, for users; empty if it was not.
+   */
+  public Optional<String> barred() {
+    return Optional.ofNullable(barred);
   }
 
   /** A line for each earlier start that has moved damaged files aside, while they are there. */

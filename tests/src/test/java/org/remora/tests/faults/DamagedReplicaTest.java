@@ -17,7 +17,7 @@ import org.remora.tests.support.Integration;
 /** The only replica of a group, as a real process, finds a flipped bit in its snapshot. */
 @Integration
 final class DamagedReplicaTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(120);
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final String LOG = "log:\n  heartbeat-micros: 50000\n  ring: 64\n  window: 16\n";
   private static final int KEYS = 160;
 

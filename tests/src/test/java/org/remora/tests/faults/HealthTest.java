@@ -20,7 +20,7 @@ import org.remora.tests.support.Ports;
 /** Tests with real processes that a replica's health is what its clients find. */
 @Integration
 final class HealthTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(120);
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final String LOG = "log:\n  heartbeat-micros: 50000\n  ring: 64\n  window: 16\n";
 
   @TempDir private Path directory;

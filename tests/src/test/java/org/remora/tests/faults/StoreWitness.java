@@ -20,7 +20,7 @@ import org.remora.store.StoreClient;
  * replica has had after as many commands.
  */
 final class StoreWitness implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(120);
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final Duration SHORT = Duration.ofMillis(300);
   private static final long PAUSE_MILLIS = 200;
 

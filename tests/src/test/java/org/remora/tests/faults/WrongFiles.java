@@ -270,7 +270,7 @@ final class WrongFiles {
           Member two = start(group, 2);
           Member three = start(group, 3);
           Member four = start(group, 4)) {
-        one.awaitReady(Duration.ofSeconds(120));
+        one.awaitReady(Duration.ofMinutes(2));
         for (int i = 1; i <= OTHER_ENTRIES; i++) {
           Value command = StoreCommand.set("witness-" + i, Value.of("foreign")).encode();
           one.log().append(command).get(120, TimeUnit.SECONDS);

@@ -194,6 +194,7 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
    * The body of one replica's answer. A Byzantine replica may never finish its answers, while the
    * others let the client go on at full speed. So the open exchanges are limited in number, too.
    */
+  @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
   private CompletableFuture<Value> exchange(int replica, String path, HttpRequest.Builder request) {
     try {
       String authority = AdminClient.forUri(replicas.get(replica - 1));
