@@ -21,8 +21,6 @@ import org.remora.memory.ValueWriter;
 public final class History {
   private static final int KEPT_MAX = 4096;
 
-  private final CRC32C checksum = new CRC32C();
-
   /** The hashes after the entries {@link #first} to {@link #last}, by index modulo the length. */
   private final long[] hashes;
 
@@ -63,7 +61,7 @@ public final class History {
       first = complete ? first : last + 1;
       complete = true;
     }
-    checksum.reset();
+    CRC32C checksum = new CRC32C(); // no field: the explorer cannot look into it
     batch.addTo(checksum);
     last++;
     hashes[position(last)] = hash + mix(mix(last) + checksum.getValue());

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
+import org.remora.crash.log.format.Membership;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 
@@ -100,7 +101,7 @@ public final class HistoryComparison {
 
   /** Compares the stored state, before this replica sends any other message. */
   public void start() {
-    if (core.decided() > 0) {
+    if (isOn()) {
       reported = core.decided();
       core.broadcast(report(true, false));
       later();
@@ -173,12 +174,20 @@ public final class HistoryComparison {
    * while this replica has no hash to compare.
    */
   public List<Long> agreedUpTo() {
-    return history.isComplete()
+    return isOn() && history.isComplete()
         ? peers.stream().map(peer -> isSelf(peer) ? core.decided() : peer.agrees).toList()
         : List.of();
   }
 
   // ---- Reports.
+
+  /**
+   * Whether there is a history to report. Memories without incarnations live and end with the
+   * replicas' JVM, and a log on them has no identity.
+   */
+  private boolean isOn() {
+    return Membership.isNamed(core.configuration());
+  }
 
   private LogMessage.History report(boolean asks, boolean all) {
     Configuration members = core.configuration();
@@ -192,7 +201,7 @@ public final class HistoryComparison {
   }
 
   private void later() {
-    if (!timerSet && peers.size() > 1) {
+    if (!timerSet && isOn() && peers.size() > 1) {
       timerSet = true;
       core.after(core.settings().timing().silenceNanos(), this::tick);
     }
@@ -201,8 +210,7 @@ public final class HistoryComparison {
   private void tick() {
     timerSet = false;
     disputed = count(peer -> peer.differs != NEVER) == 0 ? 0 : disputed + 1;
-    boolean unnamed = history.log() == 0 && !core.configuration().incarnations().isEmpty();
-    boolean asks = unnamed || !history.isComplete() || disputed > 0;
+    boolean asks = history.log() == 0 || !history.isComplete() || disputed > 0;
     if (asks || core.decided() > reported) {
       reported = core.decided();
       core.broadcast(report(asks, false));
