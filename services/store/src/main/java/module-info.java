@@ -5,6 +5,7 @@ module org.remora.store {
   requires transitive org.remora.admin;
   requires transitive org.remora.byzantine;
   requires transitive org.remora.crash;
+  requires transitive org.remora.group;
   requires transitive org.remora.memory;
   requires static transitive org.jspecify;
   requires transitive com.fasterxml.jackson.core;

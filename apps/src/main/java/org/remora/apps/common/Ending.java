@@ -22,14 +22,22 @@ public final class Ending implements AutoCloseable {
 
   private final String command;
   private boolean interrupted;
+  private boolean awaits;
 
   /** For the command that must stop; the name appears in its error message. */
   public Ending(CommandSpec spec) {
     command = spec.qualifiedName();
   }
 
-  /** Starts to wait for a signal, and for the end of standard input if {@code withInput}. */
+  /**
+   * Starts to wait for a signal, and for the end of standard input if {@code withInput}. Further
+   * calls do nothing.
+   */
   public void await(boolean withInput) {
+    if (awaits) {
+      return;
+    }
+    awaits = true;
     Runtime.getRuntime().addShutdownHook(new Thread(this::tellAndWait, "remora-end"));
     if (withInput) {
       Thread watch = new Thread(this::readInput, "remora-input");
@@ -74,7 +82,7 @@ public final class Ending implements AutoCloseable {
   /** As {@link #isTold()}, but waits up to this time. */
   public boolean isTold(Duration wait) {
     try {
-      return told.await(wait.toNanos(), TimeUnit.NANOSECONDS);
+      return interrupted || told.await(wait.toNanos(), TimeUnit.NANOSECONDS);
     } catch (InterruptedException e) {
       interrupted = true;
       return true;

@@ -49,6 +49,13 @@ import picocli.CommandLine.Spec;
     sortSynopsis = false,
     usageHelpWidth = 100,
     synopsisSubcommandLabel = "ACTION",
+    subcommands = {
+      ClientKeys.Add.class,
+      ClientKeys.Remove.class,
+      ClientKeys.Rekey.class,
+      ClientKeys.Listing.class,
+      ReplaceReplica.class
+    },
     footer = {
       "",
       "Exit code: 0 on success; 1 if the key has no value, if cas finds a value other than the"
@@ -123,14 +130,15 @@ public final class ClientCommand implements Runnable {
     throw new ParameterException(
         spec.commandLine(),
         "an action is missing: put, get, cas, delete, members, resize, backup, restore, accept-loss,"
-            + " status, hand-over or token; see --help");
+            + " status, clients, add-client, remove-client, rekey-client, replace-replica,"
+            + " hand-over or token; see --help");
   }
 
   /**
    * Reads the group file. The option is not marked as required, because picocli would then demand
    * it even for {@code --help}.
    */
-  private GroupFile group() {
+  GroupFile group() {
     Path file = group;
     if (file == null) {
       throw new BadInputException("--group is needed: client --group FILE.yaml ACTION");
@@ -164,15 +172,15 @@ public final class ClientCommand implements Runnable {
           new StoreClient(file.clients(), first(file) - 1, timeout(), security(file));
       return answered(() -> action.act(client));
     }
-    try (ByzantineStoreClient client = connect(file, signing, number)) {
+    try (ByzantineStoreClient client = ByzantineStoreClient.of(file, number, timeout())) {
       return answered(() -> action.act(client));
     }
   }
 
-  private ByzantineStoreClient connect(GroupFile file, ByzantineGroup signing, int client) {
-    Duration timeout = timeout();
-    return new ByzantineStoreClient(
-        signing.log(), client, signing.ofClient(client), file.clients(), timeout, security(file));
+  /** The group after all replacements of replicas that are known here or to the replicas. */
+  GroupFile newest() {
+    GroupFile file = group();
+    return file.toleratesLies() ? ReplaceReplica.newest(file) : file;
   }
 
   private static StoreSecurity security(GroupFile file) {
@@ -205,7 +213,7 @@ public final class ClientCommand implements Runnable {
     return file.number("--replica", replica, file.replicas().size());
   }
 
-  private Duration timeout() {
+  Duration timeout() {
     if (patience < 1) {
       throw new BadInputException(
           "--patience (the timeout in seconds) must be at least 1, not " + patience);
@@ -213,11 +221,11 @@ public final class ClientCommand implements Runnable {
     return Duration.ofSeconds(patience);
   }
 
-  private interface Question {
+  interface Question {
     int ask() throws StoreClient.NoAnswerException, AdminException, InterruptedException;
   }
 
-  private int answered(Question question) {
+  int answered(Question question) {
     try {
       return question.ask();
     } catch (StoreClient.NoAnswerException | AdminException e) {
@@ -229,12 +237,18 @@ public final class ClientCommand implements Runnable {
     }
   }
 
-  private PrintWriter out() {
+  PrintWriter out() {
     return spec.commandLine().getOut();
   }
 
   private void print(JsonText.Fields fields) {
     out().println(JsonText.object(fields));
+  }
+
+  /** Prints an object with {@code --json}, and else a text. */
+  int print(JsonText.Fields fields, String text) {
+    out().println(json ? JsonText.object(fields) : text);
+    return ExitCode.HOLDS;
   }
 
   private int changed(StoreClient.Changed changed) {
@@ -323,13 +337,13 @@ public final class ClientCommand implements Runnable {
               description =
                   "The group file of the new group, which continues from this group's final state.")
           Path next) {
-    GroupFile file = group();
+    GroupFile file = newest();
     HandOver handOver = HandOver.of(file, next);
     try (ByzantineStoreClient client =
-        connect(file, handOver.from(), handOver.from().log().administrator())) {
+        ByzantineStoreClient.of(file, handOver.from().log().administrator(), timeout())) {
       return answered(
           () -> {
-            Path state = handOver.run(client);
+            Path state = handOver.run(file, client, timeout());
             if (json) {
               print(object -> object.writeStringField("state", state.toString()));
             } else {
@@ -433,7 +447,7 @@ public final class ClientCommand implements Runnable {
     Path target = new OutputFile("FILE", file).path();
     refuseToReplace(target, force);
     return ask(
-        group(),
+        newest(),
         client -> {
           try {
             return backup(client, target, force);
@@ -644,7 +658,7 @@ public final class ClientCommand implements Runnable {
                     + " (--patience)."
               })
           boolean waitReady) {
-    GroupFile file = group();
+    GroupFile file = newest();
     return ask(
         file,
         client -> {

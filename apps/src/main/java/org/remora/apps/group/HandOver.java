@@ -1,15 +1,18 @@
 package org.remora.apps.group;
 
 import java.io.IOException;
-import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.SortedMap;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
+import org.remora.byzantine.keys.PublicKey;
 import org.remora.byzantine.log.FinalState;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
-import org.remora.memory.disk.StateFile;
+import org.remora.group.config.Successions;
+import org.remora.memory.Value;
 import org.remora.store.StoreClient;
 import org.remora.store.byzantine.ByzantineStoreClient;
 
@@ -53,20 +56,13 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
   /**
    * Ends the log and writes its state, which is on the disk when this returns. Returns the file.
    */
-  Path run(ByzantineStoreClient administrator)
+  Path run(GroupFile group, ByzantineStoreClient administrator, Duration timeout)
       throws StoreClient.NoAnswerException, InterruptedException {
+    checkClients(group, timeout);
     FinalState last = administrator.handOver(to.log(), to.verifier().group(), name);
     Path file = state.path().toAbsolutePath();
     try {
-      Path partial = Files.createTempFile(file.getParent(), file.getFileName() + ".", ".partial");
-      try {
-        try (OutputStream out = Files.newOutputStream(partial)) {
-          StateFile.write(out, 0, last.parts().iterator());
-        }
-        StateFile.open(partial).moveTo(file);
-      } finally {
-        Files.deleteIfExists(partial);
-      }
+      Successions.keepState(last, file);
     } catch (IOException e) {
       throw OutputFile.notWritable(
           "state",
@@ -76,5 +72,35 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
               + " 'remora client hand-over' again");
     }
     return state.path();
+  }
+
+  /**
+   * Refuses a successor whose list of members would have no effect. It inherits every change of the
+   * table of clients, and those count more than its own list.
+   */
+  private void checkClients(GroupFile group, Duration timeout) throws InterruptedException {
+    SortedMap<Integer, PublicKey> table;
+    try (ByzantineStoreClient client =
+        ByzantineStoreClient.of(group, from.log().administrator(), timeout)) {
+      table = client.clients();
+    } catch (StoreClient.NoAnswerException e) {
+      return; // The log has ended already, or the hand-over itself will report the cause.
+    }
+    for (int client = 1; client <= to.log().clients(); client++) {
+      Value first = from.verifier().key(from.log().processes() + client);
+      Value listed = to.verifier().key(to.log().processes() + client);
+      Value now = table.containsKey(client) ? table.get(client).toValue() : Value.EMPTY;
+      boolean isNoAdministrator = client == to.log().administrator() && now.length() == 0;
+      if (!now.equals(first)
+          && !listed.equals(now)
+          && (!listed.equals(first) || isNoAdministrator)) {
+        throw new BadInputException(
+            name
+                + " lists a key for client "
+                + client
+                + " that would have no effect, because the successor inherits the clients that were added, removed or"
+                + " given new keys. Keep the old clients in its 'members', and use 'remora client add-client' or 'rekey-client'");
+      }
+    }
   }
 }

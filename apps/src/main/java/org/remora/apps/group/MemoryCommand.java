@@ -25,6 +25,7 @@ import org.remora.group.config.MemorySettings;
 import org.remora.group.config.Rdma;
 import org.remora.group.config.SettingSource;
 import org.remora.group.config.Starts;
+import org.remora.group.config.Successions;
 import org.remora.group.config.Transport;
 import org.remora.group.config.YamlMap;
 import org.remora.memory.Host;
@@ -229,6 +230,9 @@ public final class MemoryCommand implements Callable<Integer> {
               + " shutdown.")
   private boolean asJson;
 
+  /** Null without a group. */
+  private @Nullable Following following;
+
   @Override
   public Integer call() {
     List<SettingSource> sources = new ArrayList<>();
@@ -236,29 +240,47 @@ public final class MemoryCommand implements Callable<Integer> {
     if (config != null) {
       sources.add(YamlMap.read(config, keysOfFile()));
     }
-    HostedMemory memory;
-    try {
-      memory = HostedMemory.of(start(sources));
+    try (Ending ending = new Ending(spec)) {
+      HostedMemory memory = HostedMemory.of(start(sources));
+      ending.await(false);
+      print(started(memory));
+      try {
+        while (!ending.isTold()) {
+          Host host = memory.host();
+          if (host.failure().isPresent()) {
+            ReplicaProcess.say(
+                spec.commandLine().getErr(),
+                "memory " + host.number() + " has stopped: " + host.failure().get().getMessage());
+            return ExitCode.FAILS;
+          }
+          if (following != null && following.moved()) {
+            host.close();
+            memory = HostedMemory.of(startIn(following.group(), sources));
+          }
+        }
+      } finally {
+        memory.host().close();
+      }
+      print(counted(memory));
+      return ExitCode.HOLDS;
     } catch (IOException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
     }
-    Host host = memory.host();
-    try (Ending ending = new Ending(spec)) {
-      ending.await(false);
-      print(started(memory));
-      while (!ending.isTold()) {
-        if (host.failure().isPresent()) {
-          host.close();
-          ReplicaProcess.say(
-              spec.commandLine().getErr(),
-              "memory " + host.number() + " has stopped: " + host.failure().get().getMessage());
-          return ExitCode.FAILS;
-        }
-      }
-      host.close();
-      print(counted(memory));
+  }
+
+  /**
+   * Starts the memory of a group. After a replacement, a store that an option names gets a suffix.
+   */
+  private static Host startIn(GroupFile file, List<SettingSource> sources) throws IOException {
+    MemorySettings given = new MemorySettings(sources);
+    List<SettingSource> all = new ArrayList<>(sources);
+    if (given.has("store") && !Successions.suffix(file).isEmpty()) {
+      all.add(
+          0,
+          new SettingSource.Options()
+              .with("store", given.path("store") + Successions.suffix(file)));
     }
-    return ExitCode.HOLDS;
+    return Starts.memory(file, given.number(), all);
   }
 
   /** The keys that a memory's own file may have. */
@@ -323,7 +345,9 @@ public final class MemoryCommand implements Callable<Integer> {
     GroupFile file = GroupFile.read(path, given.has("transport") ? given.transport() : null);
     file.number("--number", memory, file.group().memories().size());
     HostDefined.regions(given); // refuses the options that need --define
-    return Starts.memory(file, memory, sources);
+    following = new Following(file, "memory " + memory, spec.commandLine().getErr());
+    following.moved();
+    return startIn(following.group(), sources);
   }
 
   /** How a memory behind an RDMA card authenticates processes. */

@@ -189,7 +189,8 @@ public final class ReplicaCommand implements Callable<Integer> {
                   .or(() -> Optional.ofNullable(memory).flatMap(Host::failure))
                   .map(Throwable::toString),
           started,
-          untilInputEnds);
+          untilInputEnds,
+          () -> false);
     } catch (IOException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
     }

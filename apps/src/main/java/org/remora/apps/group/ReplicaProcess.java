@@ -3,6 +3,8 @@ package org.remora.apps.group;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -14,6 +16,8 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.Successions;
+import org.remora.memory.Host;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** Runs a member of a group, and the server for its clients, until the process is shut down. */
@@ -48,9 +52,13 @@ public final class ReplicaProcess {
     Door open(Member member) throws IOException;
   }
 
+  /** In place of an exit code: the member is to start again, in a successor. */
+  private static final int MOVED = -1;
+
   private final CommandSpec spec;
   private final GroupFile file;
   private final int self;
+  private boolean isAnnounced;
 
   /**
    * Prepares a replica.
@@ -70,7 +78,6 @@ public final class ReplicaProcess {
    * @param started creates the line to print at the start, from the address for clients
    * @return the exit code
    */
-  @SuppressWarnings("try") // the member is closed early on purpose
   public int run(
       Opener service,
       boolean withMemory,
@@ -83,22 +90,82 @@ public final class ReplicaProcess {
           file.memories().size());
     }
     MemberStarter starter = file.member(self).withMemory(withMemory);
-    try (Ending ending = new Ending(spec);
-        Member member =
-            (service.restores() ? starter.forRestore() : starter).start(service.machine());
-        Door door = service.open(member)) {
-      int code = serve(ending, door, member::failure, started, untilInputEnds);
-      // The server closes last, so that it passes on the answers to pending commands.
-      member.close();
-      Optional<String> failure = member.failure();
-      if (code == ExitCode.HOLDS && failure.isPresent()) {
-        say(spec.commandLine().getErr(), "replica " + self + " has stopped: " + failure.get());
-        return ExitCode.FAILS;
-      }
-      return code;
+    try (Ending ending = new Ending(spec)) {
+      Following following = new Following(file, "replica " + self, spec.commandLine().getErr());
+      following.moved(self, null, ending);
+      int code;
+      do {
+        code = runInNewest(service, withMemory, started, untilInputEnds, ending, following);
+      } while (code == MOVED && !ending.isTold(Duration.ZERO));
+      return code == MOVED ? ExitCode.HOLDS : code;
     } catch (IOException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
     }
+  }
+
+  /** Runs the member until the command ends, or a replica is replaced. */
+  @SuppressWarnings("try") // the member is closed early on purpose
+  private int runInNewest(
+      Opener service,
+      boolean withMemory,
+      Function<InetSocketAddress, String> started,
+      boolean untilInputEnds,
+      Ending ending,
+      Following following)
+      throws IOException {
+    GroupFile group = following.group();
+    boolean succeeds = Successions.predecessor(group).isPresent();
+    if (succeeds && !Objects.requireNonNull(group.byzantine()).hasKeyOf(self)) {
+      String replaced = "was replaced, and this machine lacks the new replica's key";
+      if (!isAnnounced) {
+        throw new BadInputException("replica " + self + " " + replaced);
+      }
+      following.say(replaced + "; it stops");
+      return ExitCode.HOLDS;
+    }
+    if (succeeds) {
+      ending.await(untilInputEnds);
+    }
+    // The replicas of a successor wait for the memories, so there the memory starts first.
+    try (Host memory = succeeds && withMemory ? group.startMemory(self) : null) {
+      if (succeeds && !following.awaitSuccessor(self, ending)) {
+        return MOVED;
+      }
+      try (Member member =
+              group.member(self).withMemory(withMemory && !succeeds).start(service.machine());
+          Door door = service.open(member)) {
+        Supplier<Optional<String>> failure =
+            () ->
+                member
+                    .failure()
+                    .or(
+                        () ->
+                            Optional.ofNullable(memory)
+                                .flatMap(Host::failure)
+                                .map(Throwable::toString));
+        int code =
+            serve(
+                ending,
+                door,
+                failure,
+                started,
+                untilInputEnds,
+                () -> following.moved(self, member.log(), ending));
+        // The server closes last, so that it passes on the answers to pending commands.
+        member.close();
+        Optional<String> why = failure.get();
+        if (code == ExitCode.HOLDS && why.isPresent()) {
+          say(spec.commandLine().getErr(), "replica " + self + " has stopped: " + why.get());
+          return ExitCode.FAILS;
+        }
+        return code;
+      }
+    }
+  }
+
+  /** Asks whether a replica was replaced. */
+  interface Watch {
+    boolean hasMoved() throws IOException;
   }
 
   /** Announces a running server, and waits for the end. Returns the exit code. */
@@ -107,11 +174,20 @@ public final class ReplicaProcess {
       Door door,
       Supplier<Optional<String>> failure,
       Function<InetSocketAddress, String> started,
-      boolean untilInputEnds) {
+      boolean untilInputEnds,
+      Watch watch)
+      throws IOException {
     ending.await(untilInputEnds);
-    say(spec.commandLine().getOut(), started.apply(door.address()));
+    if (!isAnnounced) {
+      isAnnounced = true;
+      say(spec.commandLine().getOut(), started.apply(door.address()));
+    }
     while (!ending.isTold()) {
       Optional<String> why = failure.get();
+      // A replica that has missed a replacement fails at the successor's memories.
+      if (watch.hasMoved()) {
+        return MOVED;
+      }
       if (why.isPresent()) {
         say(spec.commandLine().getErr(), "replica " + self + " has stopped: " + why.get());
         return ExitCode.FAILS;

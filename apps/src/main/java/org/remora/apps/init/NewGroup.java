@@ -219,6 +219,11 @@ record NewGroup(
     }
     if (isByzantine()) {
       files.add(MEMBERS);
+      // Members learn of the replacement of a replica at the ports for clients.
+      Holder client = new Holder("client", List.of());
+      if (!files.contains(client.keyFile())) {
+        files.addAll(List.of(client.certificateFile(), client.keyFile()));
+      }
     }
     return files;
   }

@@ -85,6 +85,7 @@ final class ByzantineStoreGroup implements AutoCloseable {
   }
 
   void startAll() throws IOException {
+    memories.clear(); // those of an earlier start have ended
     for (int m = 1; m <= MEMBERS; m++) {
       memories.add(run(MEMORY_JVM, "memory", "--number", String.valueOf(m)));
     }

@@ -2,6 +2,8 @@ package org.remora.byzantine.log;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.Checkpoint;
@@ -9,6 +11,7 @@ import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.RequestExecutor;
+import org.remora.memory.Clock;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 
@@ -21,7 +24,7 @@ import org.remora.memory.Value;
  * successor. Each of those replicas needs the final state at every start, so keep the state as long
  * as the successor runs.
  */
-public final class FinalState {
+public final class FinalState implements FinalParts {
   private final ByzantineLog log;
   private final Value name;
   private final Value proof;
@@ -71,6 +74,47 @@ public final class FinalState {
               + " checkpoint before the end");
     }
     return state;
+  }
+
+  /**
+   * Fetches the final state of a log from sources that may lie, stall or lack it. It asks them in
+   * turn until it has the state, or until the result is cancelled.
+   *
+   * @param log the log that has ended
+   * @param signer verifies signatures of that log's replicas. It signs nothing
+   * @param clock times the turns. Call this method on the clock's thread
+   * @param sources by number, from 1 to n. Their futures may complete on any thread if the clock
+   *     takes timers from any
+   */
+  public static CompletableFuture<FinalState> fetch(
+      ByzantineLog log, Signer signer, Clock clock, IntFunction<FinalParts> sources) {
+    ByzantineLogRules rules = ByzantineLogRules.KEPT;
+    Proofs proofs = new Proofs(log.config(), 0, signer, log.identity(signer.group()), rules);
+    FinalStateFetcher fetcher =
+        new FinalStateFetcher(
+            log,
+            log.name(signer.group()),
+            proofs,
+            rules,
+            clock,
+            (source, part, answer) -> {
+              var unused =
+                  sources
+                      .apply(source)
+                      .finalPart(part)
+                      .exceptionally(why -> Value.EMPTY)
+                      .thenAccept(bytes -> clock.after(0, () -> answer.accept(bytes)));
+            });
+    fetcher.begin();
+    return fetcher.found;
+  }
+
+  @Override
+  public CompletableFuture<Value> finalPart(int number) {
+    return CompletableFuture.completedFuture(
+        number < 0 || number > chunks.size()
+            ? Value.EMPTY
+            : number == 0 ? proof : snapshot.proven(number - 1));
   }
 
   /** Checks a state; null if it is not the final one of that log. */

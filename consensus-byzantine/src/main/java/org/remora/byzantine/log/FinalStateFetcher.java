@@ -13,6 +13,9 @@ import org.remora.memory.Value;
 /**
  * Fetches the final state of a log for the administrator, the client that may end the log. It asks
  * each replica first for the signatures of the state, and then for the missing chunks.
+ *
+ * <p>A turn lasts one timeout, however many chunks arrive in it. Otherwise a Byzantine replica
+ * could keep the turn by sending each chunk just in time.
  */
 final class FinalStateFetcher extends ChunkFetcher {
   private static final int DOUBLINGS_MAX = 5;
@@ -72,6 +75,11 @@ final class FinalStateFetcher extends ChunkFetcher {
 
   @Override
   protected void beginTurn() {
+    if (found.isDone()) {
+      close(); // cancelled
+      return;
+    }
+    limitTurn(log.patienceNanos() << Math.min(silentTurns(), DOUBLINGS_MAX));
     request(0, this::shown);
   }
 
@@ -82,7 +90,6 @@ final class FinalStateFetcher extends ChunkFetcher {
 
   private void request(int part, Consumer<Value> receiver) {
     long number = ++question;
-    limitTurn(log.patienceNanos() << Math.min(silentTurns(), DOUBLINGS_MAX));
     questions.ask(
         source(),
         part,

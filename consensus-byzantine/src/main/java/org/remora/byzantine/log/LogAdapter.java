@@ -36,7 +36,7 @@ import org.remora.memory.Value;
  * A Byzantine replica as a {@link Log}. This class translates the exceptions, holds the commands
  * that wait for room, and closes the replica. {@link HealthMonitor} provides status and leadership.
  */
-final class LogAdapter implements Log, SignedRequests, FaultStatus, Backups {
+final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, Backups {
   /** The most commands that wait for room, and the most unanswered reads; as in the crash log. */
   private static final int QUEUE_MAX = 64 * 1024;
 
@@ -189,6 +189,11 @@ final class LogAdapter implements Log, SignedRequests, FaultStatus, Backups {
   public CompletableFuture<Value> answer(Value request) {
     Objects.requireNonNull(request);
     return ask(reply -> core.clients.received(request, relay(reply, LogAdapter::ofReplica)));
+  }
+
+  @Override
+  public CompletableFuture<Value> finalPart(int number) {
+    return ask(part -> part.complete(core.checkpoints.finalPart(number)));
   }
 
   @Override

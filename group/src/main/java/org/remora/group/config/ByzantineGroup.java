@@ -57,12 +57,20 @@ public final class ByzantineGroup {
   /** The group whose state this one continues with; null for none. */
   private final @Nullable ByzantineGroup predecessor;
 
+  /** The replacement of a replica that has ended the predecessor; null after another hand-over. */
+  private final Successions.@Nullable Step step;
+
   /**
    * Reads the settings.
    *
    * @throws GroupException if they are invalid
    */
-  ByzantineGroup(YamlMap settings, int replicas, @Nullable ByzantineGroup predecessor) {
+  ByzantineGroup(
+      YamlMap settings,
+      int replicas,
+      @Nullable ByzantineGroup predecessor,
+      Successions.@Nullable Step step) {
+    this.step = step;
     this.settings = settings;
     this.predecessor = predecessor;
     if (settings.has("succeeds") != settings.has("state")) {
@@ -72,7 +80,10 @@ public final class ByzantineGroup {
     }
     ByzantineLog made;
     try {
-      members = Membership.load(settings.path("members"));
+      members =
+          step == null || predecessor == null
+              ? Membership.load(settings.path("members"))
+              : predecessor.with(step.replacement());
       String run = settings.has("run") ? settings.value("run", text -> text) : "";
       // A successor has another region, so that a memory may keep its store.
       made =
@@ -125,6 +136,52 @@ public final class ByzantineGroup {
     new Membership(keys).save(directory.resolve("members"));
   }
 
+  private Membership with(Replacement replacement) {
+    List<PublicKey> keys = new ArrayList<>(members.keys());
+    keys.set(replacement.replica() - 1, replacement.key());
+    try {
+      return new Membership(keys);
+    } catch (IllegalArgumentException e) {
+      throw new GroupException(
+          "replica " + replacement.replica() + " cannot have this key: " + e.getMessage());
+    }
+  }
+
+  /** The file with a private key, such as that of {@code client-2}. It need not exist. */
+  public Path keyFile(String name) {
+    return settings.path("keys").resolve(name + ".pem");
+  }
+
+  /**
+   * The name of a replica's private key on this machine. A replacement writes the new key beside
+   * the old one, with the successor's number in its name.
+   */
+  private String keyName(int replica) {
+    if (step == null || predecessor == null) {
+      return "process-" + replica;
+    }
+    String name = "process-" + replica + "." + step.generation();
+    return step.replacement().replica() == replica && Files.exists(keyFile(name))
+        ? name
+        : predecessor.keyName(replica);
+  }
+
+  /** The file for the private key of the replica that is to replace this one. */
+  public Path newKeyFile(int replica) {
+    return keyFile("process-" + replica + "." + (step == null ? 1 : step.generation() + 1));
+  }
+
+  /** Whether this machine has the private key of a replica. */
+  public boolean hasKeyOf(int replica) {
+    try {
+      return KeyFiles.loadPrivate(keyFile(keyName(replica)))
+          .publicKey()
+          .equals(members.key(replica));
+    } catch (IOException missingOrUnreadable) {
+      return false;
+    }
+  }
+
   /** Checks the signatures of this group. */
   public Signer verifier() {
     return Ed25519Signer.verifier(Ed25519.bouncyCastle(), members);
@@ -139,7 +196,7 @@ public final class ByzantineGroup {
 
   /** The file with the final state of the predecessor. */
   public Path stateFile() {
-    return settings.path("state");
+    return step == null ? settings.path("state") : Successions.file(step.before(), ".state");
   }
 
   /**
@@ -156,6 +213,14 @@ public final class ByzantineGroup {
       parts.forEachRemaining(all::add);
       return FinalState.of(predecessor.log, predecessor.verifier(), all);
     } catch (IOException | UncheckedIOException | IllegalArgumentException e) {
+      if (step != null) {
+        throw new GroupException(
+            "cannot use "
+                + stateFile()
+                + ": "
+                + e.getMessage()
+                + ". Without this file, 'remora replica' fetches it from the other replicas");
+      }
       throw settings.mistake(
           "state",
           e.getMessage()
@@ -187,7 +252,7 @@ public final class ByzantineGroup {
         Ed25519.bouncyCastle(),
         all,
         member,
-        member <= replicas ? "process-" + member : "memory-" + (member - replicas));
+        member <= replicas ? keyName(member) : "memory-" + (member - replicas));
   }
 
   /**
@@ -233,7 +298,8 @@ public final class ByzantineGroup {
       throw new IOException(
           ("the store %s belongs to log %s, but the group file describes %s. If 'members', 'run',"
                   + " 'administrator' or a size was changed, undo that: only a successor can have"
-                  + " other ones. If the store is of another group, move it away")
+                  + " other ones. To add a client, run 'remora client add-client'. If the store is"
+                  + " of another group, move it away")
               .formatted(store, owner.get(), region().name()));
     }
     return store;
@@ -297,28 +363,34 @@ public final class ByzantineGroup {
     Ed25519 fastest = Ed25519.best();
     LoggerFactory.getLogger(ByzantineGroup.class)
         .info("replica {} signs with {}", number, fastest.name());
-    return signer(fastest, members, number, "process-" + number);
+    return signer(fastest, members, number, keyName(number));
   }
 
-  /** The signer of a client. */
+  /** The signer of a client, which may be one that the administrator has added. */
   public Signer ofClient(int number) {
-    if (number < 1 || number > log.clients()) {
+    String name = "client-" + number;
+    boolean mayChange = log.administrator() > 0 || predecessor != null;
+    if (number < 1 || (number > log.clients() && !mayChange)) {
       throw new GroupException(
           "--client must be in 1.."
               + log.clients()
               + " (the group's number of clients), not "
               + number);
     }
-    return signer(Ed25519.bouncyCastle(), members, log.processes() + number, "client-" + number);
+    if (!mayChange) {
+      return signer(Ed25519.bouncyCastle(), members, log.processes() + number, name);
+    }
+    try {
+      return Ed25519Signer.ofClient(
+          Ed25519.bouncyCastle(), KeyFiles.loadPrivate(keyFile(name)), members);
+    } catch (IOException e) {
+      throw new GroupException("cannot load the key of " + name + ": " + e.getMessage());
+    }
   }
 
   private Signer signer(Ed25519 implementation, Membership among, int member, String name) {
     try {
-      return new Ed25519Signer(
-          implementation,
-          member,
-          KeyFiles.loadPrivate(settings.path("keys").resolve(name + ".pem")),
-          among);
+      return new Ed25519Signer(implementation, member, KeyFiles.loadPrivate(keyFile(name)), among);
     } catch (IOException e) {
       throw new GroupException("cannot load the key of " + name + ": " + e.getMessage());
     } catch (IllegalArgumentException e) {

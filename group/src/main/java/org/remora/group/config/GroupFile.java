@@ -74,6 +74,7 @@ public final class GroupFile implements Group {
   private final Configuration members;
   private final LogSettings settings;
   private final HeartbeatOmega.Settings detector;
+  private Successions.@Nullable Step step;
 
   private GroupFile(
       YamlMap top, @Nullable Transport option, Credentials credentials, @Nullable Path directory) {
@@ -223,7 +224,8 @@ public final class GroupFile implements Group {
    */
   public static GroupFile read(Path file, @Nullable Transport option) {
     YamlMap top = YamlMap.read(file, KEYS);
-    return new GroupFile(top, option, new Credentials(top, null, false), directory(top));
+    return Successions.follow(
+        new GroupFile(top, option, new Credentials(top, null, false), directory(top)));
   }
 
   /**
@@ -254,12 +256,33 @@ public final class GroupFile implements Group {
 
   /** This group, with another directory for the stores that the file does not name. */
   public GroupFile withDirectory(Path other) {
-    return new GroupFile(top, transport, credentials, other.toAbsolutePath());
+    return copy(top, other.toAbsolutePath(), step);
+  }
+
+  private GroupFile copy(YamlMap text, @Nullable Path stores, Successions.@Nullable Step from) {
+    GroupFile copy = new GroupFile(text, transport, credentials, stores);
+    copy.step = from;
+    return copy;
+  }
+
+  GroupFile after(Successions.Step next, Successions.Edit edit) {
+    YamlMap text =
+        edit.apply(edit.apply(top, "memories", memoryEntries), "replicas", replicaEntries);
+    return copy(text, directory, next);
+  }
+
+  /** The replacement of a replica that has made this group; null if there was none. */
+  Successions.@Nullable Step step() {
+    return step;
+  }
+
+  @Nullable Path directory() {
+    return directory;
   }
 
   /** This group, with the address that the system has chosen for a memory with port 0. */
   public GroupFile withMemoryAt(int memory, Endpoint actual) {
-    GroupFile other = new GroupFile(top, transport, credentials, directory);
+    GroupFile other = copy(top, directory, step);
     other.memories.set(memory - 1, actual);
     return other;
   }
@@ -503,7 +526,7 @@ public final class GroupFile implements Group {
     }
     return directory == null || transport == Transport.RDMA
         ? null
-        : directory.resolve("member-" + memory).resolve("memory");
+        : directory.resolve("member-" + memory).resolve("memory" + Successions.suffix(this));
   }
 
   /**
@@ -609,8 +632,8 @@ public final class GroupFile implements Group {
     }
     requireModule("byzantine", "org.remora.byzantine.log.ByzantineLog", "consensus-byzantine");
     YamlMap part = top.map("byzantine", ByzantineGroup.KEYS);
-    ByzantineGroup predecessor = null;
-    if (part.has("succeeds")) {
+    ByzantineGroup predecessor = step == null ? null : step.before().byzantine(successors);
+    if (step == null && part.has("succeeds")) {
       if (successors == SUCCESSIONS_MAX) {
         throw part.mistake(
             "succeeds",
@@ -626,7 +649,7 @@ public final class GroupFile implements Group {
                 + " the named file has no section 'byzantine'");
       }
     }
-    return new ByzantineGroup(part, replicas.size(), predecessor);
+    return new ByzantineGroup(part, replicas.size(), predecessor, step);
   }
 
   /** Whether the file has the section {@code log}, which only the crash log reads. */

@@ -51,7 +51,9 @@ public final class Starts {
     }
     MemorySettings given = new MemorySettings(sources);
     if (file.transport() != Transport.RDMA) {
-      file.requireNoDataLeft(number, "memory", given.has("store") ? given.path("store") : null);
+      if (file.step() == null) {
+        file.requireNoDataLeft(number, "memory", given.has("store") ? given.path("store") : null);
+      }
       if (!given.has("store") && file.saysNothingOfStores()) {
         LoggerFactory.getLogger(Starts.class)
             .warn(
@@ -109,7 +111,8 @@ public final class Starts {
               + given.path("store")
               + " belongs to another log, and was left unchanged: "
               + e.getMessage()
-              + ". Restore the 'members' file and the settings with which that log began, or use another store");
+              + ". Restore the 'members' file and the settings with which that log began, or use"
+              + " another store. To add a client, run 'remora client add-client'");
     }
   }
 
@@ -216,7 +219,7 @@ public final class Starts {
   }
 
   /** Creates a directory and its parents, so that they are still there after a power failure. */
-  private static void createDirectory(Path directory) throws IOException {
+  static void createDirectory(Path directory) throws IOException {
     Path parent = directory.toAbsolutePath().getParent();
     if (parent == null || Files.isDirectory(directory)) {
       return;

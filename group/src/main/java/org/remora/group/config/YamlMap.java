@@ -14,6 +14,8 @@ import org.remora.group.GroupException;
 import org.remora.socket.Endpoint;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 import org.snakeyaml.engine.v2.api.lowlevel.Compose;
+import org.snakeyaml.engine.v2.common.FlowStyle;
+import org.snakeyaml.engine.v2.common.ScalarStyle;
 import org.snakeyaml.engine.v2.exceptions.Mark;
 import org.snakeyaml.engine.v2.exceptions.MarkedYamlEngineException;
 import org.snakeyaml.engine.v2.exceptions.YamlEngineException;
@@ -22,6 +24,7 @@ import org.snakeyaml.engine.v2.nodes.Node;
 import org.snakeyaml.engine.v2.nodes.NodeTuple;
 import org.snakeyaml.engine.v2.nodes.ScalarNode;
 import org.snakeyaml.engine.v2.nodes.SequenceNode;
+import org.snakeyaml.engine.v2.nodes.Tag;
 
 /** A map read from a YAML file. It keeps the line number of each key, for error messages. */
 public final class YamlMap implements SettingSource {
@@ -85,6 +88,32 @@ public final class YamlMap implements SettingSource {
     } catch (YamlEngineException e) {
       throw new GroupException("cannot read " + file + ": " + e.getMessage());
     }
+  }
+
+  /** This map with another text at a key. */
+  YamlMap with(String key, String text) {
+    return with(key, new ScalarNode(Tag.STR, text, ScalarStyle.PLAIN));
+  }
+
+  /** This map with other maps in the list at a key. */
+  YamlMap with(String key, List<YamlMap> list) {
+    return with(
+        key,
+        new SequenceNode(Tag.SEQ, list.stream().map(map -> map.node).toList(), FlowStyle.BLOCK));
+  }
+
+  private YamlMap with(String key, Node value) {
+    Map<String, Node> all = new LinkedHashMap<>(values);
+    all.put(key, value);
+    List<NodeTuple> entries = new ArrayList<>();
+    all.forEach(
+        (name, each) ->
+            entries.add(new NodeTuple(new ScalarNode(Tag.STR, name, ScalarStyle.PLAIN), each)));
+    return new YamlMap(
+        file,
+        new MappingNode(
+            Tag.MAP, true, entries, FlowStyle.BLOCK, node.getStartMark(), node.getEndMark()),
+        all.keySet());
   }
 
   /** The file, for messages and as the base of relative paths. */

@@ -156,7 +156,8 @@ public final class RequestExecutor {
    * The whole state, in parts: first the table of requests, then the application's state. The first
    * part has the successor, the sessions of the founders, those of added clients, the table of
    * clients, and the order of the kept results. A final state of version 2 ends before the sessions
-   * of added clients.
+   * of added clients. Once the log has ended, a part with only the successor comes before all
+   * others: its chunk proves the successor to processes that may not see the state.
    */
   public Iterator<Value> capture() {
     Value next = successor == null ? Value.BOTTOM : successor.encode();
@@ -178,7 +179,11 @@ public final class RequestExecutor {
     budget.forEach(
         (id, size) ->
             writer.putInt(id.sender()).putLong(id.session()).putLong(id.number()).putInt(size));
-    return Parts.concat(List.of(List.of(writer.toValue()).iterator(), machine.capture()));
+    List<Value> own =
+        successor == null
+            ? List.of(writer.toValue())
+            : List.of(new ValueWriter().putValue(next).toValue(), writer.toValue());
+    return Parts.concat(List.of(own.iterator(), machine.capture()));
   }
 
   private void putSessions(ValueWriter writer, int sender) {
@@ -201,6 +206,10 @@ public final class RequestExecutor {
   public void restore(Snapshot snapshot) {
     Iterator<Value> parts = snapshot.parts();
     Value first = parts.next();
+    first =
+        ValueWriter.sizeOf(new ValueReader(first).takeValue()) == first.length()
+            ? parts.next()
+            : first;
     ValueReader reader = new ValueReader(first);
     reader.takeValue();
     successor = successor(first);

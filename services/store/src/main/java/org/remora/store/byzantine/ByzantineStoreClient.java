@@ -15,23 +15,31 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ScheduledFuture;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.Access;
 import org.remora.admin.AdminClient;
+import org.remora.byzantine.keys.PublicKey;
 import org.remora.byzantine.log.ByzantineClient;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.FinalState;
 import org.remora.crash.log.SessionEndedException;
-import org.remora.memory.Clock;
+import org.remora.group.Group;
+import org.remora.group.GroupException;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.Replacement;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -65,7 +73,12 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
   /** The pieces of a backup in flight. Each can fill an entry. */
   private static final int RESTORE_WINDOW = 8;
 
-  private final List<InetSocketAddress> replicas;
+  /** The additions of clients in flight. */
+  private static final int ADDITIONS_MAX = ByzantineClient.REQUESTS_MAX / 2;
+
+  private static final Duration FOLLOW_PAUSE = Duration.ofMillis(250);
+
+  private volatile List<InetSocketAddress> replicas;
   private final Duration patience;
   private final StoreSecurity security;
   private final int answerBytesMax;
@@ -76,17 +89,21 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
   /** For each replica, the exchanges that have not ended. */
   private final List<Set<CompletableFuture<?>>> exchanges = new ArrayList<>();
 
-  private final ByzantineClient client;
+  private ByzantineClient client;
 
   /** The thread of {@link #client}. */
-  private final ScheduledThreadPoolExecutor thread =
-      new ScheduledThreadPoolExecutor(
-          1,
-          task -> {
-            Thread made = new Thread(task, "remora-client");
-            made.setDaemon(true);
-            return made;
-          });
+  private final ThreadClock thread = new ThreadClock("remora-client");
+
+  /** Looks for a successor. Its thread starts when a replica reports one. */
+  private final ThreadClock following = new ThreadClock("remora-client-follower");
+
+  private final AtomicBoolean isFollowing = new AtomicBoolean();
+
+  /** Null if this client does not follow replacements. */
+  private final @Nullable Follower follower;
+
+  private final int number;
+  private volatile int logNumber;
 
   /** The last reason why a replica gave no answer. */
   private volatile String why =
@@ -99,7 +116,7 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
   private volatile @Nullable String successor;
 
   /**
-   * Creates a client of these replicas.
+   * Creates a client of these replicas. It does not follow the replacement of one; see {@link #of}.
    *
    * @param number the number of the client
    * @param signer signs for it
@@ -113,15 +130,28 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
       List<InetSocketAddress> replicas,
       Duration patience,
       StoreSecurity security) {
+    this(log, number, signer, replicas, patience, security, null);
+  }
+
+  private ByzantineStoreClient(
+      ByzantineLog log,
+      int number,
+      Signer signer,
+      List<InetSocketAddress> replicas,
+      Duration patience,
+      StoreSecurity security,
+      @Nullable Follower follower) {
+    this.number = number;
+    this.follower = follower;
+    logNumber = log.number();
     this.replicas = List.copyOf(replicas);
     this.patience = patience;
     this.security = security;
     answerBytesMax = Math.max(log.entryBytes(), log.chunkBytes() + CHUNK_HEADER_BYTES_MAX);
     http = StoreClient.connections(replicas.size(), security);
     entryBytes = log.entryBytes();
-    commandBytes = log.clientBytes();
+    commandBytes = log.clientBytes() - signer.key().length(); // a request may carry the key
     replicas.forEach(replica -> exchanges.add(ConcurrentHashMap.newKeySet()));
-    thread.setRemoveOnCancelPolicy(true);
     long random = ThreadLocalRandom.current().nextLong(1L << RANDOM_BITS);
     client =
         new ByzantineClient(
@@ -129,16 +159,75 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
             number,
             signer,
             System.currentTimeMillis() << RANDOM_BITS | random,
-            new ThreadClock(),
+            thread,
             this::ask);
     var unused = client.ended().thenAcceptAsync(this::ended, thread);
   }
 
+  /**
+   * Creates a client of a group, with the key {@code client-NUMBER.pem} of its directory of keys.
+   * This client follows the replacement of a replica, and each of its commands takes effect once.
+   *
+   * @param patience the time-out of a request
+   * @throws org.remora.group.GroupException if the group is not Byzantine, or a key or certificate
+   *     cannot be read
+   */
+  public static ByzantineStoreClient of(Group group, int number, Duration patience) {
+    GroupFile file = (GroupFile) group;
+    ByzantineGroup keys = Follower.keys(file);
+    return new ByzantineStoreClient(
+        keys.log(),
+        number,
+        keys.ofClient(number),
+        file.clients(),
+        patience,
+        StoreSecurity.of(Access.ofClient(file)),
+        Follower.ofClient(file));
+  }
+
   private void ended(Value note) {
-    if (!handsOver) {
-      successor = note.asText();
+    if (handsOver) {
+      return;
+    }
+    if (follower != null && Replacement.ofNote(note.asText()).isPresent()) {
+      why = "a replica is being replaced, and the successor has not begun";
+      follow();
+    } else {
+      successor = note.asText().lines().findFirst().orElse("");
       client.close();
     }
+  }
+
+  /** A replica reports a replacement. It may lie, so requests go on meanwhile. */
+  private void follow() {
+    if (follower != null && !handsOver && isFollowing.compareAndSet(false, true)) {
+      following.execute(() -> poll(follower));
+    }
+  }
+
+  private void poll(Follower from) {
+    try {
+      if (from.poll()) {
+        GroupFile next = (GroupFile) from.group();
+        ByzantineGroup keys = Follower.keys(next);
+        Signer signer = keys.ofClient(number);
+        thread.execute(() -> continueIn(keys.log(), signer, next.clients()));
+        return;
+      }
+    } catch (IOException | GroupException e) {
+      why = "cannot follow the replacement of a replica: " + e.getMessage();
+    } catch (InterruptedException closed) {
+      return;
+    }
+    following.after(FOLLOW_PAUSE.toNanos(), () -> poll(from));
+  }
+
+  private void continueIn(ByzantineLog log, Signer signer, List<InetSocketAddress> addresses) {
+    replicas = addresses;
+    logNumber = log.number();
+    client = client.continueIn(log, signer, thread, this::ask);
+    isFollowing.set(false);
+    var unused = client.ended().thenAcceptAsync(this::ended, thread);
   }
 
   /**
@@ -156,17 +245,75 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
     return await(() -> client.end(next, group, Value.of(note)));
   }
 
-  private final class ThreadClock implements Clock {
-    @Override
-    public long now() {
-      return System.nanoTime();
-    }
+  /**
+   * Ends the log as {@link #handOver} does, but returns at once. The client repeats its request
+   * until it is closed.
+   *
+   * @return fails if the replicas refuse, or if the log has another successor
+   */
+  public CompletableFuture<FinalState> beginHandOver(ByzantineLog next, Value group, String note) {
+    handsOver = true;
+    return CompletableFuture.supplyAsync(() -> client.end(next, group, Value.of(note)), thread)
+        .thenCompose(state -> state);
+  }
 
-    @Override
-    public Timer after(long delayNanos, Runnable expiry) {
-      ScheduledFuture<?> timer = thread.schedule(expiry, delayNanos, TimeUnit.NANOSECONDS);
-      return () -> timer.cancel(false);
+  /**
+   * Adds clients, as the administrator; see {@link ByzantineClient#addClient}. Repeating the call
+   * is harmless.
+   *
+   * @param added gets each key with the number of its client, in the order of the keys
+   * @throws StoreClient.NoAnswerException if the replicas refuse a key, or do not answer. Later
+   *     keys may have been added
+   */
+  public void addClients(List<PublicKey> keys, ObjIntConsumer<PublicKey> added)
+      throws StoreClient.NoAnswerException, InterruptedException {
+    for (int from = 0; from < keys.size(); from += ADDITIONS_MAX) {
+      List<PublicKey> some = keys.subList(from, Math.min(keys.size(), from + ADDITIONS_MAX));
+      List<CompletableFuture<Integer>> numbers =
+          await(
+              () ->
+                  CompletableFuture.completedFuture(
+                      some.stream().map(key -> client.addClient(key.toValue())).toList()));
+      for (int i = 0; i < some.size(); i++) {
+        CompletableFuture<Integer> next = numbers.get(i);
+        added.accept(some.get(i), await(() -> next));
+      }
     }
+  }
+
+  /**
+   * Removes a client, as the administrator; see {@link ByzantineClient#removeClient}.
+   *
+   * @throws StoreClient.NoAnswerException if the replicas refuse, or do not answer
+   */
+  public void removeClient(int removed) throws StoreClient.NoAnswerException, InterruptedException {
+    await(() -> client.removeClient(removed));
+  }
+
+  /**
+   * Gives a client a new key, as the administrator; see {@link ByzantineClient#rekeyClient}.
+   *
+   * @throws StoreClient.NoAnswerException if the replicas refuse, or do not answer
+   */
+  public void rekeyClient(int changed, PublicKey key)
+      throws StoreClient.NoAnswerException, InterruptedException {
+    await(() -> client.rekeyClient(changed, key.toValue()));
+  }
+
+  /**
+   * Lists all clients with their keys, as the administrator.
+   *
+   * @throws StoreClient.NoAnswerException if the replicas refuse, or do not answer
+   */
+  public SortedMap<Integer, PublicKey> clients()
+      throws StoreClient.NoAnswerException, InterruptedException {
+    SortedMap<Integer, PublicKey> all = new TreeMap<>();
+    SortedMap<Integer, Value> page;
+    do {
+      page = await(() -> client.clients(all.isEmpty() ? 0 : all.lastKey()));
+      page.forEach((each, key) -> all.put(each, PublicKey.of(key.toBytes())));
+    } while (!page.isEmpty());
+    return all;
   }
 
   private void ask(int replica, Value request, Consumer<Value> answer) {
@@ -174,7 +321,9 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
         exchange(
                 replica,
                 ByzantineStoreServer.PATH,
-                HttpRequest.newBuilder().POST(BodyPublishers.ofByteArray(request.toBytes())))
+                HttpRequest.newBuilder()
+                    .header(SuccessionRoutes.LOG_HEADER, Integer.toString(logNumber))
+                    .POST(BodyPublishers.ofByteArray(request.toBytes())))
             .thenAcceptAsync(answer, thread)
             .exceptionally(
                 failure -> {
@@ -214,6 +363,10 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
   }
 
   private Value body(HttpResponse<byte[]> answer) {
+    if (answer.statusCode() == SuccessionRoutes.GONE) {
+      follow();
+      throw new UncheckedIOException(new IOException("it reports that a replica was replaced"));
+    }
     if (answer.statusCode() != 200) {
       throw new UncheckedIOException(
           new IOException("unexpected answer: status " + answer.statusCode()));
@@ -331,7 +484,8 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
   /** Ends the client. Changes that were not answered may or may not take effect. */
   @Override
   public void close() {
-    thread.shutdownNow();
+    thread.close();
+    following.close();
     exchanges.forEach(open -> open.forEach(exchange -> exchange.cancel(true)));
   }
 }

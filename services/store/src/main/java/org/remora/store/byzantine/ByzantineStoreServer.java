@@ -12,10 +12,13 @@ import org.remora.admin.Access;
 import org.remora.admin.AdminServer;
 import org.remora.admin.HttpException;
 import org.remora.admin.HttpPort;
+import org.remora.admin.Request;
 import org.remora.admin.Response;
 import org.remora.admin.Route;
 import org.remora.byzantine.log.ByzantineReplica;
+import org.remora.group.Group;
 import org.remora.group.Member;
+import org.remora.group.config.GroupFile;
 import org.remora.log.Log;
 import org.remora.log.SignedRequests;
 import org.remora.memory.Value;
@@ -24,12 +27,13 @@ import org.remora.store.StoreSecurity;
 
 /**
  * The HTTP server through which a replica of the Byzantine log serves {@link
- * ByzantineStoreClient}s. It is an {@link AdminServer} with two further routes, which need a
+ * ByzantineStoreClient}s. It is an {@link AdminServer} with further routes, which need a
  * certificate if the group uses TLS, but never a token:
  *
  * <pre>
  * POST /requests  takes a signed request; returns 200 with this replica's answer
  * GET  /summary   returns 200 with this replica's {@link org.remora.store.KeyValueStore.Summary}
+ * GET  /successions/…  the ends of earlier logs, for a {@link Follower}; only at a {@link Member}
  * </pre>
  *
  * <p>Status 503 means that the replica had no answer in time; the client should send the request
@@ -80,7 +84,8 @@ public final class ByzantineStoreServer implements AutoCloseable {
         AdminServer.of(replica.asLog(), listen, security.access()),
         replica.asLog(),
         security.access(),
-        requestBytesMax);
+        requestBytesMax,
+        request -> Optional.empty());
   }
 
   /**
@@ -93,7 +98,8 @@ public final class ByzantineStoreServer implements AutoCloseable {
       StoreSecurity security,
       int requestBytesMax)
       throws IOException {
-    Route requests = requests(replica, security.access(), requestBytesMax);
+    Route requests =
+        requests(replica, security.access(), requestBytesMax, request -> Optional.empty());
     HttpPort port =
         HttpPort.start("the replica", List.of(listen), security.access(), List.of(requests, KEYS));
     address = port.address();
@@ -101,14 +107,19 @@ public final class ByzantineStoreServer implements AutoCloseable {
   }
 
   private ByzantineStoreServer(
-      AdminServer.Builder admin, Log log, Access access, int requestBytesMax) throws IOException {
+      AdminServer.Builder admin,
+      Log log,
+      Access access,
+      int requestBytesMax,
+      Function<Request, Optional<Response>> elsewhere)
+      throws IOException {
     SignedRequests signed =
         log.feature(SignedRequests.class)
             .orElseThrow(() -> new IllegalArgumentException("this log takes no signed requests"));
     Route summary = Route.of("GET", SUMMARY_PATH, request -> answer(log.readStale(Value.BOTTOM)));
     AdminServer server =
         admin
-            .route(requests(signed::answer, access, requestBytesMax))
+            .route(requests(signed::answer, access, requestBytesMax, elsewhere))
             .route(withoutToken(summary, access))
             .route(KEYS)
             .status(Value.BOTTOM, store -> KeyValueStore.Summary.decode(store).statusFields())
@@ -132,16 +143,60 @@ public final class ByzantineStoreServer implements AutoCloseable {
     AdminServer.Builder admin = AdminServer.of(member);
     member.group().clients(member.number()).ifPresent(admin::listen);
     member.group().admin(member.number()).ifPresent(admin::alsoListen);
+    Access access = Access.ofReplica(member.group(), member.number());
+    SuccessionRoutes successions = new SuccessionRoutes((GroupFile) member.group());
+    admin.route(withoutToken(successions.route(), access));
     return new ByzantineStoreServer(
         admin,
         member.log(),
-        Access.ofReplica(member.group(), member.number()),
-        member.log().commandBytes() + REQUEST_BYTES);
+        access,
+        member.log().commandBytes() + REQUEST_BYTES,
+        successions::elsewhere);
+  }
+
+  /**
+   * Starts the server of a replica that waits for the successor to begin, after a replacement. It
+   * only passes on the ends of earlier logs.
+   *
+   * @throws IOException if it cannot listen at the replica's address for clients
+   */
+  public static ByzantineStoreServer between(Group group, int replica) throws IOException {
+    GroupFile file = (GroupFile) group;
+    Access access = Access.ofReplica(file, replica);
+    SuccessionRoutes successions = new SuccessionRoutes(file);
+    Route requests =
+        requests(
+            request -> new CompletableFuture<>(),
+            access,
+            Follower.keys(file).log().entryBytes() + REQUEST_BYTES,
+            request -> successions.elsewhere(request).or(() -> Optional.of(NO_ANSWER_YET)));
+    return new ByzantineStoreServer(
+        HttpPort.start(
+            "the replica",
+            List.of(file.clients().get(replica - 1)),
+            access,
+            List.of(requests, withoutToken(successions.route(), access), KEYS)));
+  }
+
+  private ByzantineStoreServer(HttpPort port) {
+    address = port.address();
+    stop = port::close;
   }
 
   private static Route requests(
-      Function<Value, CompletableFuture<Value>> replica, Access access, int bytesMax) {
-    Route route = Route.of("POST", PATH, request -> answer(replica.apply(request.body())));
+      Function<Value, CompletableFuture<Value>> replica,
+      Access access,
+      int bytesMax,
+      Function<Request, Optional<Response>> elsewhere) {
+    Route route =
+        Route.of(
+            "POST",
+            PATH,
+            request ->
+                elsewhere
+                    .apply(request)
+                    .map(CompletableFuture::completedFuture)
+                    .orElseGet(() -> answer(replica.apply(request.body()))));
     return withoutToken(route.body("a request", () -> bytesMax), access)
         .timeout(ANSWER_MAX.multipliedBy(2));
   }

@@ -1,0 +1,174 @@
+package org.remora.apps.group;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import org.remora.admin.AdminClient;
+import org.remora.apps.common.BadInputException;
+import org.remora.byzantine.keys.PublicKey;
+import org.remora.byzantine.log.SignedNote;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.Replacement;
+import org.remora.group.config.Successions;
+import org.remora.memory.Value;
+import org.remora.store.StoreClient;
+import org.remora.store.byzantine.ByzantineStoreClient;
+import org.remora.store.byzantine.Follower;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** The action {@code remora client replace-replica}. */
+@Command(
+    name = "replace-replica",
+    description =
+        "Gives a replica of a running Byzantine group a new key, and new addresses if it moves. The"
+            + " other members and the clients follow by themselves, within seconds; no group file changes."
+            + " Then start the new replica with the old number. Needs the key of the administrator."
+            + " If it fails, run it again.",
+    sortOptions = false,
+    footer = {
+      "",
+      "Examples:",
+      "  remora client --group demo/group.yaml replace-replica 3",
+      "  remora client --group g.yaml replace-replica 3 --listen tcp:d:7101 --clients tcp:d:7201"
+    })
+final class ReplaceReplica implements Callable<Integer> {
+  private static final long POLL_MILLIS = 200;
+
+  @ParentCommand private ClientCommand parent;
+
+  @Parameters(paramLabel = "REPLICA", description = "The number of the replica.")
+  private int replaced;
+
+  @Option(
+      names = "--key",
+      paramLabel = "PUBLIC.pem",
+      description =
+          "The public key of the new replica. Without it, a key is generated in the group's directory of keys.")
+  private @Nullable Path key;
+
+  @Option(names = "--listen", paramLabel = "ADDRESS", description = "Its new address for members.")
+  private @Nullable String listen;
+
+  @Option(names = "--clients", paramLabel = "ADDRESS", description = "Its new address for clients.")
+  private @Nullable String clients;
+
+  @Option(names = "--admin", paramLabel = "ADDRESS", description = "Its new admin port.")
+  private @Nullable String admin;
+
+  /** A Byzantine group after all replacements that its replicas report now. */
+  static GroupFile newest(GroupFile file) {
+    Follower follower = Follower.ofClient(file);
+    try {
+      poll(follower);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt(); // ends the next wait of the command
+    }
+    return (GroupFile) follower.group();
+  }
+
+  private static boolean poll(Follower follower) throws InterruptedException {
+    try {
+      return follower.poll();
+    } catch (IOException e) {
+      throw new BadInputException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  @Override
+  public Integer call() {
+    ClientKeys.administered(parent.group());
+    GroupFile file = parent.newest();
+    ByzantineGroup old = ClientKeys.administered(file);
+    file.number("REPLICA", replaced, file.replicas().size());
+    old.ofClient(old.log().administrator()); // no key is generated without the administrator's
+    Path keyFile = key == null ? old.newKeyFile(replaced) : key;
+    Replacement replacement =
+        replacement(key == null ? ClientKeys.generate(keyFile) : ClientKeys.load(keyFile));
+    GroupFile next = Successions.after(file, replacement);
+    if (Value.of(replacement.note()).length() > SignedNote.noteBytes(old.log())) {
+      throw new BadInputException(
+          "the group's 'chunk-bytes' is too small for a replacement; use 'hand-over'");
+    }
+    return parent.answered(
+        () -> {
+          boolean isDone = Successions.replacement(file).equals(Optional.of(replacement));
+          GroupFile running = isDone ? file : end(file, next, replacement);
+          try (ByzantineStoreClient client =
+              ByzantineStoreClient.of(running, old.log().administrator(), parent.timeout())) {
+            client.get("");
+          } catch (StoreClient.NoAnswerException e) {
+            throw new StoreClient.NoAnswerException(
+                "the replacement is decided, but the group does not answer yet. "
+                    + advice(keyFile)
+                    + ", and see the members' messages. "
+                    + e.getMessage());
+          }
+          return parent.print(
+              object -> {
+                object.writeNumberField("replaced", replaced);
+                object.writeStringField("file", keyFile.toString());
+              },
+              "Replica "
+                  + replaced
+                  + " is replaced, and the group answers again. "
+                  + advice(keyFile));
+        });
+  }
+
+  private String advice(Path keyFile) {
+    return "Start the new replica with "
+        + (key == null ? keyFile : "its private key as process-" + replaced + ".pem")
+        + " among its keys, unless it runs already";
+  }
+
+  private Replacement replacement(PublicKey newKey) {
+    Map<String, String> addresses = new TreeMap<>();
+    Optional.ofNullable(listen).ifPresent(address -> addresses.put("listen", address));
+    Optional.ofNullable(clients).ifPresent(address -> addresses.put("clients", address));
+    Optional.ofNullable(admin).ifPresent(address -> addresses.put("admin", address));
+    try {
+      return new Replacement(replaced, newKey, addresses);
+    } catch (IllegalArgumentException e) {
+      throw new BadInputException("--" + e.getMessage());
+    }
+  }
+
+  /** Ends the log, and waits until f + 1 replicas have its final state. Returns the successor. */
+  private GroupFile end(GroupFile file, GroupFile next, Replacement replacement)
+      throws StoreClient.NoAnswerException, InterruptedException {
+    ByzantineGroup successor = ClientKeys.administered(next);
+    Follower follower = Follower.ofClient(file);
+    long deadline = System.nanoTime() + parent.timeout().toNanos();
+    try (ByzantineStoreClient client =
+        ByzantineStoreClient.of(file, successor.log().administrator(), parent.timeout())) {
+      var ended =
+          client.beginHandOver(successor.log(), successor.verifier().group(), replacement.note());
+      while (!poll(follower)) {
+        if (ended.isCompletedExceptionally()) {
+          throw new StoreClient.NoAnswerException(
+              ended.handle((state, why) -> AdminClient.reason(why)).join());
+        }
+        if (System.nanoTime() - deadline > 0) {
+          throw new StoreClient.NoAnswerException(
+              "fewer than f + 1 replicas have confirmed the replacement in time. It may still happen:"
+                  + " start the new replica, or run the same command again");
+        }
+        Thread.sleep(POLL_MILLIS);
+      }
+    }
+    GroupFile found = (GroupFile) follower.group();
+    if (!Successions.replacement(found).equals(Optional.of(replacement))) {
+      throw new StoreClient.NoAnswerException(
+          "another replacement came first; run the command again");
+    }
+    return found;
+  }
+}

@@ -1,0 +1,254 @@
+package org.remora.group.config;
+
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.remora.byzantine.log.FinalState;
+import org.remora.byzantine.log.SignedNote;
+import org.remora.group.GroupException;
+import org.remora.memory.Node;
+import org.remora.memory.Value;
+import org.remora.memory.disk.StateFile;
+import org.remora.memory.files.DirectorySync;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The replacements of replicas that a machine knows. A replacement ends the log and begins a
+ * successor, but changes no group file. Instead each machine keeps two files for each log that has
+ * ended: its {@link SignedNote}, and at replicas its final state. The group is the group file with
+ * all these notes applied. Both files are signed by the replicas, and checked whenever they are
+ * read.
+ *
+ * <p>Members keep the files in {@code successions} in the group's directory. Clients, and members
+ * without a directory, keep them in a folder of that name beside the group file.
+ */
+@SuppressWarnings("exports") // the command requires the Byzantine log
+public final class Successions {
+  private static final String FOLDER = "successions";
+  private static final long PROBE_SECONDS = 2;
+
+  private Successions() {}
+
+  /**
+   * How a group came from its predecessor.
+   *
+   * @param generation the number of replacements since the group file began
+   */
+  record Step(GroupFile before, Replacement replacement, int generation) {}
+
+  /** The group after all replacements whose notes are on this machine. */
+  static GroupFile follow(GroupFile first) {
+    GroupFile group = first;
+    while (group.toleratesLies() && folders(group).stream().anyMatch(Files::isDirectory)) {
+      Optional<Value> note = note(group);
+      if (note.isEmpty()) {
+        break;
+      }
+      Path file = file(group, ".note");
+      group =
+          after(group, note.get())
+              .orElseThrow(
+                  () ->
+                      new GroupException(
+                          file
+                              + " is damaged. Remove it: it is then fetched from the replicas again"));
+    }
+    return group;
+  }
+
+  private static ByzantineGroup keys(GroupFile group) {
+    return Objects.requireNonNull(group.byzantine());
+  }
+
+  /** The name of a group's log in files and requests. */
+  public static String label(GroupFile group) {
+    ByzantineGroup keys = keys(group);
+    return SignedNote.label(keys.log(), keys.verifier().group());
+  }
+
+  /** The folders for members, and then for clients. */
+  private static List<Path> folders(GroupFile group) {
+    Path directory = group.directory();
+    Path beside = group.beside(FOLDER);
+    return List.of(directory == null ? beside : directory.resolve(FOLDER), beside);
+  }
+
+  /** The file of a group that has ended; where a member would write it if it does not exist. */
+  static Path file(GroupFile ended, String suffix) {
+    String name = "log-" + label(ended) + suffix;
+    List<Path> files = folders(ended).stream().map(folder -> folder.resolve(name)).toList();
+    return files.stream().filter(Files::exists).findFirst().orElse(files.get(0));
+  }
+
+  /**
+   * The note with which a group has ended, if this machine has it.
+   *
+   * @throws GroupException if it cannot be read
+   */
+  public static Optional<Value> note(GroupFile ended) {
+    Path file = file(ended, ".note");
+    try {
+      return Files.exists(file)
+          ? Optional.of(Value.of(Files.readAllBytes(file)))
+          : Optional.empty();
+    } catch (IOException e) {
+      throw new GroupException("cannot read " + file + ": " + e);
+    }
+  }
+
+  /** The successor of a group; empty unless the bytes prove a replacement. Any input is safe. */
+  public static Optional<GroupFile> after(GroupFile group, Value signedNote) {
+    ByzantineGroup old = keys(group);
+    return SignedNote.of(old.log(), old.verifier(), signedNote)
+        .flatMap(
+            note ->
+                Replacement.ofNote(note.note().asText())
+                    .map(replacement -> after(group, replacement))
+                    .filter(next -> note.names(keys(next).log(), keys(next).verifier().group())));
+  }
+
+  /**
+   * The successor that a replacement would begin. Its members have stores of their own, beside
+   * those of the group that ends.
+   *
+   * @throws GroupException if the replica, its key or an address is impossible
+   */
+  public static GroupFile after(GroupFile group, Replacement replacement) {
+    group.number("the number of the replica", replacement.replica(), group.replicas().size());
+    Step step = new Step(group, replacement, generation(group) + 1);
+    GroupFile next =
+        group.after(
+            step,
+            (list, number, entry) -> {
+              YamlMap changed = entry;
+              if (list.equals("memories") && entry.has("store")) {
+                String store = entry.value("store", text -> text);
+                String first =
+                    store.substring(0, store.length() - suffix(step.generation - 1).length());
+                changed = changed.with("store", first + suffix(step.generation));
+              }
+              if (list.equals("replicas") && number == replacement.replica()) {
+                for (Map.Entry<String, String> address : replacement.addresses().entrySet()) {
+                  changed = changed.with(address.getKey(), address.getValue());
+                }
+              }
+              return changed;
+            });
+    keys(next); // checks the key
+    return next;
+  }
+
+  /** Changes the entry of a member in the list {@code replicas} or {@code memories}. */
+  interface Edit {
+    YamlMap apply(String list, int number, YamlMap entry);
+
+    default YamlMap apply(YamlMap top, String list, List<YamlMap> entries) {
+      List<YamlMap> changed = new ArrayList<>();
+      entries.forEach(entry -> changed.add(apply(list, changed.size() + 1, entry)));
+      return top.with(list, changed);
+    }
+  }
+
+  static int generation(GroupFile group) {
+    Step step = group.step();
+    return step == null ? 0 : step.generation;
+  }
+
+  /** The end of the names of the memories' stores after so many replacements. */
+  public static String suffix(GroupFile group) {
+    return suffix(generation(group));
+  }
+
+  private static String suffix(int generation) {
+    return generation == 0 ? "" : "-" + generation;
+  }
+
+  /** The group that a replacement has turned into this one; empty if there was none. */
+  public static Optional<GroupFile> predecessor(GroupFile group) {
+    return Optional.ofNullable(group.step()).map(Step::before);
+  }
+
+  /** The replacement that has made this group; empty if there was none. */
+  public static Optional<Replacement> replacement(GroupFile group) {
+    return Optional.ofNullable(group.step()).map(Step::replacement);
+  }
+
+  /** Keeps the note of a group that has ended, durably, for a member. */
+  public static void keepNote(GroupFile ended, Value signedNote) throws IOException {
+    write(file(ended, ".note"), out -> out.write(signedNote.toBytes()));
+  }
+
+  /** Keeps a note for a client. One that cannot keep it has to ask the replicas again next time. */
+  public static void cacheNote(GroupFile ended, Value signedNote) {
+    Path file = folders(ended).get(1).resolve(file(ended, ".note").getFileName());
+    try {
+      write(file, out -> out.write(signedNote.toBytes()));
+    } catch (IOException e) {
+      LoggerFactory.getLogger(Successions.class)
+          .warn(
+              "a replica was replaced, but this client cannot write that down in {}: {}",
+              file,
+              e.toString());
+    }
+  }
+
+  /** Writes a final state to a file, durably: there is a complete file or none. */
+  public static void keepState(FinalState state, Path file) throws IOException {
+    write(file, out -> StateFile.write(out, 0, state.parts().iterator()));
+  }
+
+  private interface Content {
+    void writeTo(OutputStream out) throws IOException;
+  }
+
+  private static void write(Path target, Content content) throws IOException {
+    Path file = target.toAbsolutePath();
+    Path folder = Objects.requireNonNull(file.getParent());
+    Starts.createDirectory(folder);
+    Path partial = Files.createTempFile(folder, file.getFileName() + ".", ".partial");
+    try {
+      try (FileChannel channel = FileChannel.open(partial, StandardOpenOption.WRITE)) {
+        OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel));
+        content.writeTo(out);
+        out.flush();
+        channel.force(true);
+      }
+      Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
+      DirectorySync.force(folder);
+    } finally {
+      Files.deleteIfExists(partial);
+    }
+  }
+
+  /**
+   * Whether a majority of the memories serves this group's log. Memories follow a replacement by
+   * themselves, and a replica must not start before them: it would stop, as at memories of another
+   * log. The replica must not be running. Takes a few seconds at most.
+   *
+   * @throws IOException if the replica's address cannot be used
+   */
+  public static boolean memoriesHaveFollowed(GroupFile group, int replica)
+      throws IOException, InterruptedException {
+    ByzantineGroup keys = keys(group);
+    try (Node probe = Starts.process(group, replica, keys.verifier(), false)) {
+      probe.defineAtMajority(keys.region()).get(PROBE_SECONDS, TimeUnit.SECONDS);
+      return true;
+    } catch (ExecutionException | TimeoutException notYet) {
+      return false;
+    }
+  }
+}
