@@ -121,6 +121,7 @@ final class SimLinks implements Links {
     } else {
       world.audience.received(message.from, process.self());
       try {
+        world.active = process.self();
         known.received(message.from, message.value);
       } catch (RuntimeException | AssertionError e) {
         if (!process.crashesInstead()) {

@@ -213,6 +213,7 @@ final class SimMemoryClient implements Memory {
       if (!process.crashed()) {
         trace(TraceEvent.Kind.ANSWER, ended());
         try {
+          world.active = process.self();
           complete();
         } catch (RuntimeException | AssertionError e) {
           if (!process.crashesInstead()) {

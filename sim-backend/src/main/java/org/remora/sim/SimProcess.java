@@ -128,6 +128,7 @@ public final class SimProcess implements ProcessContext {
           void happen() {
             if (!crashed()) {
               try {
+                world.active = self;
                 task.run();
               } catch (RuntimeException | AssertionError e) {
                 if (!crashesInstead()) {
@@ -241,6 +242,7 @@ public final class SimProcess implements ProcessContext {
       if (!crashed()) {
         world.trace(TraceEvent.Kind.TIMER, self, 0, 0, "timer", "");
         try {
+          world.active = self;
           expiry.run();
         } catch (RuntimeException | AssertionError e) {
           if (!crashesInstead()) {

@@ -45,6 +45,10 @@ public final class SimWorld implements Machine {
   private long now;
   private long scheduled;
   private long happened;
+
+  /** See {@link #lastActive}. */
+  int active;
+
   private long lastId;
 
   private SimWorld(Settings settings) {
@@ -139,6 +143,14 @@ public final class SimWorld implements Machine {
     return memory(number).crashed;
   }
 
+  /**
+   * The process whose code the last event ran; 0 if it ran none. A checker that looks after every
+   * event can skip the state of the other processes.
+   */
+  public int lastActive() {
+    return active;
+  }
+
   /** The current permission of a region at a memory, for checkers. */
   public Permission permission(int memory, Region region) {
     return memory(memory).table.permission(region.id());
@@ -226,6 +238,7 @@ public final class SimWorld implements Machine {
       }
       now = Math.max(now, event.time);
       happened++;
+      active = 0;
       try {
         event.happen();
       } catch (RuntimeException | AssertionError e) {

@@ -35,6 +35,12 @@ final class InvariantChecker {
     return null;
   }
 
+  /** Checks one replica, which suffices after an event that ran only its code. */
+  @Nullable String violation(int process) {
+    Invariants invariants = byProcess.get(process);
+    return invariants == null ? null : invariants.check();
+  }
+
   /** Runs a world until {@code done}, and fails at the first event that breaks an invariant. */
   SimWorld.End run(SimWorld world, BooleanSupplier done, long eventsMax) {
     return world.run(

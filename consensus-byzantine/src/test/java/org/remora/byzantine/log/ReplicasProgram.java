@@ -42,6 +42,10 @@ import org.remora.testing.Trial;
 final class ReplicasProgram implements Program {
   private static final int RESTLESS_EVENTS = 8_000;
   private static final int CALM_EVENTS_MAX = 600_000;
+
+  /** Crashes and faults of links are over by then. */
+  private static final long FAULTS_NANOS = 400 * Clock.DELAY_NANOS;
+
   private static final int LARGE_BYTES = 1_000;
 
   /**
@@ -103,6 +107,9 @@ final class ReplicasProgram implements Program {
   private long slowCheckpoints;
 
   private boolean calm;
+
+  /** The epoch in which the last work was done; negative while there is work. */
+  private long idleSince = -1;
 
   private boolean large;
   private boolean losesCheckpoints;
@@ -255,6 +262,8 @@ final class ReplicasProgram implements Program {
     long most = 2 + coin.below(12);
     int self = replica.process();
     int start = ++starts;
+    String work = self + "." + start + ".more commands";
+    ledger.open(work);
     clock.after(
         coin.below(pace),
         new Runnable() {
@@ -267,6 +276,8 @@ final class ReplicasProgram implements Program {
               ledger.append(command, replica.append(padded(command, coin)), why -> false);
               ledger.read(command, replica.read(Value.EMPTY), why -> false);
               clock.after(coin.below(pace), this);
+            } else {
+              ledger.close(work);
             }
           }
         });
@@ -323,11 +334,29 @@ final class ReplicasProgram implements Program {
 
   @Override
   public boolean isOver(Run run) {
-    if (!calm && run.world().events() >= RESTLESS_EVENTS) {
+    int active = run.world().lastActive();
+    if (!calm && (run.world().events() >= RESTLESS_EVENTS || (active > 0 && hasIdled(run)))) {
       calm = true;
       broken = violation(run.world()).orElse("");
     }
-    return isBroken() || (calm && isDone() && !run.startsDue());
+    return isBroken(active) || (calm && isDone() && !run.startsDue());
+  }
+
+  /**
+   * Whether all work is done, the plan's faults have happened, and each replica has had an epoch
+   * since. Further random timeouts would only repeat those epochs.
+   */
+  private boolean hasIdled(Run run) {
+    if (!ledger.unanswered().isEmpty() || run.world().now() < FAULTS_NANOS || run.startsDue()) {
+      idleSince = -1;
+      return false;
+    }
+    long epoch = 0;
+    for (ByzantineReplica replica : correct) {
+      epoch = Math.max(epoch, replica.core.status.epoch());
+    }
+    idleSince = idleSince < 0 ? epoch : idleSince;
+    return epoch > idleSince + log.processes();
   }
 
   private @Nullable String stall() {
@@ -343,14 +372,17 @@ final class ReplicasProgram implements Program {
   /**
    * Checks the invariants, the bounds on memory use, and that equal histories gave equal states.
    */
-  private boolean isBroken() {
-    String violation = invariants.violation();
+  private boolean isBroken(int active) {
+    String violation = invariants.violation(active);
     if (violation != null) {
       broken = violation;
     }
     for (int i = 0; i < seen.size(); i++) {
       Seen replica = seen.get(i);
       Core core = replica.core;
+      if (core.context.self() != active) {
+        continue;
+      }
       String much = tooMuch(replica);
       if (!much.isEmpty()) {
         broken = "replica " + core.context.self() + much;
