@@ -15,7 +15,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.crash.log.ReplicatedLog;
+import org.remora.memory.Archive;
 import org.remora.memory.LogIdentity;
+import org.remora.memory.MalformedValueException;
 import org.remora.memory.disk.StoreCheck;
 import org.remora.socket.JournalCheck;
 
@@ -158,7 +160,7 @@ public record StoreReport(
         Kind.REPLICA,
         check.damage().isEmpty() ? undamaged : State.DAMAGED,
         check.log(),
-        lastEntry(check),
+        lastEntry(directory, check),
         check.isWhole(),
         Stream.concat(check.damage().stream(), check.barred().stream()).toList(),
         notes,
@@ -166,15 +168,25 @@ public record StoreReport(
   }
 
   /** The crash log has one record for each entry. The Byzantine log has more. */
-  private static long lastEntry(StoreCheck check) throws IOException {
+  private static long lastEntry(Path directory, StoreCheck check) throws IOException {
     if (!check.log().isEmpty() && !check.log().startsWith(BYZANTINE)) {
       return check.last();
     }
     try {
-      long last = ByzantineLog.lastEntryIn(check);
+      long last = ByzantineLog.lastEntryIn(recovery -> read(check, recovery));
       return last < 0 ? check.last() : last;
+    } catch (MalformedValueException | UncheckedIOException e) {
+      throw new IOException("cannot read " + directory + ": " + e.getMessage(), e);
     } catch (NoClassDefFoundError | IllegalAccessError absent) {
       return check.last(); // the application has no Byzantine log, which is optional
+    }
+  }
+
+  private static void read(StoreCheck check, Archive.Recovery recovery) {
+    try {
+      check.read(recovery);
+    } catch (IOException e) {
+      throw new UncheckedIOException(reason(e), e);
     }
   }
 

@@ -1,7 +1,5 @@
 package org.remora.byzantine.log;
 
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -25,7 +23,6 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
-import org.remora.memory.disk.StoreCheck;
 
 /**
  * A replicated log that tolerates Byzantine replicas. This record is its configuration, which must
@@ -390,15 +387,12 @@ public record ByzantineLog(
    * The last decided entry in the store of a replica; 0 for none, and −1 if a Byzantine log has not
    * written the store. No signature is checked.
    *
-   * @throws IOException if the store cannot be read, or has the format of a later release
+   * @param store hands its contents to the argument
+   * @throws MalformedValueException if they have the format of a later release, or cannot be right
    */
-  public static long lastEntryIn(StoreCheck store) throws IOException {
+  public static long lastEntryIn(Consumer<Archive.Recovery> store) {
     LastEntry last = new LastEntry();
-    try {
-      store.read(last);
-    } catch (MalformedValueException | UncheckedIOException e) {
-      throw new IOException("cannot read the store: " + e.getMessage(), e);
-    }
+    store.accept(last);
     return last.index();
   }
 
