@@ -34,7 +34,7 @@ import org.remora.memory.Value;
  *   <li>The epoch has begun, and the steps of a linearizable read succeed. So a majority of the
  *       memories answers, and this replica has applied everything that they hold.
  *   <li>The leader answers, and f + 1 replicas in all: so many must sign an entry.
- *   <li>If requests were waiting, an entry was decided.
+ *   <li>If requests were waiting, an entry was decided. A leader's earlier entries have a certificate.
  * </ul>
  *
  * <p>A check also pings every memory. A replica that passes is only degraded if the log tolerates
@@ -42,8 +42,8 @@ import org.remora.memory.Value;
  * has not rejoined since its restart.
  *
  * <p>Checks run when a caller asks for the status, and one after the other while a listener watches
- * the leadership. A check of a healthy log appends nothing. If the leader fails the check, this
- * replica appends an empty request, whose timeout replaces that leader. Safety never depends on
+ * the leadership. A check of a healthy log appends nothing. If the leader fails the check, or a replica falls silent, this
+ * replica appends an empty request, whose timeout replaces the actives if need be. Safety never depends on
  * this class. Used on the event loop.
  */
 final class HealthMonitor {
@@ -93,6 +93,9 @@ final class HealthMonitor {
 
   /** The entry that must be applied in this check, unless no request waits any more. */
   private long goal;
+
+  /** The last entry that was applied when this check began. */
+  private long appliedBefore;
 
   private int cutOffChecks;
   private boolean watched;
@@ -183,6 +186,7 @@ final class HealthMonitor {
     next = new ArrayList<>();
     long grown = Math.min(core.timeoutNanos(), GROWN_NANOS_MAX);
     deadline = process.clock().after(Math.max(config.patienceNanos(), grown), this::expired);
+    appliedBefore = core.executor.lastApplied();
     goal = core.requests.since() == Long.MAX_VALUE ? 0 : core.executor.lastApplied() + 1;
     if (barrier != null && barrier.isDone()) {
       barrier = null;
@@ -255,7 +259,8 @@ final class HealthMonitor {
     if (status.isStopped()) {
       return;
     }
-    if (!isLeaderUp()) {
+    // Answers to pings do not show that the remaining replicas sign, so a request tries them.
+    if (!isLeaderUp() || silent().stream().anyMatch(p -> expected[p])) {
       appendEmpty();
     }
     finish();
@@ -361,7 +366,9 @@ final class HealthMonitor {
   private boolean isServing() {
     boolean progresses =
         core.executor.lastApplied() >= goal || core.requests.since() == Long.MAX_VALUE;
-    return hasRead() && hasSigners() && isLeaderUp() && progresses;
+    // A leader decides alone. A client also needs f others, which decide only with a certificate.
+    boolean certified = !status.leads() || core.mark.covered() >= appliedBefore;
+    return hasRead() && hasSigners() && isLeaderUp() && progresses && certified;
   }
 
   private Health health() {

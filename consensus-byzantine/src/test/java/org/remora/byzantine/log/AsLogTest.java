@@ -1,4 +1,5 @@
 package org.remora.byzantine.log;
+import org.remora.byzantine.log.liars.MessageInterceptor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -118,6 +119,54 @@ class AsLogTest {
     assertThat(report(3).silentMemories()).containsExactly(2);
     assertThat(summary(3).health()).isEqualTo(Health.DEGRADED);
     assertThat(summary(3).detail()).isEqualTo("memories [2] do not answer");
+  }
+
+  @Test
+  void answersToPingsAloneDoNotKeepALeaderHealthy() {
+    boolean[] onlyPings = {false};
+    scene =
+        new ClientScene(
+            LOG,
+            SimWorld.of(5, 3),
+            ByzantineLogRules.KEPT,
+            ClientScene.HONEST,
+            process ->
+                MessageInterceptor.only(
+                    process, (to, kind) -> !onlyPings[0] || to == 1 || kind == Message.Kind.WANT),
+            null);
+    scene.pass(50);
+    onlyPings[0] = true;
+    scene.world.crashProcess(3);
+    summary(1);
+    scene.pass(10);
+    assertThat(summary(1).health()).isEqualTo(Health.NO_LEADER);
+  }
+
+  @Test
+  void aReplicaWithoutItsStateIsUpOnlyOnceItHasRejoined() {
+    scene = scene(LOG, new Fault.ProcessRestart(2, 100 * DELAY, 0));
+    await(log(1).append(Value.of("a")));
+    scene.pass(110);
+    assertThat(report(2).countsAsFaulty()).isTrue();
+    for (int checks = 0; summary(2).health() != Health.UP; checks++) {
+      assertThat(checks).isLessThan(20);
+      scene.pass(20);
+    }
+    assertThat(scene.replicas.get(1).hasRejoined()).isTrue();
+    assertThat(report(2).countsAsFaulty()).isFalse();
+  }
+
+  @Test
+  void aReplicaWhoseDiskFailsDoesNotServe() {
+    DiskScene disks = new DiskScene(DiskScene.LOG, ByzantineLogRules.KEPT, List.of());
+    disks.pass(50);
+    disks.disks.get(2).trouble = "no space left";
+    disks.append(1, "one");
+    disks.pass(20);
+    CompletableFuture<LogStatus> status = disks.replicas.get(2).asLog().summary();
+    disks.runUntil(status::isDone);
+    assertThat(status.join().health()).isEqualTo(Health.DISK_FAILS);
+    assertThat(status.join().detail()).isEqualTo("no space left");
   }
 
   @Test
