@@ -1,4 +1,7 @@
 package org.remora.apps.group;
+import org.remora.store.StoreClient;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.ParameterizedTest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -148,10 +151,10 @@ class ByzantineFaultsTest {
       long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
       Set<Long> digests = new TreeSet<>();
       for (int p : replicas) {
-        Summary summary = client.summary(p);
+        Summary summary = summary(client, p, end);
         while (summary.commands() < writes && System.nanoTime() < end) {
           TimeUnit.MILLISECONDS.sleep(20);
-          summary = client.summary(p);
+          summary = summary(client, p, end);
         }
         assertThat(summary.commands()).as("commands of replica " + p).isEqualTo(writes);
         digests.add(summary.digest());
@@ -159,6 +162,20 @@ class ByzantineFaultsTest {
       assertThat(digests).hasSize(1);
     } finally {
       writing.writeLock().unlock();
+    }
+  }
+
+  /** A replica that has just started may need longer for a handshake than one attempt waits. */
+  private static Summary summary(ByzantineStoreClient client, int p, long end) throws Exception {
+    while (true) {
+      try {
+        return client.summary(p);
+      } catch (StoreClient.NoAnswerException e) {
+        if (System.nanoTime() - end > 0) {
+          throw e;
+        }
+        TimeUnit.MILLISECONDS.sleep(20);
+      }
     }
   }
 
@@ -194,10 +211,11 @@ class ByzantineFaultsTest {
   }
 
   /** More bytes than a heap holds are written while messages pile up for a killed replica. */
-  @Test
-  void theLargestValuesFitInASmallHeap() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"directory: none\n", "directory: data\n"})
+  void theLargestValuesFitInASmallHeap(String stores) throws Exception {
     int keys = 4;
-    try (ByzantineStoreGroup group = new ByzantineStoreGroup(directory, "");
+    try (ByzantineStoreGroup group = new ByzantineStoreGroup(directory, stores);
         ByzantineStoreClient writer = client(group)) {
       group.startOptimised();
       List<Thread> threads = load(writer, null, keys, VALUE_BYTES_MAX);

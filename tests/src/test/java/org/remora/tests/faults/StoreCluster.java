@@ -43,7 +43,7 @@ import org.remora.tests.support.Ports;
  * {@code remora memory} and {@code remora replica}, each in its own process. If wanted, there is a
  * {@link Gate} in every connection between two of them. Their output goes to log files.
  */
-final class StoreCluster implements AutoCloseable {
+final class StoreCluster implements StoreLoad.Store, AutoCloseable {
   private static final String SECRET = "00112233445566778899aabbccddeeff";
   private static final long PATIENCE_SECONDS = 120;
 
@@ -476,7 +476,8 @@ final class StoreCluster implements AutoCloseable {
     return IntStream.rangeClosed(1, replicas).mapToObj(p -> gates[p][m]).toList();
   }
 
-  StoreClient client(int first, Duration patience) {
+  @Override
+  public StoreClient client(int first, Duration patience) {
     return client(doors, first, patience);
   }
 
@@ -593,7 +594,8 @@ final class StoreCluster implements AutoCloseable {
   }
 
   /** Once nobody asks anything any more: all of these end in the same state, and tell it. */
-  Status awaitSame(int... those) throws InterruptedException {
+  @Override
+  public Status awaitSame(int... those) throws InterruptedException {
     List<Status> last = new ArrayList<>();
     await(
         "the same state at all",

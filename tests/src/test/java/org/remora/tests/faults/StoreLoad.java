@@ -21,6 +21,7 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.remora.sim.history.Linearizability;
 import org.remora.sim.history.Operation;
+import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
 import org.remora.tests.faults.StoreSpecification.Answer;
 import org.remora.tests.faults.StoreSpecification.Cas;
@@ -37,7 +38,21 @@ final class StoreLoad implements AutoCloseable {
   private static final int KEYS = 3;
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-  private final StoreCluster cluster;
+  /** The group that gets the load. */
+  interface Store {
+    /** A client that asks this replica first, counted from 0. */
+    KeyValueClient client(int first, Duration patience);
+
+    /** Waits until these replicas have the same state, and returns the status of one. */
+    StoreCluster.Status awaitSame(int... replicas) throws InterruptedException;
+
+    /** Waits for a condition, and fails if that takes too long. */
+    default void waitFor(String what, StoreCluster.Condition condition) throws InterruptedException {
+      StoreCluster.await(what, condition);
+    }
+  }
+
+  private final Store cluster;
   private final List<Thread> threads = new ArrayList<>();
   private final List<Operation<Input, Answer>> history =
       Collections.synchronizedList(new ArrayList<>());
@@ -62,7 +77,7 @@ final class StoreLoad implements AutoCloseable {
   private long lastAnswer = System.nanoTime();
   private long longestGapNanos;
 
-  StoreLoad(StoreCluster cluster, int clients, int replicas, long seed) {
+  StoreLoad(Store cluster, int clients, int replicas, long seed) {
     this.cluster = cluster;
     for (int c = 1; c <= clients; c++) {
       int client = c;
@@ -84,7 +99,7 @@ final class StoreLoad implements AutoCloseable {
   }
 
   private void run(int number, int replicas, SplittableRandom random) throws Exception {
-    StoreClient client = cluster.client((number - 1) % replicas, PATIENCE);
+    KeyValueClient client = cluster.client((number - 1) % replicas, PATIENCE);
     String[] known = new String[KEYS];
     int knownRound = -1;
     for (long i = 0; !ending; i++) {
@@ -109,7 +124,7 @@ final class StoreLoad implements AutoCloseable {
 
   /** Asks one thing, and writes down what happened; false if there was no answer. */
   private boolean askSomething(
-      StoreClient client,
+      KeyValueClient client,
       int number,
       int now,
       String value,
@@ -149,7 +164,7 @@ final class StoreLoad implements AutoCloseable {
     }
   }
 
-  private static Answer ask(StoreClient client, String key, Input input) throws Exception {
+  private static Answer ask(KeyValueClient client, String key, Input input) throws Exception {
     if (input instanceof Get) {
       Optional<String> found = client.get(key);
       return new Answer(true, found.orElse(""));
@@ -193,7 +208,7 @@ final class StoreLoad implements AutoCloseable {
   void awaitAnswers(long more) throws InterruptedException {
     long target = acknowledged() + more;
     awaited = true;
-    StoreCluster.await(
+    cluster.waitFor(
         more + " answers",
         () -> {
           assertThat(failures).isEmpty();
@@ -222,7 +237,7 @@ final class StoreLoad implements AutoCloseable {
   void check(int... replicas) throws Exception {
     asking.writeLock().lock();
     try {
-      StoreClient reader = cluster.client(replicas[0] - 1, PATIENCE);
+      KeyValueClient reader = cluster.client(replicas[0] - 1, PATIENCE);
       Set<String> unsettled = new HashSet<>();
       Set<String> keys = new TreeSet<>();
       for (Operation<Input, Answer> operation : history) {

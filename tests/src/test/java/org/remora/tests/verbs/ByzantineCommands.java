@@ -1,4 +1,5 @@
 package org.remora.tests.verbs;
+import java.util.concurrent.Semaphore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -28,6 +29,7 @@ import org.remora.tests.support.Ports;
  */
 class ByzantineCommands {
   @TempDir private Path directory;
+  private final Semaphore ended = new Semaphore(0);
 
   @Test
   @Timeout(300)
@@ -37,17 +39,34 @@ class ByzantineCommands {
     try {
       List<Future<String>> running = new ArrayList<>();
       for (String number : List.of("1", "2", "3")) {
-        running.add(members.submit(() -> remora("memory", "--number", number)));
-        running.add(members.submit(() -> remora("replica", "--number", number)));
+        running.add(members.submit(() -> member("memory", number)));
+        running.add(members.submit(() -> member("replica", number)));
       }
       remora("client", "--patience=100", "put", "colour", "red");
       assertThat(running).noneMatch(Future::isDone);
       running.subList(0, 2).forEach(member -> member.cancel(true));
       remora("client", "--patience=100", "cas", "colour", "red", "blue");
       assertThat(remora("client", "--patience=100", "get", "colour")).isEqualTo("blue\n");
+
+      // Memory 1 returns empty, and replica 1 with its store. Then the log needs both.
+      ended.acquire(2);
+      members.submit(() -> remora("memory", "--number", "1"));
+      members.submit(() -> remora("replica", "--number", "1"));
+      remora("client", "--patience=100", "status", "--wait-ready");
+      running.subList(2, 4).forEach(member -> member.cancel(true));
+      ended.acquire(2);
+      remora("client", "--patience=100", "cas", "colour", "blue", "green");
     } finally {
       members.shutdownNow();
       assertThat(members.awaitTermination(1, TimeUnit.MINUTES)).isTrue();
+    }
+  }
+
+  private String member(String command, String number) {
+    try {
+      return remora(command, "--number", number);
+    } finally {
+      ended.release();
     }
   }
 
@@ -80,6 +99,7 @@ class ByzantineCommands {
         new StringBuilder(
             """
     transport: rdma
+    directory: data
     tls: {stores: ., password-file: password}
     byzantine: {members: members, memories: memories, keys: .}
     memories:

@@ -1,0 +1,211 @@
+package org.remora.tests.faults;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.remora.admin.Access;
+import org.remora.admin.AdminClient;
+import org.remora.admin.AdminException;
+import org.remora.apps.Main;
+import org.remora.byzantine.log.Liar;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.GroupFile;
+import org.remora.store.StoreSecurity;
+import org.remora.store.byzantine.ByzantineStoreClient;
+
+/**
+ * A Byzantine store with three memories and three replicas, each in its own process. They are named
+ * m1 to m3 and p1 to p3, as are their log files. Replica 1, the first leader, is a {@link
+ * LyingReplica}.
+ */
+final class ByzantineCluster implements StoreLoad.Store, AutoCloseable {
+  static final String LIAR = "p1";
+  static final List<String> CORRECT = List.of("p2", "p3");
+  static final List<String> MEMORIES = List.of("m1", "m2", "m3");
+
+  /** A replica of a small store must run in this heap. The other flags make a start cheap. */
+  private static final List<String> JVM =
+      List.of(
+          "-Xmx64m",
+          "-XX:+ExitOnOutOfMemoryError",
+          "-XX:+UseSerialGC",
+          "-XX:TieredStopAtLevel=1",
+          "-XX:-UsePerfData");
+
+  private final Path file;
+  private final GroupFile group;
+  private final Duration patience;
+  private final Supplier<Liar> liars;
+  private final AdminClient admin;
+  private final Map<String, Process> processes = new LinkedHashMap<>();
+  private final Map<Integer, ByzantineStoreClient> clients = new ConcurrentHashMap<>();
+
+  /**
+   * Starts nothing yet.
+   *
+   * @param patience the longest wait for an answer, or for the group to recover
+   * @param liars chooses the behaviour at each start of replica 1
+   */
+  ByzantineCluster(Path file, Duration patience, Supplier<Liar> liars) {
+    this.file = file;
+    this.patience = patience;
+    this.liars = liars;
+    group = GroupFile.read(file);
+    admin = new AdminClient(group.admins(), 1, patience, Access.ofClient(group), true);
+  }
+
+  /** Runs a command on this thread. It must succeed. Returns its output. */
+  static String remora(String... words) {
+    StringWriter printed = new StringWriter();
+    PrintWriter out = new PrintWriter(printed, true);
+    assertThat(Main.run(out, out, words)).as("%s", printed).isZero();
+    return printed.toString();
+  }
+
+  /** Starts members at the same time, and waits until all of them listen. */
+  void start(List<String> members) throws IOException {
+    for (String member : members) {
+      String number = member.substring(1);
+      List<String> command = new ArrayList<>(JVM);
+      command.add(0, Path.of(System.getProperty("java.home"), "bin", "java").toString());
+      if (group.journalOf(1) == null) {
+        command.add("-XX:MaxDirectMemorySize=512m"); // for the buffers of an RDMA card
+      }
+      command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+      if (member.equals(LIAR)) {
+        Liar liar = liars.get();
+        System.out.println("  the liar is " + liar);
+        command.addAll(List.of(LyingReplica.class.getName(), file.toString(), number, liar.name()));
+      } else {
+        command.add(Main.class.getName());
+        command.addAll(
+            MEMORIES.contains(member)
+                ? List.of("memory")
+                : List.of("replica", "--until-input-ends"));
+        command.addAll(List.of("--group=" + file, "--number=" + number));
+      }
+      processes.put(
+          member,
+          new ProcessBuilder(command)
+              .redirectError(ProcessBuilder.Redirect.appendTo(log(member).toFile()))
+              .start());
+    }
+    for (String member : members) {
+      String first = process(member).inputReader(StandardCharsets.UTF_8).readLine();
+      assertThat(first).as(Files.readString(log(member))).isNotNull();
+    }
+  }
+
+  private Path log(String member) {
+    return file.resolveSibling(member + ".log");
+  }
+
+  Process process(String member) {
+    return Objects.requireNonNull(processes.get(member));
+  }
+
+  /** Sends SIGKILL to all of them before it waits for any. */
+  void kill(List<String> members) {
+    members.forEach(member -> process(member).destroyForcibly());
+    members.forEach(member -> process(member).onExit().join());
+  }
+
+  /** Deletes the journal of a memory that does not run, if it has one. */
+  void empty(String memory) throws IOException {
+    Path journal = group.journalOf(Integer.parseInt(memory.substring(1)));
+    if (journal != null) {
+      Files.delete(journal);
+    }
+  }
+
+  /** The client with this number. All callers share it. */
+  ByzantineStoreClient client(int number) {
+    ByzantineGroup byzantine = Objects.requireNonNull(group.byzantine());
+    return clients.computeIfAbsent(
+        number,
+        absent ->
+            new ByzantineStoreClient(
+                byzantine.log(),
+                number,
+                byzantine.ofClient(number),
+                group.clients(),
+                patience,
+                StoreSecurity.of(Access.ofClient(group))));
+  }
+
+  @Override
+  public ByzantineStoreClient client(int first, Duration ignored) {
+    return client(1 + first % 2);
+  }
+
+  @Override
+  public StoreCluster.Status awaitSame(int... replicas) throws InterruptedException {
+    List<StoreCluster.Status> last = new ArrayList<>();
+    waitFor(
+        "the same entry at the correct replicas",
+        () -> {
+          last.clear();
+          statuses().forEach(json -> last.add(new StoreCluster.Status(json)));
+          return last.size() == 2 && last.get(0).applied() == last.get(1).applied();
+        });
+    assertThat(last.get(0).digest()).as("%s", last).isEqualTo(last.get(1).digest());
+    return last.get(0);
+  }
+
+  /** Waits until the next member may fail: only the liar is missing, and only it is accused. */
+  void awaitRecovery() throws InterruptedException {
+    List<String> well =
+        List.of("\"countsAsFaulty\":false", "\"silentMemories\":[]", "\"emptiedMemories\":[]");
+    waitFor(
+        "the recovery of all members",
+        () -> {
+          List<String> statuses = statuses();
+          statuses.forEach(status -> assertThat(status).containsPattern("\"liars\":\\[1?]"));
+          return statuses.size() == 2
+              && statuses.stream().allMatch(status -> well.stream().allMatch(status::contains));
+        });
+  }
+
+  /** The statuses of the correct replicas that answer. */
+  private List<String> statuses() throws InterruptedException {
+    try {
+      return Stream.concat(admin.status(2).stream(), admin.status(3).stream()).toList();
+    } catch (AdminException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  /** Waits for a condition. No process may end meanwhile, such as for lack of memory. */
+  @Override
+  public void waitFor(String what, StoreCluster.Condition condition) throws InterruptedException {
+    long deadline = System.nanoTime() + patience.toNanos();
+    while (!condition.holds()) {
+      processes.forEach((name, each) -> assertThat(each.isAlive()).as(name + " runs").isTrue());
+      if (System.nanoTime() - deadline > 0) {
+        throw new AssertionError("still awaiting " + what + ": " + statuses());
+      }
+      TimeUnit.MILLISECONDS.sleep(20);
+    }
+  }
+
+  @Override
+  public void close() {
+    clients.values().forEach(ByzantineStoreClient::close);
+    kill(List.copyOf(processes.keySet()));
+  }
+}
