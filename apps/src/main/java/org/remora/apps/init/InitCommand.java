@@ -104,7 +104,7 @@ public final class InitCommand implements Callable<Integer> {
       names = "--clients",
       paramLabel = "N",
       description =
-          "The number of clients of a Byzantine group; 1 by default. None can be added later.")
+          "The number of clients of a Byzantine group; 1 by default. 'client add-client' adds more.")
   private @Nullable Integer clients;
 
   @Option(

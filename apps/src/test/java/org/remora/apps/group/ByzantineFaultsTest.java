@@ -1,7 +1,4 @@
 package org.remora.apps.group;
-import org.remora.store.StoreClient;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,10 +17,13 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.admin.Access;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.store.KeyValueStore.Summary;
+import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
 import org.remora.store.byzantine.ByzantineStoreClient;
 import org.remora.tests.support.Integration;

@@ -95,7 +95,9 @@ final class Captures {
       return;
     }
     try {
-      taker.accept(new CapturedState(core.executor.lastApplied(), core.machine.capture(), core.context.region().name()));
+      taker.accept(
+          new CapturedState(
+              core.executor.lastApplied(), core.machine.capture(), core.context.region().name()));
     } catch (Throwable thrown) { // goes to the caller: a copy changes nothing
       copy.completeExceptionally(thrown);
     }

@@ -34,7 +34,8 @@ import org.remora.memory.Value;
  *   <li>The epoch has begun, and the steps of a linearizable read succeed. So a majority of the
  *       memories answers, and this replica has applied everything that they hold.
  *   <li>The leader answers, and f + 1 replicas in all: so many must sign an entry.
- *   <li>If requests were waiting, an entry was decided. A leader's earlier entries have a certificate.
+ *   <li>If requests were waiting, an entry was decided. A leader's earlier entries have a
+ *       certificate.
  * </ul>
  *
  * <p>A check also pings every memory. A replica that passes is only degraded if the log tolerates
@@ -42,9 +43,9 @@ import org.remora.memory.Value;
  * has not rejoined since its restart.
  *
  * <p>Checks run when a caller asks for the status, and one after the other while a listener watches
- * the leadership. A check of a healthy log appends nothing. If the leader fails the check, or a replica falls silent, this
- * replica appends an empty request, whose timeout replaces the actives if need be. Safety never depends on
- * this class. Used on the event loop.
+ * the leadership. A check of a healthy log appends nothing. If the leader fails the check, or a
+ * replica falls silent, this replica appends an empty request, whose timeout replaces the actives
+ * if need be. Safety never depends on this class. Used on the event loop.
  */
 final class HealthMonitor {
   /** So many checks in a row must find a leader cut off. A pause of its JVM can fail one. */

@@ -1,5 +1,4 @@
 package org.remora.byzantine.log;
-import org.remora.byzantine.log.liars.MessageInterceptor;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.crash.log.Backups;
 import org.remora.crash.log.ClosedReplicaException;

@@ -133,7 +133,8 @@ public abstract class ByzantineCampaign {
   }
 
   private void restart(List<String> members) throws Exception {
-    load.awaitAnswers(1 + random.nextInt(20)); // so that the kill falls anywhere between checkpoints
+    load.awaitAnswers(
+        1 + random.nextInt(20)); // so that the kill falls anywhere between checkpoints
     cluster.kill(members);
     cluster.start(members);
   }

@@ -47,7 +47,8 @@ final class StoreLoad implements AutoCloseable {
     StoreCluster.Status awaitSame(int... replicas) throws InterruptedException;
 
     /** Waits for a condition, and fails if that takes too long. */
-    default void waitFor(String what, StoreCluster.Condition condition) throws InterruptedException {
+    default void waitFor(String what, StoreCluster.Condition condition)
+        throws InterruptedException {
       StoreCluster.await(what, condition);
     }
   }
