@@ -8,9 +8,11 @@ import org.remora.byzantine.contenders.ServiceProgram;
 import org.remora.byzantine.contenders.Workload;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.ProcessContext;
+import org.remora.testing.Flights;
 import org.remora.testing.Plan;
 import org.remora.testing.Trial;
 import org.remora.testing.Trials;
+import org.remora.testing.Worlds;
 import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
@@ -59,6 +61,21 @@ class ClientRunsTest {
   @Test
   void campaign() {
     run(Integer.getInteger("remora.campaign.schedules", 10_000));
+  }
+
+  /** Here answers come within 1/64 of the timeout, so clients often ask the actives alone. */
+  @Search
+  @Test
+  void campaignOnFastLinks() {
+    Trial trial = trial(ByzantineLogRules.KEPT);
+    Worlds fast =
+        trial
+            .worlds()
+            .flights(Flights.UNIFORM, Flights.HEAVY_TAILED)
+            .setting("timeout-delays", 400, 1_000)
+            .setting("ring", 4, 24);
+    Trials.of(Seeds.SEED, Integer.getInteger("remora.campaign.schedules", 10_000))
+        .check(trial.worlds(fast));
   }
 
   @Test
