@@ -7,6 +7,7 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 import org.remora.memory.Costs;
@@ -18,12 +19,19 @@ class HeldMessagesTest {
   /** In delays: 1/64 of the timeout. */
   private static final int PROMPT = 100;
 
+  /** Whether the leader sends nothing to the third replica. */
+  private boolean isLeftOut;
+
   private final ClientScene scene =
       new ClientScene(
           ByzantineLog.of(0, 3).withClients(1).withPatienceNanos(64 * PROMPT * Clock.DELAY_NANOS),
           SimWorld.of(4, 3),
           ByzantineLogRules.KEPT,
-          ClientScene.HONEST);
+          ClientScene.HONEST,
+          process ->
+              MessageInterceptor.only(
+                  process, (to, kind) -> !isLeftOut || process.self() != 1 || to != 3),
+          null);
   private final ByzantineClient client = scene.client(1, 1);
 
   HeldMessagesTest() {
@@ -60,6 +68,16 @@ class HeldMessagesTest {
     assertThat(scene.journals.get(2).applied).hasSize(2);
     scene.pass(PROMPT + 2);
     assertThat(scene.journals.get(2).applied).hasSize(3);
+  }
+
+  @Test
+  void evenIfTheLeaderLeavesItOut() {
+    isLeftOut = true;
+    append();
+    append();
+    scene.pass(80 * PROMPT);
+    assertThat(scene.journals.get(2).applied).hasSize(4);
+    assertThat(scene.replicas.get(2).core.votes.own()).isOne();
   }
 
   @Test

@@ -513,7 +513,12 @@ public final class Core {
   private void handle(int from, Message message) {
     switch (message.kind()) {
       case WISH -> votes.told(from, message.epoch());
-      case DECIDED -> commits.add(from, message.index(), message.hash());
+      case DECIDED -> {
+        commits.add(from, message.index(), message.hash());
+        if (peers.holds() && !status.isActive()) {
+          timer.rumoured(message.index());
+        }
+      }
       case REQUEST -> requests.received(from, message.body());
       case WAITING -> peers.awaited(from);
       case LATE, CERTIFIED -> {

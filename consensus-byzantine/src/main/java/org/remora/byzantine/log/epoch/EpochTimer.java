@@ -69,6 +69,11 @@ public final class EpochTimer {
    */
   private long lastUseful;
 
+  /**
+   * The highest index of the {@linkplain #rumoured claims} that wait for a check; 0 if none does.
+   */
+  private long rumour;
+
   private Clock.@Nullable Timer timer;
 
   /** Whether the last expiry was ignored, because this process itself had stood still. */
@@ -152,6 +157,33 @@ public final class EpochTimer {
   public void expectsDecided(long index) {
     decidedElsewhere = Math.max(decidedElsewhere, index);
     expects(index);
+  }
+
+  /**
+   * One other process claims to have decided this index. That may be a lie, so it causes no vote.
+   * But this process looks for itself if it still lacks the index after half of the timeout.
+   * Otherwise a Byzantine leader could leave it behind while clients ask only the actives.
+   */
+  public void rumoured(long index) {
+    if (index <= decided.reached.getAsLong()) {
+      return;
+    }
+    boolean isSet = rumour > 0;
+    rumour = Math.max(rumour, index);
+    if (!isSet) {
+      clock.after(nanos() / 2 + 1, () -> checkRumour(index));
+    }
+  }
+
+  private void checkRumour(long index) {
+    long later = rumour;
+    rumour = 0;
+    if (index > decided.reached.getAsLong() && !status.isStopped()) {
+      listener.behind();
+    }
+    if (later > index) {
+      rumoured(later);
+    }
   }
 
   /** Something was decided here. A timer that was set for a longer timeout is set again. */
