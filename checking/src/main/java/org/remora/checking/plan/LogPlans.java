@@ -98,8 +98,8 @@ public final class LogPlans {
   public Plan random(long seed, Given given) {
     SplittableRandom random = new SplittableRandom(seed);
     Kind[] kinds = Kind.values();
-    // The kinds from DEPOSED on have shares of their own. The others share the rest equally.
-    Kind kind = kinds[random.nextInt(Kind.DEPOSED.ordinal())];
+    // The last five kinds have shares of their own. The others share the rest equally.
+    Kind kind = kinds[random.nextInt(kinds.length - 5)];
     if (random.nextInt(DEPOSED_ONE_IN) == 0) {
       kind = Kind.DEPOSED;
     } else if ((kind == Kind.REFUSING || kind == Kind.SICK) && random.nextBoolean()) {
