@@ -1,13 +1,11 @@
 package org.remora.apps.group;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.CopyOption;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -20,11 +18,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
 import org.remora.byzantine.keys.KeyFiles;
-import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
-import org.remora.memory.files.DirectorySync;
 import org.remora.store.StoreClient;
 import org.remora.store.byzantine.ByzantineStoreClient;
 import picocli.CommandLine.Command;
@@ -75,14 +71,7 @@ final class ClientKeys {
    */
   static PublicKey generate(Path file) {
     try {
-      if (!Files.exists(file)) {
-        KeyFiles.save(PrivateKey.generate(), file);
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-          channel.force(true);
-        }
-        DirectorySync.force(Objects.requireNonNull(file.getParent()));
-      }
-      return KeyFiles.loadPrivate(file).publicKey();
+      return ByzantineGroup.keyAt(file);
     } catch (IOException e) {
       throw OutputFile.notWritable("keys", file, OutputFile.reason(e));
     }

@@ -89,7 +89,6 @@ public final class ReplicaProcess {
           self,
           file.memories().size());
     }
-    MemberStarter starter = file.member(self).withMemory(withMemory);
     try (Ending ending = new Ending(spec)) {
       Following following = new Following(file, "replica " + self, spec.commandLine().getErr());
       following.moved(self, null, ending);
@@ -131,8 +130,9 @@ public final class ReplicaProcess {
       if (succeeds && !following.awaitSuccessor(self, ending)) {
         return MOVED;
       }
+      MemberStarter starter = group.member(self).withMemory(withMemory && !succeeds);
       try (Member member =
-              group.member(self).withMemory(withMemory && !succeeds).start(service.machine());
+              (service.restores() ? starter.forRestore() : starter).start(service.machine());
           Door door = service.open(member)) {
         Supplier<Optional<String>> failure =
             () ->

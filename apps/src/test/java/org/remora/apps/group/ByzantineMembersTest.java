@@ -68,7 +68,7 @@ class ByzantineMembersTest {
         new FutureTask<>(
             () -> {
               try (var client =
-                  ByzantineStoreClient.of(GroupFile.read(file), number, Duration.ofSeconds(120))) {
+                  ByzantineStoreClient.of(GroupFile.read(file), number, Duration.ofMinutes(2))) {
                 int count = 0;
                 do {
                   assertThat(

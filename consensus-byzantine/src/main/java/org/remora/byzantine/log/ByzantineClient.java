@@ -189,7 +189,7 @@ public final class ByzantineClient {
    * @throws IllegalArgumentException if this client is not the administrator
    */
   public CompletableFuture<Integer> addClient(Value key) {
-    return change(ClientChange.Kind.ADD, 0, key).thenApply(SortedMap::firstKey);
+    return change(ClientChange.Kind.ADD, 0, key).thenApply(keys -> keys.keySet().iterator().next());
   }
 
   /**

@@ -121,8 +121,8 @@ class KeptResultsTest {
     RequestExecutor restored = executor(ByzantineLogRules.KEPT);
     for (int step = 1; step <= 1_000; step++) {
       int sender = 1 + random.nextInt(CONFIG.founders());
-      long session = step / 50 + random.nextInt(2);
-      long number = 1 + random.nextInt(4);
+      long session = step / 50L + random.nextInt(2);
+      long number = 1L + random.nextInt(4);
       long answered = random.nextInt(3);
       int bytes = random.nextInt(10_000);
       apply(steady, sender, session, number, answered, bytes);

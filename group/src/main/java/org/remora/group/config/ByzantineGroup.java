@@ -2,10 +2,13 @@ package org.remora.group.config;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -34,6 +37,7 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.disk.StateFile;
+import org.remora.memory.files.DirectorySync;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -164,6 +168,18 @@ public final class ByzantineGroup {
     return step.replacement().replica() == replica && Files.exists(keyFile(name))
         ? name
         : predecessor.keyName(replica);
+  }
+
+  /** The public key of the private key in a file. A missing file is generated first, durably. */
+  public static PublicKey keyAt(Path file) throws IOException {
+    if (!Files.exists(file)) {
+      KeyFiles.save(PrivateKey.generate(), file);
+      try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+        channel.force(true);
+      }
+      DirectorySync.force(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+    }
+    return KeyFiles.loadPrivate(file).publicKey();
   }
 
   /** The file for the private key of the replica that is to replace this one. */

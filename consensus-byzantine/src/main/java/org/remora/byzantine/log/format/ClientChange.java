@@ -17,9 +17,13 @@ import org.remora.memory.ValueWriter;
 public record ClientChange(Kind kind, int client, Value key) {
   /** The actions. */
   public enum Kind {
+    /** Adds a client under a new number. */
     ADD(0),
+    /** Removes a client for good. */
     REMOVE(1),
+    /** Replaces the key of a client. */
     REKEY(2),
+    /** Reads a page of the table. */
     LIST(3);
 
     private final int code;

@@ -2,6 +2,7 @@ package org.remora.byzantine.log.state;
 
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.format.ClientChange;
@@ -73,12 +74,12 @@ public final class ClientTable {
   /** Whether a client has this key now. An empty key stands for its founding key. */
   public boolean has(int client, Value key) {
     if (key.length() > 0) {
-      return key.equals(key(client));
+      return Objects.equals(key, key(client));
     }
     return client >= 1
         && client <= config.clients()
         && (!changed.containsKey(client)
-            || (contains(client) && foundingKey(client).equals(key(client))));
+            || (contains(client) && Objects.equals(foundingKey(client), key(client))));
   }
 
   Outcome apply(ClientChange change) {
@@ -158,7 +159,7 @@ public final class ClientTable {
   /** The client that has a key; 0 if none has. */
   private int owner(Value key) {
     for (int client = 1; client <= config.clients() && key.length() > 0; client++) {
-      if (key.equals(key(client))) {
+      if (Objects.equals(key, key(client))) {
         return client;
       }
     }

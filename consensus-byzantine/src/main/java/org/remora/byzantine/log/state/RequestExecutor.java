@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -63,7 +64,7 @@ public final class RequestExecutor {
    * lower than all that remain, so it cannot begin again. Otherwise an old request would take
    * effect a second time if somebody sent it again.
    */
-  private final Map<Integer, TreeMap<Long, Applied>> bySender = new HashMap<>();
+  private final Map<Integer, NavigableMap<Long, Applied>> bySender = new HashMap<>();
 
   /** The log that continues with this state; null until this log ends. */
   private @Nullable Successor successor;
@@ -117,7 +118,7 @@ public final class RequestExecutor {
     }
   }
 
-  private TreeMap<Long, Applied> sessions(int sender) {
+  private NavigableMap<Long, Applied> sessions(int sender) {
     return bySender.computeIfAbsent(sender, any -> new TreeMap<>());
   }
 
@@ -187,7 +188,7 @@ public final class RequestExecutor {
   }
 
   private void putSessions(ValueWriter writer, int sender) {
-    TreeMap<Long, Applied> sessions = bySender.getOrDefault(sender, new TreeMap<>());
+    NavigableMap<Long, Applied> sessions = bySender.getOrDefault(sender, new TreeMap<>());
     writer.putInt(sessions.size());
     sessions.forEach(
         (session, applied) -> {
@@ -321,7 +322,7 @@ public final class RequestExecutor {
   }
 
   private @Nullable Applied applied(RequestId id) {
-    TreeMap<Long, Applied> sessions = bySender.get(id.sender());
+    NavigableMap<Long, Applied> sessions = bySender.get(id.sender());
     return sessions == null ? null : sessions.get(id.session());
   }
 
@@ -359,7 +360,7 @@ public final class RequestExecutor {
 
   /** Whether the session of a request has ended, so that the request can no longer take effect. */
   public boolean hasEnded(RequestId id) {
-    TreeMap<Long, Applied> sessions = bySender.get(id.sender());
+    NavigableMap<Long, Applied> sessions = bySender.get(id.sender());
     return rules.endsSessionsForGood()
         && sessions != null
         && sessions.size() >= SESSIONS_MAX
@@ -429,7 +430,7 @@ public final class RequestExecutor {
     // Only the class: the message of an exception may differ between replicas.
     String failure = thrown == null ? "" : thrown.getClass().getName();
     RequestId id = RequestId.of(request, config);
-    TreeMap<Long, Applied> sessions = sessions(id.sender());
+    NavigableMap<Long, Applied> sessions = sessions(id.sender());
     boolean opens = !sessions.containsKey(id.session());
     Applied applied =
         sessions.computeIfAbsent(id.session(), session -> new Applied(aheadMax(id.sender())));
@@ -485,7 +486,7 @@ public final class RequestExecutor {
     }
   }
 
-  private void endLowest(int sender, TreeMap<Long, Applied> sessions) {
+  private void endLowest(int sender, NavigableMap<Long, Applied> sessions) {
     Map.Entry<Long, Applied> lowest = sessions.pollFirstEntry();
     for (long number : lowest.getValue().answers.keySet()) {
       budget.remove(new RequestId(sender, lowest.getKey(), number));
@@ -533,7 +534,7 @@ public final class RequestExecutor {
     ClientChange.Outcome outcome = clients.apply(change);
     int sender = config.processes() + change.client();
     if (outcome.refusal().isEmpty() && change.kind() == ClientChange.Kind.REMOVE) {
-      TreeMap<Long, Applied> sessions = sessions(sender);
+      NavigableMap<Long, Applied> sessions = sessions(sender);
       while (!sessions.isEmpty()) {
         endLowest(sender, sessions);
       }

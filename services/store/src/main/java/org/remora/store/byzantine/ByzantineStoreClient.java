@@ -253,8 +253,8 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
    */
   public CompletableFuture<FinalState> beginHandOver(ByzantineLog next, Value group, String note) {
     handsOver = true;
-    return CompletableFuture.supplyAsync(() -> client.end(next, group, Value.of(note)), thread)
-        .thenCompose(state -> state);
+    return CompletableFuture.completedFuture(Value.of(note))
+        .thenComposeAsync(text -> client.end(next, group, text), thread);
   }
 
   /**

@@ -198,9 +198,9 @@ public final class Follower {
                 };
     try (ThreadClock clock = new ThreadClock("remora-final-state")) {
       CompletableFuture<FinalState> found =
-          CompletableFuture.supplyAsync(
-                  () -> FinalState.fetch(old.log(), old.verifier(), clock, sources), clock)
-              .thenCompose(state -> state);
+          CompletableFuture.completedFuture(old.log())
+              .thenComposeAsync(
+                  log -> FinalState.fetch(log, old.verifier(), clock, sources), clock);
       while (!stop.getAsBoolean()) {
         try {
           Successions.keepState(
