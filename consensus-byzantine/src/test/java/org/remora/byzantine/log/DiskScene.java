@@ -1,4 +1,5 @@
 package org.remora.byzantine.log;
+import java.util.function.Consumer;
 
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -51,6 +52,9 @@ final class DiskScene {
 
   long forceDelays = 1;
 
+  /** Gets the disks of replicas that start from now on, before they are read. */
+  Consumer<LateDisk> opened = disk -> {};
+
   private final ByzantineLogRules rules;
   private final InvariantChecker invariants = new InvariantChecker();
 
@@ -96,6 +100,7 @@ final class DiskScene {
     LateDisk disk =
         new LateDisk(world.disks().open(process), process.clock(), () -> forceDelays * D);
     Journal journal = new Journal();
+    opened.accept(disk);
     disks.put(self, disk);
     journals.put(self, journal);
     replicas.put(

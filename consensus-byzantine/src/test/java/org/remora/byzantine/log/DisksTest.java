@@ -1,4 +1,9 @@
 package org.remora.byzantine.log;
+import org.remora.tests.support.Seeds;
+import org.remora.memory.Archive;
+import org.remora.sim.SimWorld;
+import java.util.Optional;
+import java.util.Random;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -146,6 +151,59 @@ class DisksTest {
     scene.pass(200);
     assertThat(scene.replicas.get(2).core.checkpoints.index()).isPositive();
     assertThat(scene.disks.values()).allMatch(disk -> disk.staged == 1);
+  }
+
+  @Test
+  void noChangedBitOnADiskReachesTheStateMachine() {
+    Random random = new Random(Seeds.SEED);
+    int refused = 0;
+    for (int changed = 0; changed < 16; changed++) {
+      DiskScene scene = scene(DiskScene.kill(200, 2));
+      scene.disks.get(2).wantsSnapshot = () -> scene.answered.size() < 4;
+      fill(scene, 2, 6);
+      int[] left = {changed};
+      scene.opened = disk -> disk.corrupts = value -> left[0]-- == 0 ? flip(value, random) : value;
+      scene.passUntil(201);
+      List<String> applied = scene.journals.get(2).applied;
+      assertThat(applied).isEqualTo(scene.answered.subList(0, applied.size()));
+      Optional<Throwable> failure = scene.replicas.get(2).failure();
+      if (failure.isPresent()) {
+        refused++;
+        assertThat(failure.get()).hasMessageContaining("the store of replica 2 cannot be used");
+      } else {
+        assertThat(scene.hasLostNothing()).isTrue();
+      }
+    }
+    assertThat(refused).isPositive();
+  }
+
+  private static Value flip(Value value, Random random) {
+    byte[] bytes = value.toBytes();
+    bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(8));
+    return Value.of(bytes);
+  }
+
+  @Test
+  void aStoreThatReportsDamageMakesItsReplicaFaultyUntilItHasRejoined() {
+    DiskScene scene = scene(DiskScene.kill(100, 2));
+    fill(scene, 2, 3);
+    scene.opened = disk -> disk.damage = List.of("records-1 is damaged");
+    scene.passUntil(101);
+    assertThat(scene.replicas.get(2).countsAsFaulty()).isTrue();
+    scene.runUntil(scene.replicas.get(2)::hasRejoined);
+    assertThat(scene.replicas.get(2).countsAsFaulty()).isFalse();
+  }
+
+  @Test
+  void aStoreWithEntriesDoesNotBeginAgainOnOtherMemories() {
+    DiskScene old = scene(List.of());
+    fill(old, 1, 3);
+    SimWorld world = SimWorld.of(3, 3).build();
+    world.defineEverywhere(old.log.region());
+    Archive store = new LateDisk(old.world.disks().open(world.process(1)), world.process(1).clock(), () -> 1);
+    ByzantineReplica replica = old.log.replica(world.process(1), new Journal()).archive(store).start();
+    world.run(() -> replica.failure().isPresent(), 1_000);
+    assertThat(replica.failure().orElseThrow()).hasMessageContaining("the memories know nothing");
   }
 
   @Test

@@ -1,4 +1,7 @@
 package org.remora.byzantine.log;
+import java.util.function.UnaryOperator;
+import java.util.ArrayList;
+import java.util.List;
 
 import java.util.ArrayDeque;
 import java.util.Iterator;
@@ -33,6 +36,11 @@ final class LateDisk implements Archive {
 
   BooleanSupplier wantsSnapshot = () -> false;
 
+  /** Changes each part and record that is recovered, as a disk without checksums could. */
+  UnaryOperator<Value> corrupts = UnaryOperator.identity();
+
+  List<String> damage = List.of();
+
   /** How many writes were forced, and how many states have room now. */
   int forces;
 
@@ -52,8 +60,26 @@ final class LateDisk implements Archive {
 
   @Override
   public long recover(Recovery recovery) {
-    kept = contents.recover(recovery);
+    kept = contents.recover(
+        new Recovery() {
+          @Override
+          public void snapshot(long number, Iterator<Value> parts) {
+            List<Value> found = new ArrayList<>();
+            parts.forEachRemaining(part -> found.add(corrupts.apply(part)));
+            recovery.snapshot(number, found.iterator());
+          }
+
+          @Override
+          public void record(long number, Value record) {
+            recovery.record(number, corrupts.apply(record));
+          }
+        });
     return kept;
+  }
+
+  @Override
+  public List<String> damage() {
+    return damage;
   }
 
   @Override

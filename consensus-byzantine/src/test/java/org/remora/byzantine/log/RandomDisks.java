@@ -24,6 +24,7 @@ final class RandomDisks {
   static final String SETTING = "disks";
 
   private static final long D = Clock.DELAY_NANOS;
+  private static final List<DiskLie> LIES = List.of(DiskLie.values());
 
   private final Plan plan;
   private final SimWorld world;
@@ -49,7 +50,7 @@ final class RandomDisks {
     for (int p : faulty) {
       if (!plan.isByzantine(p) && random.nextInt(4) > 0) {
         faults.add(
-            new Fault.LyingDisk(p, DiskLie.values()[random.nextInt(DiskLie.values().length)]));
+            new Fault.LyingDisk(p, LIES.get(random.nextInt(LIES.size()))));
       }
     }
     long nanos = 0;
