@@ -222,7 +222,8 @@ final class RecordWriter {
   }
 
   synchronized void hurry() {
-    if (!hurried) {
+    // An earlier call may have found no record, and the thread then went back to waiting.
+    if (!hurried || !queue.isEmpty()) {
       hurried = true;
       notifyAll();
     }

@@ -386,7 +386,8 @@ public final class Disk {
             () -> {
               polling = false;
               if (!status.isStopped()) {
-                if (trouble.isEmpty()) { // After a failure the archive chooses when to try again.
+                // After a failure the archive chooses when to try again.
+                if (kept < awaited && trouble.isEmpty()) {
                   archive.hurry();
                 }
                 look();
