@@ -82,9 +82,9 @@ class StalledAnswersTest {
         ServerSocket liar = new ServerSocket(0, 1024, HERE)) {
       List<ByzantineReplica> replicas =
           log.install(machine, Stream.generate(KeyValueStore::forClientsOnly).limit(3).toList());
-      threads.submit(() -> accept(liar));
+      threads.submit(() -> accept(liar)); // in place of replica 2, which a client asks first
       try (ByzantineStoreServer one = new ByzantineStoreServer(replicas.get(0), any, KEY, 4096);
-          ByzantineStoreServer two = new ByzantineStoreServer(replicas.get(1), any, KEY, 4096);
+          ByzantineStoreServer three = new ByzantineStoreServer(replicas.get(2), any, KEY, 4096);
           ByzantineStoreClient client =
               new ByzantineStoreClient(
                   log,
@@ -92,8 +92,8 @@ class StalledAnswersTest {
                   signer(4),
                   List.of(
                       one.address(),
-                      two.address(),
-                      (InetSocketAddress) liar.getLocalSocketAddress()),
+                      (InetSocketAddress) liar.getLocalSocketAddress(),
+                      three.address()),
                   Duration.ofMinutes(2),
                   KEY)) {
         long start = System.nanoTime();
