@@ -212,6 +212,24 @@ public final class SimWorld implements Machine {
     memory(number).crash();
   }
 
+  /**
+   * Restarts a memory now, without its contents, like a {@link Fault.MemoryRebirth}.
+   *
+   * @throws IllegalStateException if the memories have no {@linkplain Settings#firstIncarnation
+   *     incarnation numbers}
+   */
+  public void emptyMemory(int number) {
+    if (incarnation(number) == 0) {
+      throw new IllegalStateException("the memories of this world have no incarnation numbers");
+    }
+    memory(number).comeBack(ProcessSet.none());
+  }
+
+  /** The number of a memory's newest incarnation. */
+  public long incarnation(int memory) {
+    return memory(memory).incarnation;
+  }
+
   /** Marks a moment in the trace, such as a decision of {@code process}. */
   public void mark(int process, String text) {
     if (traces()) {

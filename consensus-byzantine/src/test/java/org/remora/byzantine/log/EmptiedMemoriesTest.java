@@ -81,6 +81,9 @@ class EmptiedMemoriesTest {
       assertThat(memories(scene, 2).counts(memory)).isTrue();
     }
     long epoch = scene.replica(2).core.status.epoch();
+    assertThat(scene.replica(2).core.timeoutNanos())
+        .as("the timeout after epochs without a decision")
+        .isLessThanOrEqualTo(4 * Scene.LOG.patienceNanos());
     scene.world.crashMemory(1);
     assertThat(answer(scene, scene.append(2, "after"))).isEqualTo(2);
     scene.passUntil(12_000);

@@ -11,6 +11,10 @@ import java.util.TreeMap;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.memory.Clock;
+import org.remora.memory.ProcessSet;
+import org.remora.sim.Fault;
+import org.remora.sim.SimWorld;
 import org.remora.testing.Counterexample;
 import org.remora.testing.Plan;
 import org.remora.testing.Run;
@@ -50,8 +54,28 @@ final class Executions {
     if (random.nextInt(4) == 0) {
       worlds = worlds.setting("lost-checkpoints", 1, 1);
     }
-    Plan plan = worlds.draw(seed);
+    Plan plan = atTheMemories(worlds, seed);
     return random.nextBoolean() ? RandomDisks.add(plan, replicas, random) : plan;
+  }
+
+  /** Generates a plan. A quarter has torn writes, and a quarter a {@link RollingRestart}. */
+  private static Plan atTheMemories(Worlds worlds, long seed) {
+    SplittableRandom random = new SplittableRandom(seed).split();
+    Plan plan;
+    if (random.nextInt(4) > 0) {
+      plan = worlds.draw(seed);
+    } else {
+      // The operator needs all other memories while he restarts one.
+      plan = worlds.memoryCrashes(Worlds.none()).setting(RollingRestart.OPTION, 1, 4).draw(seed);
+      List<Fault> faults = new ArrayList<>(plan.faults());
+      faults.add(
+          new Fault.MemoryRebirth(
+              1 + random.nextInt(plan.memories()),
+              random.nextLong(200 * Clock.DELAY_NANOS),
+              ProcessSet.none()));
+      plan = plan.withFaults(faults);
+    }
+    return random.nextInt(4) == 0 ? plan.withTearing(SimWorld.Tearing.FRAMED) : plan;
   }
 
   /** Whether one of these seeds breaks safety. */
@@ -134,6 +158,7 @@ final class Executions {
   private static Stream<String> kinds(Plan plan) {
     return Stream.of(
             plan.faults().stream().map(fault -> fault.getClass().getSimpleName()),
+            Stream.of("torn writes").filter(kind -> plan.tearing() != SimWorld.Tearing.NONE),
             plan.byzantine().values().stream().map(liar -> "liar " + liar.name()),
             plan.settings().keySet().stream().filter(ReplicasProgram.OPTIONS::contains))
         .flatMap(kinds -> kinds);

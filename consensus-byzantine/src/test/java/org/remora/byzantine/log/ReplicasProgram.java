@@ -52,10 +52,11 @@ final class ReplicasProgram implements Program {
    * The settings that a plan may have or lack. With {@code clients}, the last processes are {@link
    * ChangingClients}. With {@code large}, bytes limit the log, and not only numbers of entries.
    * With {@code lost-checkpoints}, messages about checkpoints are lost in the first part of a run.
-   * With {@code disks}, the replicas have {@link RandomDisks}.
+   * With {@code disks}, the replicas have {@link RandomDisks}. With {@code rolling}, there is a
+   * {@link RollingRestart}.
    */
   static final List<String> OPTIONS =
-      List.of("clients", "large", "lost-checkpoints", RandomDisks.SETTING);
+      List.of("clients", "large", "lost-checkpoints", RandomDisks.SETTING, RollingRestart.OPTION);
 
   static final Requirement SAFETY =
       Requirement.of(
@@ -106,6 +107,8 @@ final class ReplicasProgram implements Program {
   /** How long messages about checkpoints may take longer than others. */
   private long slowCheckpoints;
 
+  private RollingRestart rolling;
+  private boolean rolled;
   private boolean calm;
 
   /** The epoch in which the last work was done; negative while there is work. */
@@ -172,6 +175,7 @@ final class ReplicasProgram implements Program {
     losesCheckpoints = plan.settings().containsKey("lost-checkpoints");
     disks = new RandomDisks(plan, (SimWorld) machine);
     monitor = new OutputMonitor(log.config(), ledger::fail);
+    rolling = new RollingRestart(plan);
     liars = plan.byzantine().keySet();
     slowCheckpoints =
         plan.number("slow-checkpoints") == 0
@@ -339,6 +343,7 @@ final class ReplicasProgram implements Program {
       calm = true;
       broken = violation(run.world()).orElse("");
     }
+    rolled = rolling.isDone(run.world(), correct);
     return isBroken(active) || (calm && isDone() && !run.startsDue());
   }
 
@@ -366,6 +371,7 @@ final class ReplicasProgram implements Program {
             + " are not answered, or some of "
             + ledger.length()
             + " commands not applied, "
+            + (rolled ? "" : "or a memory is not taken up, ")
             + progress(correct);
   }
 
@@ -424,7 +430,8 @@ final class ReplicasProgram implements Program {
   }
 
   private boolean isDone() {
-    return ledger.unanswered().isEmpty()
+    return rolled
+        && ledger.unanswered().isEmpty()
         && correct.stream().allMatch(replica -> replica.core.requests.since() == Long.MAX_VALUE)
         && journals.get(0).applied.size() >= ledger.length()
         && journals.stream().mapToInt(j -> j.applied.size()).distinct().count() == 1;

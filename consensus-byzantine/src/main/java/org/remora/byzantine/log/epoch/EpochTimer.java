@@ -3,6 +3,7 @@ package org.remora.byzantine.log.epoch;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.rules.ActiveSets;
@@ -51,6 +52,7 @@ public final class EpochTimer {
   private final Clock clock;
   private final ActiveSets sets;
   private final Status status;
+  private final Memories memories;
   private final Timeout timeout;
   private final LongSupplier oldestRequest;
   private final Listener listener;
@@ -73,6 +75,9 @@ public final class EpochTimer {
    * The highest index of the {@linkplain #rumoured claims} that wait for a check; 0 if none does.
    */
   private long rumour;
+
+  /** How often the roster had changed when this process entered the epoch. */
+  private long rosters;
 
   private Clock.@Nullable Timer timer;
 
@@ -97,6 +102,7 @@ public final class EpochTimer {
     clock = context.clock();
     sets = context.sets();
     status = context.status();
+    memories = context.memories();
     this.oldestRequest = oldestRequest;
     this.timeout = timeout;
     this.listener = listener;
@@ -200,7 +206,9 @@ public final class EpochTimer {
 
   /** This process has entered an epoch. All waiting starts anew. */
   public void entered() {
-    if (lastUseful == 0) {
+    // A new roster is progress, too. An idle log takes up a memory without any decision.
+    if (lastUseful == 0 || rosters != memories.changes()) {
+      rosters = memories.changes();
       lastUseful = status.epoch();
     }
     timeout.entered();

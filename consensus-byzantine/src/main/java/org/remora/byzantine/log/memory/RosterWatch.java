@@ -30,7 +30,6 @@ public final class RosterWatch {
   private long epoch;
   private long looksInEpoch;
   private long looksAtLoss;
-  private boolean tookUp;
 
   /**
    * A watch that starts with the first answer of a memory that has an incarnation.
@@ -59,7 +58,6 @@ public final class RosterWatch {
     }
     for (int memory = 1; memory <= context.process().memories(); memory++) {
       if (memories.follow(memory)) {
-        tookUp = true;
         votes.ask(memory);
       }
     }
@@ -82,10 +80,6 @@ public final class RosterWatch {
     looksAtLoss = loss == null ? 0 : looksAtLoss + 1;
     if (looksAtLoss == LOOKS_BEFORE_ERROR) {
       LOG.error("replica {}: {}", context.self(), loss);
-    }
-    if (tookUp && memories.emptied().isEmpty()) {
-      tookUp = false;
-      LOG.info("replica {}: the restarted memories count again", context.self());
     }
   }
 }

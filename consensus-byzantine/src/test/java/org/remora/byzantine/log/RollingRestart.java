@@ -1,0 +1,55 @@
+package org.remora.byzantine.log;
+
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.remora.byzantine.log.context.Memories;
+import org.remora.sim.Fault;
+import org.remora.sim.SimWorld;
+import org.remora.testing.Plan;
+
+/**
+ * An operator in a random execution. After the plan has emptied a memory, he empties another one
+ * whenever any correct replica reports that all count again. In the end all must report that.
+ */
+final class RollingRestart {
+  /** The setting that says how many memories he empties. */
+  static final String OPTION = "rolling";
+
+  private final SplittableRandom random;
+  private final boolean acts;
+  private int left;
+
+  RollingRestart(Plan plan) {
+    random = new SplittableRandom(plan.seed());
+    // A shrunk plan may have lost its emptied memory.
+    acts =
+        plan.settings().containsKey(OPTION)
+            && plan.faults().stream().anyMatch(Fault.MemoryRebirth.class::isInstance);
+    left = acts ? plan.number(OPTION) : 0;
+  }
+
+  /** Acts if he may, and returns whether he is done. */
+  boolean isDone(SimWorld world, List<ByzantineReplica> correct) {
+    if (left == 0) {
+      return !acts || correct.stream().allMatch(replica -> isReady(world, replica));
+    }
+    if (IntStream.rangeClosed(1, world.memories()).anyMatch(m -> world.incarnation(m) > 1)
+        && correct.stream().anyMatch(replica -> isReady(world, replica))) {
+      left--;
+      world.emptyMemory(1 + random.nextInt(world.memories()));
+    }
+    return false;
+  }
+
+  /** As in a replica's status: every memory answers, and none is emptied. */
+  private static boolean isReady(SimWorld world, ByzantineReplica replica) {
+    Memories memories = replica.core.context.memories();
+    for (int memory = 1; memory <= world.memories(); memory++) {
+      if (memories.get(memory).incarnation() != world.incarnation(memory)) {
+        return false;
+      }
+    }
+    return memories.emptied().isEmpty();
+  }
+}
