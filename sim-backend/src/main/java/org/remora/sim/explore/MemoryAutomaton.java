@@ -12,6 +12,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
@@ -297,6 +298,13 @@ final class MemoryAutomaton {
     SortedSet<Long> written = new TreeSet<>(writtenByAll);
     written.removeIf(at -> isWild(table, (int) (at >> 32)));
     List<Value> values = new ArrayList<>();
+    for (Region region : regions) {
+      if (region.legalChange() instanceof LegalChange.Fenced fence) {
+        for (int process = 1; process <= fence.processes(); process++) {
+          values.add(Value.ofWord(table.wished(process, region.id())));
+        }
+      }
+    }
     for (long at : written) {
       Value value = table.peek((int) (at >> 32), (int) at);
       // A refused write leaves the register as it was.

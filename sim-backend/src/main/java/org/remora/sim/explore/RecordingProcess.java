@@ -17,11 +17,13 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.Coin;
 import org.remora.memory.EarlierRuns;
+import org.remora.memory.ForwardingMemory;
 import org.remora.memory.Links;
 import org.remora.memory.Memory;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Region;
+import org.remora.memory.RegionTable;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.sim.explore.event.InFlight;
@@ -454,21 +456,67 @@ final class RecordingProcess implements ProcessContext, Clock, Coin, HeapDigest.
 
     @Override
     public void read(Region region, int register, ReadCompletion completion) {
-      region.checkRegisters(register, 1);
-      submit(new MemoryOperation.Read(region.id(), register, 1, false), completion);
+      at(RegionTable.UNTAGGED).read(region, register, completion);
     }
 
     @Override
     public void readRange(Region region, int first, int count, RangeCompletion completion) {
-      region.checkRegisters(first, count);
-      submit(new MemoryOperation.Read(region.id(), first, count, true), completion);
+      at(RegionTable.UNTAGGED).readRange(region, first, count, completion);
     }
 
     @Override
     public void write(Region region, int register, Value value, Completion completion) {
-      region.checkRegisters(register, 1);
-      region.checkValue(value);
-      submit(new MemoryOperation.Write(region.id(), register, value), completion);
+      at(RegionTable.UNTAGGED).write(region, register, value, completion);
+    }
+
+    @Override
+    public void wish(Region region, long epoch, WordCompletion completion) {
+      region.checkFenced();
+      submit(new MemoryOperation.Wish(region.id(), epoch), completion);
+    }
+
+    @Override
+    public Memory at(long epoch) {
+      return new Tagged(epoch);
+    }
+
+    @Override
+    public boolean supportsFences() {
+      return true;
+    }
+
+    /** This client, for reads and writes in one epoch. */
+    private final class Tagged extends ForwardingMemory implements HeapDigest.Fixture {
+      private final long epoch;
+
+      Tagged(long epoch) {
+        super(MemoryClient.this);
+        this.epoch = epoch;
+      }
+
+      @Override
+      public void read(Region region, int register, ReadCompletion completion) {
+        region.checkRegisters(register, 1);
+        submit(new MemoryOperation.Read(region.id(), register, 1, false, epoch), completion);
+      }
+
+      @Override
+      public void readRange(Region region, int first, int count, RangeCompletion completion) {
+        region.checkRegisters(first, count);
+        submit(new MemoryOperation.Read(region.id(), first, count, true, epoch), completion);
+      }
+
+      @Override
+      public void write(Region region, int register, Value value, Completion completion) {
+        region.checkRegisters(register, 1);
+        region.checkValue(value);
+        submit(new MemoryOperation.Write(region.id(), register, value, epoch), completion);
+      }
+
+      @Override
+      public String identity() {
+        return "memory " + number + "@" + epoch;
+      }
     }
 
     @Override

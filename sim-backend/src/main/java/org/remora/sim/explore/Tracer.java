@@ -117,7 +117,7 @@ final class Tracer {
     }
   }
 
-  private static final MemoryOperation NO_OPERATION = new MemoryOperation.Read(0, 0, 1, false);
+  private static final MemoryOperation NO_OPERATION = new MemoryOperation.Read(0, 0, 1, false, 0);
 
   void effected(InFlight.Request request, MemoryOperation.Result result) {
     Slot slot = new Slot(request.process(), request.memory(), request.operation(), request.slot());
@@ -165,11 +165,27 @@ final class Tracer {
     String name = name(operation);
     if (operation instanceof MemoryOperation.Read read) {
       int last = read.first() + read.count() - 1;
-      return "read " + name + "[" + read.first() + (read.range() ? ".." + last : "") + "]";
+      return "read "
+          + name
+          + "["
+          + read.first()
+          + (read.range() ? ".." + last : "")
+          + "]"
+          + MemoryOperation.tag(read.epoch());
     }
     if (operation instanceof MemoryOperation.Write write) {
       String value = notation(operation).apply(write.value());
-      return "write " + name + "[" + write.register() + "] = " + value;
+      return "write "
+          + name
+          + "["
+          + write.register()
+          + "]"
+          + MemoryOperation.tag(write.epoch())
+          + " = "
+          + value;
+    }
+    if (operation instanceof MemoryOperation.Wish wish) {
+      return "wish " + name + "@" + wish.epoch();
     }
     if (operation instanceof MemoryOperation.Swap swap) {
       return "swap "
@@ -189,7 +205,7 @@ final class Tracer {
     if (result.outcome() != Outcome.ACK) {
       return outcome;
     }
-    if (operation instanceof MemoryOperation.Swap) {
+    if (operation instanceof MemoryOperation.Swap || operation instanceof MemoryOperation.Wish) {
       return outcome + " " + result.word();
     }
     List<String> values = result.values().stream().map(notation(operation)).toList();

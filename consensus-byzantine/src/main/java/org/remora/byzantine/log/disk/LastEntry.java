@@ -1,7 +1,7 @@
 package org.remora.byzantine.log.disk;
 
-import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.state.History;
@@ -17,7 +17,7 @@ import org.remora.memory.ValueReader;
  */
 public final class LastEntry implements Archive.Recovery {
   /** The index of each history from the last decided one on, by its hash. */
-  private final Map<Value, Long> indices = new HashMap<>();
+  private final Map<Value, Long> indices = new LinkedHashMap<>();
 
   private boolean begun;
   private long decided;

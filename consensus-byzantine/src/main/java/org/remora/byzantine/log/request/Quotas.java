@@ -1,6 +1,6 @@
 package org.remora.byzantine.log.request;
 
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Request;
@@ -17,7 +17,7 @@ final class Quotas {
 
   private final Config config;
   private final ByzantineLogRules rules;
-  private final Map<Integer, Use> bySource = new HashMap<>();
+  private final Map<Integer, Use> bySource = new LinkedHashMap<>();
   private long total;
   private long ofAdded;
 

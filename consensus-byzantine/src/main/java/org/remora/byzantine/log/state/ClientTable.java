@@ -1,6 +1,6 @@
 package org.remora.byzantine.log.state;
 
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
@@ -40,7 +40,7 @@ public final class ClientTable {
   private final TreeMap<Integer, Value> changed = new TreeMap<>();
 
   /** The inverse of {@link #changed}. */
-  private final Map<Value, Integer> owners = new HashMap<>();
+  private final Map<Value, Integer> owners = new LinkedHashMap<>();
 
   /** The highest number that a client has ever had. */
   private int last;

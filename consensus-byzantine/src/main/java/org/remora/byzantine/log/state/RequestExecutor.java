@@ -1,7 +1,7 @@
 package org.remora.byzantine.log.state;
 
-import java.util.HashMap;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -64,7 +64,7 @@ public final class RequestExecutor {
    * lower than all that remain, so it cannot begin again. Otherwise an old request would take
    * effect a second time if somebody sent it again.
    */
-  private final Map<Integer, NavigableMap<Long, Applied>> bySender = new HashMap<>();
+  private final Map<Integer, NavigableMap<Long, Applied>> bySender = new LinkedHashMap<>();
 
   /** The log that continues with this state; null until this log ends. */
   private @Nullable Successor successor;

@@ -1,6 +1,5 @@
 package org.remora.byzantine.log.state;
 
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
@@ -24,7 +23,7 @@ final class ResultBudget {
   /** The sizes of the results, oldest first. */
   private final Map<RequestId, Integer> all = new LinkedHashMap<>();
 
-  private final Map<Integer, Share> bySender = new HashMap<>();
+  private final Map<Integer, Share> bySender = new LinkedHashMap<>();
   private long bytes;
 
   private static final class Share {

@@ -26,7 +26,7 @@ public sealed interface MemoryOperation {
    *
    * @param outcome ACK or NAK
    * @param values the values read
-   * @param word the value before a compare-and-swap
+   * @param word the value before a compare-and-swap, or the epoch after a wish
    */
   record Result(Outcome outcome, List<Value> values, long word) {
     /** A text that identifies it among others and defines their order. */
@@ -49,29 +49,62 @@ public sealed interface MemoryOperation {
     }
   }
 
-  /** A read of one register, or of a range of several. */
-  record Read(int region, int first, int count, boolean range) implements MemoryOperation {
+  /** The part of a text that names the epoch of an operation; empty if it has none. */
+  static String tag(long epoch) {
+    return epoch == RegionTable.UNTAGGED ? "" : "@" + epoch;
+  }
+
+  /** A read of one register, or of a range of several, in an epoch or without one. */
+  record Read(int region, int first, int count, boolean range, long epoch)
+      implements MemoryOperation {
     @Override
     public String key() {
-      return "r " + region + " " + first + " " + count + " " + range;
+      return "r " + region + " " + first + " " + count + " " + range + tag(epoch);
     }
 
     @Override
     public Result apply(RegionTable table, int process) {
-      return Result.read(table.readRange(process, region, first, count));
+      return Result.read(table.readRange(process, epoch, region, first, count));
     }
   }
 
-  /** A write. */
-  record Write(int region, int register, Value value) implements MemoryOperation {
+  /** A wish for an epoch, at a region with a fence. */
+  record Wish(int region, long epoch) implements MemoryOperation {
     @Override
     public String key() {
-      return "w " + region + " " + register + " " + HexFormat.of().formatHex(value.toBytes());
+      return "e " + region + " " + epoch;
     }
 
     @Override
     public Result apply(RegionTable table, int process) {
-      return Result.of(table.write(process, region, register, value));
+      OptionalLong reached = table.wish(process, region, epoch);
+      return reached.isPresent()
+          ? new Result(Outcome.ACK, List.of(), reached.getAsLong())
+          : Result.of(Outcome.NAK);
+    }
+  }
+
+  /** A write, in an epoch or without one. */
+  record Write(int region, int register, Value value, long epoch) implements MemoryOperation {
+    /** A write to a region without a fence. */
+    public Write(int region, int register, Value value) {
+      this(region, register, value, RegionTable.UNTAGGED);
+    }
+
+    @Override
+    public String key() {
+      return "w "
+          + region
+          + " "
+          + register
+          + " "
+          + HexFormat.of().formatHex(value.toBytes())
+          + tag(epoch);
+    }
+
+    @Override
+    public Result apply(RegionTable table, int process) {
+      return Result.of(table.write(process, epoch, region, register, value));
     }
   }
 

@@ -71,8 +71,8 @@ public final class Traits {
    * <ul>
    *   <li>They are at different regions, because each region has its own permission and registers.
    *   <li>Both only read.
-   *   <li>Neither changes a permission, and they have no register in common. The effect on a
-   *       register, and the answer, depend only on that register and the permission.
+   *   <li>Neither changes a permission or wishes, and they have no register in common. The effect
+   *       on a register, and the answer, depend only on that register and the permission.
    * </ul>
    *
    * <p>A greeting commutes with all requests except those of the run that it fences.
@@ -106,7 +106,7 @@ public final class Traits {
     if (operation instanceof MemoryOperation.Greeting) {
       return GREETING;
     }
-    return ALL; // a change of permission
+    return ALL; // a change of permission, or a wish, which may change the epoch
   }
 
   private static int span(int first, int last) {
