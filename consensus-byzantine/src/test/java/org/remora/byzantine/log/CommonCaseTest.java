@@ -68,7 +68,7 @@ class CommonCaseTest {
       assertThat(read(replica).word()).isEqualTo(1);
       assertThat(world.delays() - start).isEqualTo(replica == 3 ? 4 : 2);
       assertThat(world.costs().memoryReads() - before.memoryReads())
-          .isEqualTo(3 * (replica == 3 ? 4 : 1));
+          .isEqualTo(3L * (replica == 3 ? 4 : 1));
       assertThat(world.costs().signatures()).isEqualTo(before.signatures());
     }
   }
