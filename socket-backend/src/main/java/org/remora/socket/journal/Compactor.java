@@ -61,6 +61,8 @@ final class Compactor {
       Thread thread = new Thread(() -> run(next), "remora-memory-" + number + "-compact");
       thread.setDaemon(true);
       running = next;
+      // The overrun counts from here. After a restart the file may be far beyond the first limit.
+      compactAt = journal.bytes();
       thread.start();
     } catch (IOException e) {
       failed(e);

@@ -110,6 +110,33 @@ final class CompactionTest {
     assertThat(losesAChange(broken)).isTrue();
   }
 
+  @Test
+  void writersDoNotWaitForTheFirstCompactionOfALargeJournal() throws Exception {
+    Durability durability = new Durability(directory.resolve("journal"), Durability.Policy.NONE);
+    // This directory prevents compactions, so the file grows as that of a large memory does.
+    Path copy = directory.resolve("journal.new");
+    Contents contents = new Contents();
+    Journal former = Journal.open(durability, 1, (t, r, i, value) -> {}, contents);
+    Path obstacle = Files.createDirectories(copy.resolve("obstacle"));
+    while (former.bytes() < 70L << 20) {
+      write(former, contents, 0);
+    }
+    former.close();
+    Files.delete(obstacle);
+    Files.delete(copy);
+    Journal journal = Journal.open(durability, 1, (t, r, i, value) -> {}, contents);
+    Object first = Journal.keyOf(durability.file());
+    // The compaction can go on only if a writer waits, and so releases this lock.
+    synchronized (journal) {
+      while (!Files.exists(copy)) {
+        write(journal, contents, 0);
+      }
+      write(journal, contents, 0);
+      assertThat(Journal.keyOf(durability.file())).isEqualTo(first);
+    }
+    journal.close();
+  }
+
   /** Contents whose copy does not end before the test has changed the first register. */
   private static final class Contents implements Journal.Snapshot {
     final Map<Integer, Value> registers = new TreeMap<>();
