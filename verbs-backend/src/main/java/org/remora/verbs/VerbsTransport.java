@@ -109,6 +109,12 @@ final class VerbsTransport implements Transport {
     return Integer.MAX_VALUE;
   }
 
+  /** Hosts have no disk. A check for lost writes could only mistake a torn register for one. */
+  @Override
+  public boolean keepsContents() {
+    return false;
+  }
+
   @Override
   public boolean supportsCompareAndSwap(int memory) {
     return process.hasAtomics() && !withoutAtomics.contains(memory);

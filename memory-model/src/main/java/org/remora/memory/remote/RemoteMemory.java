@@ -122,7 +122,7 @@ public final class RemoteMemory implements Memory {
 
   @Override
   public long connection() {
-    return connectionNumber;
+    return transport.keepsContents() ? connectionNumber : 0;
   }
 
   @Override
