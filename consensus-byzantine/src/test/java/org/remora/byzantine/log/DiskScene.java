@@ -1,5 +1,4 @@
 package org.remora.byzantine.log;
-import java.util.function.Consumer;
 
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -9,6 +8,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;

@@ -1,23 +1,23 @@
 package org.remora.byzantine.log;
-import org.remora.tests.support.Seeds;
-import org.remora.memory.Archive;
-import org.remora.sim.SimWorld;
-import java.util.Optional;
-import java.util.Random;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.sim.DiskLie;
 import org.remora.sim.Fault;
+import org.remora.sim.SimWorld;
+import org.remora.tests.support.Seeds;
 
 /** Replicas with disks, in the simulator. {@link DiskRulesTest} has the safety rules. */
 class DisksTest {
@@ -200,8 +200,10 @@ class DisksTest {
     fill(old, 1, 3);
     SimWorld world = SimWorld.of(3, 3).build();
     world.defineEverywhere(old.log.region());
-    Archive store = new LateDisk(old.world.disks().open(world.process(1)), world.process(1).clock(), () -> 1);
-    ByzantineReplica replica = old.log.replica(world.process(1), new Journal()).archive(store).start();
+    Archive store =
+        new LateDisk(old.world.disks().open(world.process(1)), world.process(1).clock(), () -> 1);
+    ByzantineReplica replica =
+        old.log.replica(world.process(1), new Journal()).archive(store).start();
     world.run(() -> replica.failure().isPresent(), 1_000);
     assertThat(replica.failure().orElseThrow()).hasMessageContaining("the memories know nothing");
   }

@@ -1,13 +1,13 @@
 package org.remora.byzantine.log;
-import java.util.function.UnaryOperator;
-import java.util.ArrayList;
-import java.util.List;
 
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Queue;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
 import org.remora.memory.Archive;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
@@ -60,20 +60,21 @@ final class LateDisk implements Archive {
 
   @Override
   public long recover(Recovery recovery) {
-    kept = contents.recover(
-        new Recovery() {
-          @Override
-          public void snapshot(long number, Iterator<Value> parts) {
-            List<Value> found = new ArrayList<>();
-            parts.forEachRemaining(part -> found.add(corrupts.apply(part)));
-            recovery.snapshot(number, found.iterator());
-          }
+    kept =
+        contents.recover(
+            new Recovery() {
+              @Override
+              public void snapshot(long number, Iterator<Value> parts) {
+                List<Value> found = new ArrayList<>();
+                parts.forEachRemaining(part -> found.add(corrupts.apply(part)));
+                recovery.snapshot(number, found.iterator());
+              }
 
-          @Override
-          public void record(long number, Value record) {
-            recovery.record(number, corrupts.apply(record));
-          }
-        });
+              @Override
+              public void record(long number, Value record) {
+                recovery.record(number, corrupts.apply(record));
+              }
+            });
     return kept;
   }
 

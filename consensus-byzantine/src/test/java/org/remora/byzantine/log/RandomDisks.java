@@ -49,8 +49,7 @@ final class RandomDisks {
     }
     for (int p : faulty) {
       if (!plan.isByzantine(p) && random.nextInt(4) > 0) {
-        faults.add(
-            new Fault.LyingDisk(p, LIES.get(random.nextInt(LIES.size()))));
+        faults.add(new Fault.LyingDisk(p, LIES.get(random.nextInt(LIES.size()))));
       }
     }
     long nanos = 0;

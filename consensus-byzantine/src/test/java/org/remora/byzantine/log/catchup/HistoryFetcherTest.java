@@ -37,7 +37,12 @@ class HistoryFetcherTest {
     List<String> events = new ArrayList<>();
     HistoryFetcher fetcher =
         new HistoryFetcher(
-            own, rig.history, () -> Rig.TIMEOUT, () -> stable, from -> {}, () -> events.add("state"));
+            own,
+            rig.history,
+            () -> Rig.TIMEOUT,
+            () -> stable,
+            from -> {},
+            () -> events.add("state"));
     own.peers().onReceive((from, bytes) -> fetcher.received(from, Message.decode(bytes)));
 
     fetcher.hold(new LogHead(1, 200, last.hash), ProcessSet.of(2), node -> events.add("held"));
