@@ -178,6 +178,17 @@ public final class LogIdentity {
     return undecidedSince >= 0 && nowNanos - undecidedSince >= Run.SETTLING_NANOS;
   }
 
+  /**
+   * Why a member refuses the identity that this process has named, to follow the member's name in a
+   * warning. Empty if one end is only about to learn its log, as at every start without a store.
+   */
+  public String refusal(long named, long theirs, long nowNanos) {
+    return admits(theirs, named) || (admits(named, theirs) && !isOverdue(nowNanos))
+        ? ""
+        : "belongs to %s, but this process to %s. Check its address in the group file, and its store"
+            .formatted(describe(theirs), describe(named));
+  }
+
   /** Whether another process has named a log other than that of this process. */
   public boolean isForeign(int process) {
     Long theirs = ofProcesses.get(process);

@@ -471,9 +471,9 @@ class AttackTest {
       if (garbage.length > 0) {
         garbage[0] =
             (byte)
-                (HostMessages.KEYS
+                (HostMessages.LOG
                     + 1
-                    + random.nextInt(255 - HostMessages.KEYS)); // of no kind that a host takes
+                    + random.nextInt(255 - HostMessages.LOG)); // of no kind that a host takes
       }
       messages.add(garbage);
     }

@@ -13,14 +13,17 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.remora.memory.LegalChange;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
@@ -59,24 +62,29 @@ class FencingTest {
   }
 
   private MemoryHost host(int number) throws IOException {
+    return host(number, 0);
+  }
+
+  private MemoryHost host(int number, int group) throws IOException {
     MemoryHost host =
         open(
-            MemoryHost.listen(
-                number,
-                1,
-                new InetSocketAddress(AttackScene.address(), 0),
-                Members.authentication(1 + number, MEMBERS)));
+            MemoryHost.of(number, 1, new InetSocketAddress(AttackScene.address(), 0))
+                .authentication(Members.authentication(1 + number, MEMBERS))
+                .group(group)
+                .start());
     host.define(SLOTS);
     return host;
   }
 
   private VerbsNode process(MemoryHost... hosts) throws IOException {
+    return open(settings(hosts).start());
+  }
+
+  private static VerbsNode.Settings settings(MemoryHost... hosts) {
     List<InetSocketAddress> memories = Arrays.stream(hosts).map(MemoryHost::address).toList();
     InetSocketAddress listening = new InetSocketAddress(AttackScene.address(), 0);
-    return open(
-        VerbsNode.of(1, new VerbsNode.Group(List.of(listening), memories))
-            .authentication(Members.authentication(1, MEMBERS))
-            .start());
+    return VerbsNode.of(1, new VerbsNode.Group(List.of(listening), memories))
+        .authentication(Members.authentication(1, MEMBERS));
   }
 
   private static void await(String what, BooleanSupplier condition) throws InterruptedException {
@@ -153,6 +161,65 @@ class FencingTest {
     assertThatThrownBy(() -> write(older, 1, "late"))
         .isInstanceOf(ExecutionException.class)
         .hasMessageContaining("was replaced");
+  }
+
+  private static LogIdentity identity(long known) {
+    return new LogIdentity(known, 1, 1, ProcessSet.of(1));
+  }
+
+  /** Starts a process with the group's key, and waits until the memory has refused its log. */
+  private void assertRefused(MemoryHost host, long known, long ofMemory) throws Exception {
+    long refusals = host.counts().refused();
+    LogIdentity identity = identity(known);
+    CompletableFuture<String> met = new CompletableFuture<>();
+    identity.onChange(() -> met.complete(identity.others()));
+    try (VerbsNode foreign = settings(host).identity(identity).start()) {
+      assertThat(met.get(SECONDS_MAX, TimeUnit.SECONDS))
+          .isEqualTo(
+              LogIdentity.isLog(ofMemory)
+                  ? "memory 1 belongs to " + LogIdentity.describe(ofMemory)
+                  : "");
+      assertThat(host.counts().refused()).isGreaterThan(refusals);
+      assertThat(foreign.failure()).isEmpty();
+    }
+  }
+
+  @Test
+  void aProcessOfAnotherLogReplacesNoRun() throws Exception {
+    long group = LogIdentity.ofGroup(5);
+    long log = group | 1;
+    MemoryHost host = host(1, 5);
+    assertRefused(host, LogIdentity.ofGroup(6) | 1, group);
+
+    // The founder learns its log while it is connected.
+    LogIdentity founder = identity(group);
+    VerbsNode own = open(settings(host).identity(founder).start());
+    assertThat(write(own, 1, "before")).isEqualTo(Outcome.ACK);
+    CompletableFuture<Void> joined = new CompletableFuture<>();
+    own.execute(
+        () -> {
+          var unused = founder.learn(log);
+          founder.onChange(() -> joined.complete(null)); // the memory's answer
+        });
+    joined.get(SECONDS_MAX, TimeUnit.SECONDS);
+
+    assertRefused(host, group | 2, log);
+    assertThat(write(own, 1, "own")).isEqualTo(Outcome.ACK);
+    assertThat(own.failure()).isEmpty();
+    assertThat(host.counts().superseded()).isZero();
+
+    // A restart without a store adopts the memory's log, and then replaces the earlier run.
+    LogIdentity restarted = identity(group);
+    AtomicLong adopted = new AtomicLong();
+    restarted.onChange(() -> adopted.set(restarted.value()));
+    VerbsNode newer = open(settings(host).identity(restarted).start());
+    assertThat(read(newer)).isEqualTo(Value.of("own"));
+    assertThat(adopted).hasValue(log);
+    await("the end of the older run", () -> own.failure().isPresent());
+    assertThat(own.failure().orElseThrow()).hasMessage("process 1 was replaced by a newer run");
+
+    // A process of an earlier release names no log.
+    assertThat(read(process(host))).isEqualTo(Value.of("own"));
   }
 
   /** The clock was set back since the previous run. */

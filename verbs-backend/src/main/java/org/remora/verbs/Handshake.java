@@ -45,6 +45,12 @@ import org.remora.memory.remote.Authentication;
  * has the same length. A host of such a release treats all 32 bytes as random. A process of such a
  * release sends 32 random bytes, and its run counts as {@link Run#UNNUMBERED}.
  *
+ * <p>A host appends "LOG1" to CHALLENGE, outside the transcript. Earlier releases take that for
+ * padding. A process that has a {@link org.remora.memory.LogIdentity} then puts {@link
+ * HostMessages#LOG} before PROVE, in the same message. The host does the same before its answer.
+ * The process's proof covers its identity, and the host's proof covers both. If the host's identity
+ * does not admit that of the process, PROVEN is a refusal, and no run was replaced.
+ *
  * <p>A proof is computed over the {@link #transcript}. The transcript holds the protocol's name,
  * which end sends the proof, the numbers of the process and the memory, and both nonces. It also
  * holds the numbers of both queue pairs, as the sender's card reports them. The proof in REPLACED
@@ -69,6 +75,7 @@ final class Handshake {
   private static final int HELLO_MAGIC = 0x524d5232;
   private static final int CHALLENGE_MAGIC = 0x524d4332;
   private static final int REFUSED_MAGIC = 0x524d4632;
+  private static final int LOG_MAGIC = 0x4c4f4731; // LOG1
   private static final int HELLO_BYTES = 3 * Integer.BYTES + NONCE_BYTES;
   private static final int CHALLENGE_BYTES = Integer.BYTES + Long.BYTES + NONCE_BYTES;
   private static final Value NAME =
@@ -135,6 +142,40 @@ final class Handshake {
       return null;
     }
     return new Challenge(in.getLong(), data.slice(CHALLENGE_BYTES - NONCE_BYTES, NONCE_BYTES));
+  }
+
+  /** The private data of an acceptance: the challenge, and the offer to check logs. */
+  static byte[] acceptance(Challenge challenge) {
+    return ByteBuffer.allocate(CHALLENGE_BYTES + Integer.BYTES)
+        .put(challenge.encode())
+        .putInt(LOG_MAGIC)
+        .array();
+  }
+
+  /** Whether the host of an acceptance checks logs. */
+  static boolean checksLog(Value acceptance) {
+    return acceptance.length() >= CHALLENGE_BYTES + Integer.BYTES
+        && acceptance.slice(CHALLENGE_BYTES, Integer.BYTES).asBuffer().getInt() == LOG_MAGIC;
+  }
+
+  /** Writes the identity of a log; nothing for null. */
+  static ByteBuffer putLog(ByteBuffer out, @Nullable Long log) {
+    return log == null ? out : out.put(HostMessages.LOG).putLong(log);
+  }
+
+  /** Reads the identity of a log; null, and without effect, if the message begins otherwise. */
+  static @Nullable Long takeLog(ByteBuffer in) {
+    if (!in.hasRemaining() || in.get(in.position()) != HostMessages.LOG) {
+      return null;
+    }
+    return in.position(in.position() + 1).getLong();
+  }
+
+  /** A transcript that also covers the identity of a log; unchanged for null. */
+  static Value withLog(Value transcript, @Nullable Long log) {
+    return log == null
+        ? transcript
+        : new ValueWriter().putBytes(transcript).putByte(HostMessages.LOG).putLong(log).toValue();
   }
 
   /** The private data of a rejection: the memory that the host serves, and for how many. */

@@ -29,6 +29,7 @@ import org.remora.memory.remote.RegionCodec;
  *   WISH    ticket, region, epoch         CHANGED
  *   CHANGE  ticket, region, permission    CHANGED ticket, whether granted, geometry
  *   DEFINE  region, descriptor            DEFINED region, result
+ *   LOG     identity                      LOG     identity
  * </pre>
  *
  * <p>PROVE and PROVEN authenticate the two ends to each other.
@@ -47,6 +48,9 @@ import org.remora.memory.remote.RegionCodec;
  * epoch number, and accepts only operations that are tagged with that number. KEYS asks for the
  * RDMA keys of an epoch, and WISH asks the region to move to an epoch.
  *
+ * <p>LOG names the sender's log, first as a part of the {@link Handshake}. A process sends it again
+ * when it has learned its log, so that the memory joins that log without a new connection.
+ *
  * <p>The host checks every message. A malformed message ends the connection of its sender.
  */
 final class HostMessages {
@@ -61,6 +65,7 @@ final class HostMessages {
   static final byte DEFINED = 10;
   static final byte WISH = 12;
   static final byte KEYS = 13;
+  static final byte LOG = 14;
 
   // Results of a definition.
 

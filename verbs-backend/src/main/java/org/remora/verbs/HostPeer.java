@@ -67,7 +67,9 @@ final class HostPeer implements AutoCloseable {
    */
   private boolean opened;
 
-  /** Whether the host has refused the run of the process. Nothing more is read from it. */
+  /**
+   * Whether the host has refused the run or the log of the process. Nothing more is read from it.
+   */
   private boolean refused;
 
   /**
@@ -121,7 +123,7 @@ final class HostPeer implements AutoCloseable {
     patience = untilProven;
     connections.prepare(id, control, Access.NONE);
     mailbox.postAll();
-    connections.accept(id, control, challenge.encode());
+    connections.accept(id, control, Handshake.acceptance(challenge));
   }
 
   /** Whether the peer is authenticated. */
@@ -145,13 +147,25 @@ final class HostPeer implements AutoCloseable {
    *
    * @param epoch that of the newer run
    * @param proof the host's proof over {@link Authentication#refusal}
+   * @param log the identity of the memory; null if the process has named none
    */
-  void refuse(long epoch, Value proof) throws IOException {
+  void refuse(long epoch, Value proof, @Nullable Long log) throws IOException {
     refused = true;
-    out.clear();
-    out.put(Handshake.REPLACED).putLong(epoch);
+    Handshake.putLog(out.clear(), log).put(Handshake.REPLACED).putLong(epoch);
     Handshake.put(out, Handshake.PROVEN, proof);
     mailbox.send(out.flip());
+  }
+
+  /** As {@link #refuse}, because the memory belongs to another log. */
+  void refuseLog(Value proof, long log) throws IOException {
+    refused = true;
+    Handshake.put(Handshake.putLog(out.clear(), log), Handshake.PROVEN, proof);
+    mailbox.send(out.flip());
+  }
+
+  /** Answers {@link HostMessages#LOG}. */
+  void name(long log) throws IOException {
+    mailbox.send(Handshake.putLog(out.clear(), log).flip());
   }
 
   /** The transcript that one end of this connection proves its identity over. */
@@ -164,10 +178,9 @@ final class HostPeer implements AutoCloseable {
    * Called when the peer is authenticated. Creates its queue pair for reads and writes, not
    * connected yet, and sends the host's own proof.
    */
-  void proven(Value proof) throws IOException {
+  void proven(Value proof, @Nullable Long log) throws IOException {
     data = QueuePair.create(domain, queue, 1, 1, 0);
-    out.clear();
-    Handshake.put(out, Handshake.PROVEN, proof);
+    Handshake.put(Handshake.putLog(out.clear(), log), Handshake.PROVEN, proof);
     mailbox.send(out.flip());
   }
 

@@ -18,6 +18,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.FramedMemory;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.RegionConflictException;
@@ -26,6 +27,7 @@ import org.remora.memory.Value;
 import org.remora.memory.disk.IncarnationFile;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.EventLoop;
+import org.remora.memory.remote.LogThrottle;
 import org.remora.memory.remote.RegionCodec;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.Card;
@@ -88,6 +90,10 @@ final class HostServer {
    */
   private final Run[] runs;
 
+  /** The identity of the memory's log, or only of its group; see {@link LogIdentity}. */
+  private long log;
+
+  private final LogThrottle throttle = new LogThrottle();
   private final PendingHandshakes<HostPeer> pending = new PendingHandshakes<>(PENDING_MAX);
 
   /** All connections, authenticated or not, by connection id and by generation. */
@@ -121,6 +127,7 @@ final class HostServer {
     // A group that grows has regions with room for processes that it may never have.
     namedMax = settings.growsTo == 0 ? processes : Math.max(processes, RegionCodec.PROCESSES_MAX);
     authentication = settings.authentication();
+    log = LogIdentity.ofGroup(settings.group);
     InetSocketAddress at = settings.at;
     peers = new HostPeer[processes + 1];
     runs = new Run[processes + 1];
@@ -378,16 +385,26 @@ final class HostServer {
 
   /**
    * Handles the first message of a connection. A valid proof makes this the connection of its
-   * process, unless a newer run of the process was admitted. Anything else ends it.
+   * process, unless it is of another log, or a newer run of it was admitted. Anything else ends it.
    */
   private void prove(HostPeer peer, ByteBuffer in) throws IOException {
     if (peer.isRefused()) {
       throw new IOException("the peer kept sending after its handshake was rejected");
     }
+    Long named = Handshake.takeLog(in);
     Value proof = Handshake.take(in, Handshake.PROVE);
-    if (!authentication.verify(peer.process, peer.transcript(true), proof)) {
+    Value covered = Handshake.withLog(peer.transcript(true), named);
+    if (!authentication.verify(peer.process, covered, proof)) {
       refused.incrementAndGet();
       throw new IOException("the peer failed to authenticate as process " + peer.process);
+    }
+    boolean foreign = named != null && !admitsLog(peer.process, named);
+    Long own = named == null ? null : log;
+    Value transcript = Handshake.withLog(Handshake.withLog(peer.transcript(false), named), own);
+    if (foreign) { // before its run can replace another
+      refused.incrementAndGet();
+      peer.refuseLog(authentication.prove(transcript), log);
+      return;
     }
     Run newest = runs[peer.process];
     if (peer.run().compareTo(newest) < 0) {
@@ -396,8 +413,8 @@ final class HostServer {
           "memory {} refuses process {}: a newer run of that process has already connected",
           number,
           peer.process);
-      Value refusal = Authentication.refusal(peer.transcript(false), newest.epoch());
-      peer.refuse(newest.epoch(), authentication.prove(refusal));
+      Value refusal = Authentication.refusal(transcript, newest.epoch());
+      peer.refuse(newest.epoch(), authentication.prove(refusal), own);
       return;
     }
     pending.remove(peer);
@@ -414,8 +431,29 @@ final class HostServer {
       superseded.incrementAndGet(); // counted once the old connection has ended
     }
     peers[peer.process] = peer;
-    peer.proven(authentication.prove(peer.transcript(false)));
+    peer.proven(authentication.prove(transcript), own);
     admitted.incrementAndGet();
+  }
+
+  /** Checks the log of a process. A memory without a log joins the first one that is named. */
+  private boolean admitsLog(int process, long theirs) {
+    if (!LogIdentity.admits(log, theirs)) {
+      // A process without a store is refused until it has met most of its memories.
+      if (!LogIdentity.admits(theirs, log) && throttle.isDue(process)) {
+        LOG.warn(
+            "memory {} refuses process {}: it belongs to {}, but the memory to {}",
+            number,
+            process,
+            LogIdentity.describe(theirs),
+            LogIdentity.describe(log));
+      }
+      return false;
+    }
+    if (theirs != log && LogIdentity.isLog(theirs)) {
+      log = theirs;
+      LOG.info("memory {} now belongs to {}", number, LogIdentity.describe(log));
+    }
+    return true;
   }
 
   /** Refuses a connection request. If the sender has already left, the host goes on. */
@@ -447,6 +485,10 @@ final class HostServer {
         int pairNumber = in.getInt();
         int sequence = in.getInt();
         peer.open(pairNumber, sequence, random.nextInt(1 << 24));
+      }
+      case HostMessages.LOG -> {
+        var unused = admitsLog(peer.process, in.getLong()); // if not, the process disconnects
+        peer.name(log);
       }
       case HostMessages.ASK -> {
         int ticket = in.getInt();

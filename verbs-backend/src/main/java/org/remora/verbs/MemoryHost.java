@@ -91,6 +91,7 @@ public final class MemoryHost implements Host {
     @Nullable Path firstStartFile;
     List<Region> regions = List.of();
     int growsTo;
+    int group;
 
     private Settings(int number, int processes, InetSocketAddress at) {
       if (number < 1 || processes < 1 || processes > PROCESSES_MAX) {
@@ -146,6 +147,16 @@ public final class MemoryHost implements Host {
                 + processesMax);
       }
       growsTo = processesMax;
+      return this;
+    }
+
+    /**
+     * The id of the memory's group; by default 0, for none. With an id, the host refuses the
+     * processes of other groups also before it has {@linkplain org.remora.memory.LogIdentity joined
+     * a log}.
+     */
+    public Settings group(int id) {
+      group = id;
       return this;
     }
 

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.Outcome;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Operation;
@@ -476,10 +477,44 @@ final class VerbsConnection implements RemoteConnection {
           "the host sent 0 as the memory's incarnation number, which is invalid");
     }
     return () -> {
-      if (client.admits(incarnation)) {
+      Long named = way.named();
+      Long theirs = way.hostLog();
+      if (theirs == null) {
+        transport.logCheck.metEarlierMemory();
+      } else {
+        transport.logCheck.metMemory(client.number(), theirs);
+      }
+      if (!way.isEstablished()) {
+        leaveOtherLog(); // a foreign memory is no new incarnation of ours
+      } else if (client.admits(incarnation)) {
         open();
+        if (named != null && named != transport.logCheck.log()) {
+          nameLog();
+        }
       }
     };
+  }
+
+  /**
+   * Names the process's log again. The memory joins it if it has none, and answers with its own.
+   */
+  void nameLog() {
+    if (!closed && way.isEstablished() && way.named() != null) {
+      send(Handshake.putLog(out.clear(), transport.logCheck.log()).flip());
+    }
+  }
+
+  private void hostNamed(long theirs) {
+    transport.logCheck.metMemory(client.number(), theirs);
+    // The process may have adopted that log just now.
+    if (!LogIdentity.admits(theirs, transport.logCheck.log())) {
+      leaveOtherLog();
+    }
+  }
+
+  private void leaveOtherLog() {
+    client.explained();
+    close("the memory belongs to another log");
   }
 
   /** Reads a message of the host; returns what follows from it. */
@@ -504,6 +539,10 @@ final class VerbsConnection implements RemoteConnection {
               reads);
       open = true;
       return this::opened;
+    }
+    if (kind == HostMessages.LOG && way.named() != null) {
+      long theirs = in.getLong();
+      return () -> hostNamed(theirs);
     }
     if (kind == HostMessages.DEFINED) {
       int region = in.getInt();

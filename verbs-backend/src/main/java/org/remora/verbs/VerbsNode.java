@@ -17,6 +17,7 @@ import org.remora.memory.Coin;
 import org.remora.memory.Costs;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Links;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.Machine;
 import org.remora.memory.Memory;
@@ -100,6 +101,10 @@ public final class VerbsNode implements Node {
       process.abandon();
       throw e;
     }
+    if (settings.identity != null) {
+      process.logCheck().use(settings.identity);
+      links.checkLog(process.logCheck()::log, process.logCheck()::metProcess);
+    }
   }
 
   /**
@@ -139,6 +144,7 @@ public final class VerbsNode implements Node {
     private @Nullable Transport transport;
     private @Nullable Long seed;
     private @Nullable Signer signer;
+    private @Nullable LogIdentity identity;
     private EarlierRuns earlierRuns = EarlierRuns.UNKNOWN;
     private int hostsAfter;
     private ProcessSet used;
@@ -226,6 +232,15 @@ public final class VerbsNode implements Node {
      */
     public Settings onlyMemories(ProcessSet numbers) {
       used = RemoteMemories.checked(numbers, group.memories().size());
+      return this;
+    }
+
+    /**
+     * The log that the connections name; by default they name none. Memories and processes of
+     * another log then refuse this process, before it can replace a run there.
+     */
+    public Settings identity(LogIdentity ofProcess) {
+      identity = Objects.requireNonNull(ofProcess);
       return this;
     }
 

@@ -178,7 +178,11 @@ final class VerbsProcess implements ProcessContext {
   }
 
   void advance(WayConnection connection, ConnectionEvent event) throws IOException {
-    connection.advance(event, domain, queue);
+    connection.advance(event, domain, queue, logCheck().isOn() ? logCheck().log() : null);
+  }
+
+  LogCheck logCheck() {
+    return transport.logCheck;
   }
 
   void renewData(WayConnection connection) throws IOException {

@@ -29,6 +29,7 @@ import org.slf4j.LoggerFactory;
 final class VerbsTransport implements Transport {
   private static final Logger LOG = LoggerFactory.getLogger(VerbsProcess.class);
 
+  final LogCheck logCheck;
   private final VerbsProcess process;
   private final SplittableRandom jitter = new SplittableRandom();
 
@@ -62,6 +63,7 @@ final class VerbsTransport implements Transport {
 
   VerbsTransport(VerbsProcess process, int memories) {
     this.process = process;
+    logCheck = new LogCheck(process, this::nameLog);
     for (int i = 0; i < memories; i++) {
       reached.add(new CompletableFuture<>());
     }
@@ -258,6 +260,10 @@ final class VerbsTransport implements Transport {
         connection.flush();
       }
     }
+  }
+
+  private void nameLog() {
+    List.copyOf(byId.values()).forEach(VerbsConnection::nameLog);
   }
 
   /** Completes when the memory is reached for the first time; from any thread. */

@@ -6,6 +6,7 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
 import org.remora.verbs.channel.PeerAuthentication;
@@ -57,6 +58,12 @@ final class WayConnection {
   private @Nullable Mailbox mailbox;
   private int inlineMax;
 
+  /** The identity in this end's proof; null if one of the two ends checks no logs. */
+  private @Nullable Long named;
+
+  /** The identity in the host's proof; null likewise. */
+  private @Nullable Long hostLog;
+
   /** The host refuses this run of the process, because it has admitted a newer one. */
   static final class ReplacedException extends IOException {
     private static final long serialVersionUID = 1L;
@@ -101,9 +108,11 @@ final class WayConnection {
   /**
    * Takes the next step after an event.
    *
+   * @param log the identity of the process's log; null if it checks none
    * @throws IOException if the event ends the connection, or the step fails
    */
-  void advance(ConnectionEvent event, ProtectionDomain domain, CompletionQueue queue)
+  void advance(
+      ConnectionEvent event, ProtectionDomain domain, CompletionQueue queue, @Nullable Long log)
       throws IOException {
     ConnectionEvent.Type type = event.type();
     if (type == ConnectionEvent.Type.TIMEWAIT_EXIT || type == ConnectionEvent.Type.ADDRESS_CHANGE) {
@@ -131,7 +140,8 @@ final class WayConnection {
       if (challenge == null) {
         throw new IOException("the peer is not a memory host");
       }
-      ByteBuffer out = ByteBuffer.allocate(HostMessages.BYTES_MAX);
+      named = Handshake.checksLog(event.privateData()) ? log : null;
+      ByteBuffer out = Handshake.putLog(ByteBuffer.allocate(HostMessages.BYTES_MAX), named);
       Handshake.put(out, Handshake.PROVE, authentication.prove(transcript(true)));
       mailbox().send(out.flip());
       return;
@@ -164,12 +174,15 @@ final class WayConnection {
 
   private Value transcript(boolean ofProcess) throws IOException {
     QueuePair pair = Objects.requireNonNull(control);
-    return Handshake.transcript(
-        ofProcess, hello, Objects.requireNonNull(challenge), pair.number(), pair.peerNumber());
+    return Handshake.withLog(
+        Handshake.transcript(
+            ofProcess, hello, Objects.requireNonNull(challenge), pair.number(), pair.peerNumber()),
+        named);
   }
 
   /**
-   * Handles the host's first message. The connection is established only if it holds a valid proof.
+   * Handles the host's first message. The connection is established only if it holds a valid proof,
+   * and the host admits the process's log.
    *
    * @throws ReplacedException if the host proves that it refuses this run of the process
    * @throws IOException if the proof is invalid
@@ -177,11 +190,13 @@ final class WayConnection {
    * @throws IllegalArgumentException if it is a message of another kind
    */
   void proven(ByteBuffer message) throws IOException {
+    Long theirs = Handshake.takeLog(message);
     boolean refused = message.get(message.position()) == Handshake.REPLACED;
     long epoch = refused ? message.position(message.position() + 1).getLong() : 0;
     Value proof = Handshake.take(message, Handshake.PROVEN);
-    Value transcript = transcript(false);
+    Value transcript = Handshake.withLog(transcript(false), theirs);
     if (step != Step.PROOF
+        || (theirs == null) != (named == null)
         || !authentication.verify(
             member, refused ? Authentication.refusal(transcript, epoch) : transcript, proof)) {
       throw new IOException("the host failed to authenticate as memory " + hello.memory());
@@ -189,7 +204,18 @@ final class WayConnection {
     if (refused) {
       throw new ReplacedException(epoch);
     }
-    step = Step.ESTABLISHED;
+    hostLog = theirs;
+    if (theirs == null || named == null || LogIdentity.admits(theirs, named)) {
+      step = Step.ESTABLISHED;
+    }
+  }
+
+  @Nullable Long named() {
+    return named;
+  }
+
+  @Nullable Long hostLog() {
+    return hostLog;
   }
 
   /** Identifies this run of the host; once established. */

@@ -74,6 +74,25 @@ class HandshakeTest {
   }
 
   @Test
+  void aLogIsNamedOnlyToAHostThatOffersIt() {
+    Handshake.Challenge challenge = new Handshake.Challenge(9, OTHER);
+    Value offer = Value.of(Arrays.copyOf(Handshake.acceptance(challenge), 196));
+    assertThat(Handshake.challenge(offer)).isEqualTo(challenge);
+    assertThat(Handshake.checksLog(offer)).isTrue();
+    assertThat(Handshake.checksLog(Value.of(challenge.encode()))).isFalse();
+    assertThat(Handshake.checksLog(Value.of(Arrays.copyOf(challenge.encode(), 196)))).isFalse();
+    for (Long log : Arrays.asList(null, 0L, -7L)) {
+      ByteBuffer message = Handshake.putLog(ByteBuffer.allocate(HostMessages.BYTES_MAX), log);
+      Handshake.put(message, Handshake.PROVE, OTHER);
+      assertThat(Handshake.takeLog(message.flip())).isEqualTo(log);
+      assertThat(Handshake.take(message, Handshake.PROVE)).isEqualTo(OTHER);
+    }
+    assertThat(Handshake.withLog(OTHER, null)).isEqualTo(OTHER);
+    assertThat(Handshake.withLog(OTHER, 7L))
+        .isNotIn(OTHER, Handshake.withLog(OTHER, 8L), Authentication.refusal(OTHER, 7));
+  }
+
+  @Test
   void aSecretIsOfAGroup() {
     Value said = Value.of("something");
     PeerAuthentication one = PeerAuthentication.ofGroup(1, OTHER);

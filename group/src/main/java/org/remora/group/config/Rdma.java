@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Host;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
@@ -50,7 +51,9 @@ public final class Rdma {
             ? ofKey(given.path("key-file"), member)
             : authentication(file, member);
     return start(
-        settings(number, processes, most, given, authentication).growsTo(most), given, List.of());
+        settings(number, processes, most, given, authentication).growsTo(most).group(file.id()),
+        given,
+        List.of());
   }
 
   /**
@@ -92,7 +95,9 @@ public final class Rdma {
     }
   }
 
-  static Node process(GroupFile file, int self, @Nullable Signer signer) throws IOException {
+  static Node process(
+      GroupFile file, int self, @Nullable Signer signer, @Nullable LogIdentity identity)
+      throws IOException {
     VerbsNode.Group members =
         new VerbsNode.Group(addresses(file.replicas(), self), addresses(file.memories(), 0));
     try {
@@ -100,6 +105,9 @@ public final class Rdma {
           VerbsNode.of(self, members)
               .authentication(authentication(file, self))
               .hostsAfter(file.firstReplicas());
+      if (identity != null) {
+        settings.identity(identity);
+      }
       return (signer == null ? settings : settings.signer(signer)).start();
     } catch (IOException e) {
       throw noCard("replica", String.valueOf(file.replicas().get(self - 1).host()), e);

@@ -132,7 +132,7 @@ public final class Starts {
     return process(file, self, signer, callerRuns, null);
   }
 
-  /** As above, with the log that its connections name over sockets; null for none. */
+  /** As above, with the log that its connections name; null for none. */
   public static Node process(
       GroupFile file,
       int self,
@@ -141,7 +141,7 @@ public final class Starts {
       @Nullable LogIdentity identity)
       throws IOException {
     if (file.transport() == Transport.RDMA) {
-      return Rdma.process(file, self, signer);
+      return Rdma.process(file, self, signer, identity);
     }
     SocketProcess.Settings settings =
         SocketProcess.of(self, file.group(), file.credentials().ofReplica(self));

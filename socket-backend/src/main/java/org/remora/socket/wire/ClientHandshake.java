@@ -71,14 +71,7 @@ public final class ClientHandshake {
     if (logs == null || identity == null) {
       return "";
     }
-    boolean passes =
-        LogIdentity.admits(logs.theirs, logs.own)
-            || (LogIdentity.admits(logs.own, logs.theirs)
-                && !identity.isOverdue(clock.getAsLong()));
-    return passes
-        ? ""
-        : "belongs to %s, but this process to %s. Check its address in the group file, and its store"
-            .formatted(LogIdentity.describe(logs.theirs), LogIdentity.describe(logs.own));
+    return identity.refusal(logs.own, logs.theirs, clock.getAsLong());
   }
 
   /** The server's incarnation; 0 until the server has proven its identity. */

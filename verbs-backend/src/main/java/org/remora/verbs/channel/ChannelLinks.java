@@ -14,6 +14,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Links;
 import org.remora.memory.Run;
@@ -162,6 +164,7 @@ public final class ChannelLinks implements AutoCloseable {
 
   private Runnable replaced = () -> {};
   private volatile boolean closed;
+  LinkConnection.@Nullable Logs logs;
 
   /**
    * The peers whose connection has ended since the last round of the links' thread, which alone
@@ -221,6 +224,17 @@ public final class ChannelLinks implements AutoCloseable {
       Settings settings)
       throws IOException {
     return new ChannelLinks(transport, self, processes, address, authentication, process, settings);
+  }
+
+  /**
+   * Refuses processes that name another {@linkplain org.remora.memory.LogIdentity log}. Call it
+   * before {@link #start}. The links' thread calls the arguments, which must not block.
+   *
+   * @param own the identity of this process
+   * @param met gets the number and the identity of each process that this one has connected to
+   */
+  public void checkLog(LongSupplier own, BiConsumer<Integer, Long> met) {
+    logs = new LinkConnection.Logs(Objects.requireNonNull(own), Objects.requireNonNull(met));
   }
 
   /** The address where these links listen. */

@@ -5,12 +5,19 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.function.BiConsumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.LogIdentity;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.LinkInbox;
 import org.remora.memory.remote.LinkOutbox;
+import org.remora.memory.remote.LogThrottle;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * One end of a connection between two processes. The connection carries a handshake first, and then
@@ -32,8 +39,22 @@ import org.remora.memory.remote.LinkOutbox;
  * example if the older run was only paused. Suppose that the newer run has already connected to
  * this process. In a handshake with the older run, this end then sends REPLACED in place of its
  * PROOF, and waits for the older run to close the connection.
+ *
+ * <p>If both HELLOs say that their senders check logs, each end sends LOG next, and the proofs
+ * cover both identities. Ends whose identities differ exchange their proofs, and then disconnect.
+ * They do not look at each other's runs, so a process of another log neither replaces nor refuses a
+ * run.
  */
 final class LinkConnection {
+  private static final Logger LOG = LoggerFactory.getLogger(ChannelLinks.class);
+
+  /** The arguments of {@link ChannelLinks#checkLog}, and the throttle of its warnings. */
+  record Logs(LongSupplier own, BiConsumer<Integer, Long> met, LogThrottle throttle) {
+    Logs(LongSupplier own, BiConsumer<Integer, Long> met) {
+      this(own, met, new LogThrottle());
+    }
+  }
+
   final RdmaChannel channel;
   private final ChannelLinks links;
   private final boolean connecting;
@@ -46,9 +67,11 @@ final class LinkConnection {
 
   private LinkMessage.@Nullable Hello own;
   private LinkMessage.@Nullable Hello theirs;
+  private LinkMessage.@Nullable Log ownLog;
+  private LinkMessage.@Nullable Log theirLog;
   private boolean proved;
 
-  /** Whether this end has refused the run of the peer. */
+  /** Whether this end has refused the run or the log of the peer. */
   private boolean refused;
 
   private @Nullable ByteBuffer rest;
@@ -87,7 +110,10 @@ final class LinkConnection {
   }
 
   private void sayHello() throws IOException {
-    LinkMessage.Hello hello = LinkMessage.Hello.of(links.self(), peer, links.currentRun());
+    LinkMessage.Hello hello =
+        links.logs == null
+            ? LinkMessage.Hello.of(links.self(), peer, links.currentRun())
+            : LinkMessage.Hello.checkingLog(links.self(), peer, links.currentRun());
     own = hello;
     put(hello.encode());
   }
@@ -101,7 +127,7 @@ final class LinkConnection {
   /** Refuses the run of the peer if a newer one was admitted; returns whether it did. */
   private boolean refuses() throws IOException {
     LinkInbox inbox = links.inboxOf(peer);
-    if (!inbox.refuses(run())) {
+    if (!Objects.equals(ownLog, theirLog) || !inbox.refuses(run())) {
       return false;
     }
     Run newest = inbox.run();
@@ -114,8 +140,41 @@ final class LinkConnection {
   private Value transcript(boolean ofConnecting) {
     LinkMessage.Hello here = Objects.requireNonNull(own);
     LinkMessage.Hello there = Objects.requireNonNull(theirs);
-    return LinkMessage.transcript(
-        ofConnecting, connecting ? here : there, connecting ? there : here);
+    Value hellos =
+        LinkMessage.transcript(ofConnecting, connecting ? here : there, connecting ? there : here);
+    if (ownLog == null || theirLog == null) {
+      return hellos;
+    }
+    return new ValueWriter()
+        .putBytes(hellos)
+        .putBytes((connecting ? ownLog : theirLog).encode())
+        .putBytes((connecting ? theirLog : ownLog).encode())
+        .toValue();
+  }
+
+  /** Whether the authenticated peer has named another identity than this end. */
+  private boolean isOfOtherLog() {
+    Logs logs = links.logs;
+    if (logs == null || ownLog == null || theirLog == null) {
+      return false;
+    }
+    long here = ownLog.identity();
+    long there = theirLog.identity();
+    if (connecting) {
+      // Only this end knows that the peer is at the address of that process. Otherwise a process
+      // of another group could make a member look foreign.
+      logs.met().accept(peer, there);
+    } else if (!LogIdentity.admits(here, there)
+        && !LogIdentity.admits(there, here)
+        && logs.throttle().isDue(peer)) {
+      LOG.warn(
+          "process {} refuses process {}: it belongs to {}, but this process to {}",
+          links.self(),
+          peer,
+          LogIdentity.describe(there),
+          LogIdentity.describe(here));
+    }
+    return here != there;
   }
 
   private void put(Value message) throws IOException {
@@ -156,7 +215,23 @@ final class LinkConnection {
       if (!connecting) {
         peer = hello.from();
         sayHello();
-      } else if (!refuses()) {
+      }
+      Logs logs = links.logs;
+      if (logs != null && hello.checksLog()) {
+        LinkMessage.Log log = new LinkMessage.Log(logs.own().getAsLong());
+        ownLog = log;
+        put(log.encode());
+      } else if (connecting && !refuses()) {
+        sayProof();
+      }
+      return null;
+    }
+    if (ownLog != null && theirLog == null) {
+      if (!(message instanceof LinkMessage.Log log)) {
+        return "the peer did not name its log";
+      }
+      theirLog = log;
+      if (connecting && !refuses()) {
         sayProof();
       }
       return null;
@@ -178,6 +253,10 @@ final class LinkConnection {
       }
       if (!connecting) {
         sayProof();
+      }
+      if (isOfOtherLog()) {
+        refused = true; // the accepting end stays, so that its proof arrives
+        return connecting ? "the peer belongs to another log" : null;
       }
       proved = true;
       return links.proved(this, proof)

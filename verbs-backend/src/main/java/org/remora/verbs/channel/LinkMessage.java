@@ -32,9 +32,21 @@ sealed interface LinkMessage {
    *     except in earlier releases
    */
   record Hello(int from, int to, long incarnation, Value nonce) implements LinkMessage {
+    private static final Value LOG_MAGIC = Value.of("LOG1");
+
     /** A HELLO with a new nonce. */
     static Hello of(int from, int to, Run run) {
       return new Hello(from, to, run.session(), Authentication.nonce(run.greeting()));
+    }
+
+    /** As {@link #of}, for a sender that checks logs. 12 bytes of the nonce are random. */
+    static Hello checkingLog(int from, int to, Run run) {
+      return new Hello(from, to, run.session(), Authentication.nonce(run.greeting(), LOG_MAGIC));
+    }
+
+    /** Whether the sender checks logs. Earlier releases take the mark for random bytes. */
+    boolean checksLog() {
+      return nonce.slice(Run.GREETING_BYTES, LOG_MAGIC.length()).equals(LOG_MAGIC);
     }
 
     /** The run of the sender. */
@@ -50,6 +62,13 @@ sealed interface LinkMessage {
           .putLong(incarnation)
           .putValue(nonce)
           .toValue();
+    }
+  }
+
+  /** Names the sender's log. Both ends send it before their proofs, if both check logs. */
+  record Log(long identity) implements LinkMessage {
+    Value encode() {
+      return new ValueWriter().putByte(6).putLong(identity).toValue();
     }
   }
 
@@ -106,6 +125,7 @@ sealed interface LinkMessage {
             case 3 -> new Data(in.takeLong(), in.takeLong(), in.takeInt(), payload(whole));
             case 4 -> new Ack(in.takeLong());
             case 5 -> replaced(in);
+            case 6 -> new Log(in.takeLong());
             default -> null;
           };
       if (!(message instanceof Data)) {

@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.Run;
@@ -473,6 +474,71 @@ public abstract class LinksConformance {
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> all.get(0).links(1).send(3, large))
         .isInstanceOf(IndexOutOfBoundsException.class);
+  }
+
+  private ChannelLinks openOfLog(int self, AtomicLong log, Map<Integer, Long> met)
+      throws IOException {
+    ChannelLinks links =
+        open(transport(), self, 2, PeerAuthentication.ofGroup(self, Value.of("k".repeat(16))));
+    links.checkLog(log::get, met::put);
+    return links;
+  }
+
+  /** The other process has the same key, the same number and a newer run. */
+  @Test
+  public final void aProcessOfAnotherLogReplacesNoRun() throws Exception {
+    Map<Integer, Long> metByOne = new ConcurrentHashMap<>();
+    Map<Integer, Long> metByForeign = new ConcurrentHashMap<>();
+    ChannelLinks one = openOfLog(1, new AtomicLong(7), metByOne);
+    ChannelLinks two = openOfLog(2, new AtomicLong(7), new ConcurrentHashMap<>());
+    ChannelLinks foreign = openOfLog(2, new AtomicLong(8), metByForeign);
+    List<InetSocketAddress> addresses = List.of(one.localAddress(), two.localAddress());
+    AtomicInteger replaced = new AtomicInteger();
+    Received received = new Received(one, 1);
+    one.start(addresses, new Run(1, 1), replaced::incrementAndGet);
+    two.start(addresses, new Run(1, 2), replaced::incrementAndGet);
+    until(() -> one.connectedPeers() == 1);
+
+    foreign.start(addresses, new Run(2, 3), replaced::incrementAndGet);
+    foreign.links(1).send(1, Value.of("foreign"));
+    until(() -> metByForeign.containsKey(1));
+    two.links(1).send(1, Value.of("own"));
+
+    until(() -> !received.of(2).isEmpty());
+    assertThat(received.of(2)).containsExactly("own");
+    assertThat(metByForeign).containsEntry(1, 7L);
+    assertThat(metByOne).doesNotContainValue(8L);
+    assertThat(foreign.connectedPeers()).isZero();
+    assertThat(replaced).hasValue(0);
+  }
+
+  @Test
+  public final void aProcessIsAdmittedOnceItHasLearnedTheLog() throws Exception {
+    AtomicLong log = new AtomicLong();
+    Map<Integer, Long> met = new ConcurrentHashMap<>();
+    ChannelLinks one = openOfLog(1, new AtomicLong(7), new ConcurrentHashMap<>());
+    ChannelLinks two = openOfLog(2, log, met);
+    Received received = new Received(two, 1);
+    start(List.of(one, two));
+    one.links(1).send(2, Value.of("kept"));
+    until(() -> met.containsKey(1));
+    assertThat(one.connectedPeers() + two.connectedPeers()).isZero();
+    log.set(met.get(1));
+    until(() -> received.of(1).equals(List.of("kept")));
+  }
+
+  /** Links that check no log send what earlier releases send. Each end connects once. */
+  @Test
+  public final void aProcessThatNamesNoLogIsAdmitted() throws Exception {
+    for (int checking = 0; checking < 2; checking++) {
+      List<ChannelLinks> all = new ArrayList<>();
+      for (int p = 1; p <= 2; p++) {
+        all.add(open(transport(), p, 2, PeerAuthentication.ofGroup(p, Value.of("k".repeat(16)))));
+      }
+      all.get(checking).checkLog(() -> 7, (process, log) -> {});
+      start(all);
+      until(() -> all.stream().allMatch(links -> links.connectedPeers() == 1));
+    }
   }
 
   /** Few large messages fill the room of their sender, unless a live receiver acknowledges them. */
