@@ -2,12 +2,14 @@ package org.remora.byzantine.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.byzantine.log.format.Batch;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Entry;
 import org.remora.byzantine.log.format.Operation;
@@ -97,6 +99,23 @@ class KeptResultsTest {
     }
     assertThat(table(executor).length() > CONFIG.allResultBytes()).isEqualTo(broken);
     assertThat(executor.reply(new RequestId(CLIENT, 1, 1)).kind()).isEqualTo(Reply.Kind.RESULT);
+  }
+
+  @Test
+  void aBatchKeepsAllResultsUntilItIsAnsweredAndDisplacesNoneOfOthers() {
+    RequestExecutor executor = executor(ByzantineLogRules.KEPT);
+    apply(executor, CLIENT + 1, 1, 1, 0, 100);
+    Operation large = new Operation(Operation.Kind.COMMAND, Value.ofWord(CONFIG.resultBytes()));
+    Value batch = Batch.encode(Collections.nCopies(8, large));
+    executor.apply(
+        2, new Entry(1, List.of(new Request(CLIENT, 1, 8, 0, batch, Value.EMPTY))).encode());
+    for (int number = 1; number <= 8; number++) {
+      assertThat(executor.reply(new RequestId(CLIENT, 1, number)).kind())
+          .isEqualTo(Reply.Kind.RESULT);
+    }
+    apply(executor, CLIENT + 1, 1, 2, 0, 100);
+    assertThat((long) table(executor).length()).isLessThan(CONFIG.allResultBytes());
+    assertThat(executor.reply(new RequestId(CLIENT + 1, 1, 1)).kind()).isEqualTo(Reply.Kind.RESULT);
   }
 
   @Test

@@ -402,17 +402,21 @@ public final class RequestExecutor {
     }
     for (Request request : entry.requests()) {
       boolean isKnown = knows(request) || !rules.skipsStrangers();
+      int unsent = 0;
       // No part of a batch changes the table of clients.
       for (Request part : Batch.parts(request, config)) {
-        if (isKnown && isOpen(RequestId.of(part, config)) && !apply(index, part)) {
+        if (isKnown && isOpen(RequestId.of(part, config)) && !apply(index, part, ++unsent)) {
           return;
         }
       }
     }
   }
 
-  /** Applies one request; false if the state machine has failed. */
-  private boolean apply(long index, Request request) {
+  /**
+   * Applies one request; false if the state machine has failed. {@code unsent} counts it and the
+   * parts of its batch that were just applied.
+   */
+  private boolean apply(long index, Request request, int unsent) {
     Value result = Value.BOTTOM;
     Throwable thrown = null;
     closes = false;
@@ -434,7 +438,7 @@ public final class RequestExecutor {
     boolean opens = !sessions.containsKey(id.session());
     Applied applied =
         sessions.computeIfAbsent(id.session(), session -> new Applied(aheadMax(id.sender())));
-    keep(request, id, applied, new Answer(request.run(), result, failure));
+    keep(request, id, applied, new Answer(request.run(), result, failure), unsent);
     if (sessions.size() > SESSIONS_MAX) {
       endLowest(id.sender(), sessions);
     }
@@ -448,7 +452,7 @@ public final class RequestExecutor {
   }
 
   /** Keeps an answer, and drops those that the sender no longer needs or that exceed the budget. */
-  private void keep(Request request, RequestId id, Applied applied, Answer answer) {
+  private void keep(Request request, RequestId id, Applied applied, Answer answer, int unsent) {
     applied.answers.put(id.number(), answer);
     budget.add(id, answer.result.length());
     while (applied.answers.containsKey(applied.all + 1)) {
@@ -468,9 +472,9 @@ public final class RequestExecutor {
       }
     }
     if (rules.limitsResults()) {
-      for (RequestId excess = budget.excess(id.sender());
+      for (RequestId excess = budget.excess(id.sender(), unsent);
           excess != null;
-          excess = budget.excess(id.sender())) {
+          excess = budget.excess(id.sender(), unsent)) {
         discard(excess);
       }
     }

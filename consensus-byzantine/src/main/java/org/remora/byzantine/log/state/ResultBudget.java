@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.format.Config;
@@ -24,6 +25,10 @@ final class ResultBudget {
   private final Map<RequestId, Integer> all = new LinkedHashMap<>();
 
   private final Map<Integer, Share> bySender = new LinkedHashMap<>();
+
+  /** The senders that exceed their own budget. They lose results before the others do. */
+  private final Map<Integer, Share> beyondBudget = new TreeMap<>();
+
   private long bytes;
 
   private static final class Share {
@@ -44,6 +49,9 @@ final class ResultBudget {
       share.results.add(id);
       share.bytes += size;
       bytes += size;
+      if (share.bytes > config.resultBytes()) {
+        beyondBudget.put(id.sender(), share);
+      }
     }
   }
 
@@ -54,6 +62,9 @@ final class ResultBudget {
       share.results.remove(id);
       share.bytes -= size;
       bytes -= size;
+      if (share.bytes <= config.resultBytes()) {
+        beyondBudget.remove(id.sender());
+      }
       if (share.results.isEmpty()) {
         bySender.remove(id.sender());
       }
@@ -61,17 +72,27 @@ final class ResultBudget {
   }
 
   /**
-   * The result to discard next, after a sender has got one; null if the budgets hold. The newest
-   * result always stays, because its sender has had no chance to get it.
+   * The result to discard next, after a sender has got one; null if the budgets hold.
+   *
+   * @param unsent so many of the newest results stay, because the sender has had no chance to get
+   *     them: a batch is answered after its last part. They displace no results of other senders
+   *     beyond the sender's own budget
    */
-  @Nullable RequestId excess(int sender) {
+  @Nullable RequestId excess(int sender, int unsent) {
     Share share = bySender.get(sender);
-    if (share != null && share.bytes > config.resultBytes() && share.results.size() > 1) {
+    long beyond = share == null ? 0 : Math.max(0, share.bytes - config.resultBytes());
+    if (share != null && beyond > 0 && share.results.size() > unsent) {
       return share.results.iterator().next();
     }
-    return bytes > config.allResultBytes() && all.size() > 1
-        ? all.keySet().iterator().next()
-        : null;
+    if (bytes - beyond <= config.allResultBytes()) {
+      return null;
+    }
+    for (Map.Entry<Integer, Share> other : beyondBudget.entrySet()) {
+      if (other.getKey() != sender) {
+        return other.getValue().results.iterator().next();
+      }
+    }
+    return all.size() > unsent ? all.keySet().iterator().next() : null;
   }
 
   /** Visits the results with their sizes, oldest first. */
