@@ -16,6 +16,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
@@ -28,6 +29,7 @@ import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.memory.Host;
 import org.remora.socket.Endpoint;
+import org.remora.store.byzantine.Follower;
 
 /** All memories, replicas and servers of a group, in this process. */
 final class LocalGroup implements AutoCloseable {
@@ -39,6 +41,7 @@ final class LocalGroup implements AutoCloseable {
   private final List<Member> members = new ArrayList<>();
   private final List<Runnable> serverStops = new ArrayList<>();
   private @Nullable FileChannel lock;
+  private @Nullable Follower follower;
 
   /** Starts nothing yet. */
   LocalGroup(Path directory, GroupFile file) {
@@ -151,6 +154,21 @@ final class LocalGroup implements AutoCloseable {
           "cannot listen on port %d of %s: %s; stop the program that uses it, or change the port in %s"
               .formatted(address.getPort(), address.getHostString(), e.getMessage(), file));
     }
+  }
+
+  /** The group to start in place of this one, once a replica was replaced; else empty. */
+  Optional<GroupFile> successor(BooleanSupplier stop) throws IOException, InterruptedException {
+    if (!file.toleratesLies()) {
+      return Optional.empty();
+    }
+    Follower known = follower == null ? Follower.ofMember(file) : follower;
+    follower = known;
+    for (Member member : members) {
+      if (known.poll(member.number(), member.log(), stop)) {
+        return Optional.of((GroupFile) known.group());
+      }
+    }
+    return Optional.empty();
   }
 
   List<Member> members() {

@@ -71,10 +71,22 @@ public final class UpCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     GroupFile file = read();
-    PrintWriter err = spec.commandLine().getErr();
-    try (Ending ending = new Ending(spec);
-        LocalGroup group = new LocalGroup(directory, file)) {
+    try (Ending ending = new Ending(spec)) {
       ending.await(untilInputEnds);
+      return run(file, ending);
+    } catch (IOException e) {
+      throw new BadInputException(String.valueOf(e.getMessage()));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return ExitCode.HOLDS;
+    }
+  }
+
+  /** Runs a group, and its successor if a replica is replaced. */
+  private int run(GroupFile file, Ending ending) throws IOException, InterruptedException {
+    PrintWriter err = spec.commandLine().getErr();
+    Optional<GroupFile> next = Optional.empty();
+    try (LocalGroup group = new LocalGroup(directory, file)) {
       group.start(err);
       boolean ready = false;
       long since = System.nanoTime();
@@ -83,6 +95,14 @@ public final class UpCommand implements Callable<Integer> {
         if (failure.isPresent()) {
           say(err, failure.get());
           return ExitCode.FAILS;
+        }
+        // An ended log never becomes ready, so a start that finds one looks for the successor, too.
+        if (ready || System.nanoTime() - since > ALL_NANOS_MAX / 2) {
+          next = group.successor(() -> ending.isTold(Duration.ZERO));
+        }
+        if (next.isPresent()) {
+          say(err, "a replica was replaced; all members start again");
+          break;
         } else if (ready) {
           continue;
         }
@@ -100,10 +120,8 @@ public final class UpCommand implements Callable<Integer> {
                   + (all.isEmpty() ? "the replicas restore their state" : all.get(0).detail()));
         }
       }
-      return ExitCode.HOLDS;
-    } catch (IOException e) {
-      throw new BadInputException(String.valueOf(e.getMessage()));
     }
+    return next.isPresent() ? run(next.get(), ending) : ExitCode.HOLDS;
   }
 
   private GroupFile read() {
