@@ -170,7 +170,7 @@ public interface Archive extends AutoCloseable {
   /** The reason why nothing can be written now, as text for users; empty if there is none. */
   String trouble();
 
-  /** Deletes everything, and stores nothing more: the next run finds an empty archive. */
+  /** Gives up the contents, and stores nothing more: the next run finds an empty archive. */
   void forget();
 
   /** Waits until everything is written, unless that fails, and closes the archive. Thread-safe. */

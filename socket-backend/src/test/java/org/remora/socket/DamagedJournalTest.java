@@ -33,6 +33,7 @@ final class DamagedJournalTest {
   // Positions in the header of a journal.
   private static final int BOOT_AT = 24;
   private static final int CLEAN_AT = 40;
+  private static final int FORCED_AT = 44;
   private static final int END_AT = 48;
   private static final int RECORDS_AT = 64;
 
@@ -133,6 +134,21 @@ final class DamagedJournalTest {
       assertThat(kept.get(round - 1)).hasBinaryContent(damaged);
     }
     assertThat(JournalCheck.of(file, (region, value) -> {}).keptAside()).isEqualTo(kept);
+  }
+
+  @Test
+  void anUnforcedJournalIsKeptAfterAPowerFailure() throws IOException {
+    byte[] unforced = afterPowerFailure();
+    ByteBuffer.wrap(unforced).putInt(FORCED_AT, 0);
+    for (int round = 1; round <= 2; round++) {
+      assertThat(check(unforced).isOutdated()).isTrue();
+      try (MemoryHost host = host().start()) {
+        assertThat(host.incarnation()).isNotEqualTo(incarnation);
+      }
+      Path kept = file.resolveSibling("journal.outdated");
+      assertThat(kept).hasBinaryContent(unforced);
+      assertThat(JournalCheck.isJournal(kept)).isFalse();
+    }
   }
 
   @Test

@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -50,6 +51,8 @@ import org.remora.memory.files.DirectorySync;
  *   snapshot-N  's'   header | part ... | end mark (4) | checksum (4)
  *   closed      'c'   header; exists only after a clean shutdown
  *   forgotten         empty; if it exists, all other files count as deleted
+ *   forgotten.*       the files that were forgotten first; never read
+ *   skipped.*         records after a gap, in the only copy of a state; never read
  *   barred            text; if it exists, the archive does not open, for that reason
  *   identity          a line of text that names the log; see {@link IdentityFile}
  *   lock              empty
@@ -101,7 +104,7 @@ final class ArchiveFiles {
   private static final Pattern OURS =
       Pattern.compile(
           "(records|snapshot)-\\p{Nd}{19}(\\.part)?|identity(\\.part)?|closed|forgotten|barred|lock"
-              + "|damaged-\\d+\\..+");
+              + "|(damaged-\\d+|forgotten|skipped)\\..+");
 
   /** The kind of a file. */
   enum Kind {
@@ -318,18 +321,37 @@ final class ArchiveFiles {
     return Files.exists(directory.resolve(FORGOTTEN));
   }
 
-  /** Deletes the contents of an archive that is marked as forgotten, and the mark last. */
-  static void deleteForgotten(Path directory) throws IOException {
+  /**
+   * Empties an archive that is marked as forgotten, and deletes the mark last. The files are
+   * renamed, unless those of an earlier time are still kept: a process that forgets its state in
+   * each run must not fill the disk.
+   */
+  static void clearForgotten(Path directory) throws IOException {
     if (!isForgotten(directory)) {
       return;
     }
+    Path note = directory.resolve(FORGOTTEN + ".txt");
+    boolean keeps = !Files.exists(note);
     for (Kind kind : List.of(Kind.SNAPSHOT, Kind.RECORDS)) {
-      for (long number : numbers(directory, kind)) {
-        Files.delete(file(directory, kind, number));
+      for (Path file : files(directory, kind).values()) {
+        if (keeps) {
+          setAside(file, FORGOTTEN);
+        } else {
+          Files.delete(file);
+        }
       }
     }
     DirectorySync.force(directory);
+    Files.writeString(note, "The files forgotten.* hold a wrong state. They may be deleted.\n");
     Files.delete(directory.resolve(FORGOTTEN));
+  }
+
+  /** Renames a file to {@code PREFIX.NAME}, so that no run reads it. */
+  static void setAside(Path file, String prefix) throws IOException {
+    Files.move(
+        file,
+        file.resolveSibling(prefix + "." + file.getFileName()),
+        StandardCopyOption.ATOMIC_MOVE);
   }
 
   /** Puts the header of a record into a buffer. */

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -83,12 +84,12 @@ public final class FileArchive implements Archive {
     }
     DamagedFiles.keep(directory, check);
     damage = DamagedFiles.notes(directory);
-    ArchiveFiles.deleteForgotten(directory);
+    ArchiveFiles.clearForgotten(directory);
     recordBytes = check.recordBytes;
     last = check.last();
     whole = check.isWhole();
     distrustsDisk = forces && !whole && last > 0;
-    deleteUseless();
+    deleteUseless(isOnlyCopy);
     // The note does not hold for this run, which may crash before it has written all its records.
     Files.deleteIfExists(directory.resolve(ArchiveFiles.CLOSED));
     DirectorySync.force(directory);
@@ -180,12 +181,22 @@ public final class FileArchive implements Archive {
     return String.valueOf(e.getMessage());
   }
 
-  /** Deletes the files of records after a skip, and the snapshots before the recovered one. */
-  private void deleteUseless() throws IOException {
+  /**
+   * Deletes the files of records after a skip, and the snapshots before the recovered one. A lost
+   * file can look like a skip, so the only copy of such records is kept under another name.
+   */
+  private void deleteUseless(boolean isOnlyCopy) throws IOException {
     ArchiveFiles.deleteUnfinished(directory);
-    for (long first : ArchiveFiles.numbers(directory, ArchiveFiles.Kind.RECORDS)) {
-      if (first > last) {
-        Files.delete(ArchiveFiles.file(directory, ArchiveFiles.Kind.RECORDS, first));
+    // The last file first: after a crash, the others must still look like a skip.
+    for (Map.Entry<Long, Path> file :
+        ArchiveFiles.files(directory, ArchiveFiles.Kind.RECORDS)
+            .tailMap(last, false)
+            .descendingMap()
+            .entrySet()) {
+      if (isOnlyCopy && file.getKey() > last + 1) {
+        ArchiveFiles.setAside(file.getValue(), "skipped");
+      } else {
+        Files.delete(file.getValue());
       }
     }
     for (long number : ArchiveFiles.numbers(directory, ArchiveFiles.Kind.SNAPSHOT)) {
@@ -343,7 +354,7 @@ public final class FileArchive implements Archive {
     records.forget();
     snapshots.forget();
     try {
-      // The other threads may still be writing, so the files are deleted at the next start.
+      // The other threads may still be writing, so the files are removed at the next start.
       ArchiveFiles.markForgotten(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(

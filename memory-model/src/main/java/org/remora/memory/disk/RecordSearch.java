@@ -5,6 +5,9 @@ import static org.remora.memory.disk.ArchiveFiles.RECORD_HEADER_BYTES;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.zip.CRC32C;
 
 /**
@@ -23,6 +26,7 @@ final class RecordSearch {
       // A client's command can look like many long records. This bounds the work for them.
       long budget = 4 * size;
       ByteBuffer piece = ByteBuffer.allocate(PIECE_BYTES + RECORD_HEADER_BYTES);
+      Map<Long, Integer> errors = new HashMap<>(); // by the distance from the next number
       for (long from = end.offset(); from < size && budget > 0; from += PIECE_BYTES) {
         read(file, piece.clear(), from);
         int offsets = Math.min(PIECE_BYTES, piece.limit() - RECORD_HEADER_BYTES + 1);
@@ -41,6 +45,13 @@ final class RecordSearch {
           // One flipped bit in the file's mask spoils the checksums of all records by that bit.
           if (wrong == 0 || (at == end.offset() && Integer.bitCount(wrong) == 1)) {
             return true;
+          }
+          // The mask may be lost with the header. Consecutive records then have the same error.
+          if (end.offset() == 0) {
+            if (Objects.equals(errors.remove(ahead - 1), wrong)) {
+              return true;
+            }
+            errors.put(ahead, wrong);
           }
         }
       }

@@ -412,7 +412,7 @@ final class RecordWriter {
   private synchronized void wrote(long number) {
     written = number;
     if (!gap) {
-      kept = number;
+      kept = Math.max(kept, number); // A later snapshot may have been complete first.
     }
   }
 

@@ -161,6 +161,9 @@ public final class StoreCheck {
     if (closedAfter == last || !Files.exists(note) || ArchiveFiles.isUnwritten(note)) {
       return;
     }
+    if (closedAfter >= 0 && closedAfter < last && last == snapshot) {
+      return; // Earlier releases could name the last record although a snapshot reached further.
+    }
     unusable.add(note);
     if (closedAfter < last) {
       damage.add(note + " is damaged: it does not name the last record, " + last);

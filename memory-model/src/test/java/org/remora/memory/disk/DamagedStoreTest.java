@@ -230,6 +230,68 @@ class DamagedStoreTest {
   }
 
   @Test
+  void aLostHeaderWithItsMaskIsDamage() throws IOException {
+    Files.delete(store.resolve("closed"));
+    byte[] bytes = files().get(LATER).toBytes();
+    Arrays.fill(bytes, 0, ArchiveFiles.RECORDS_HEADER_BYTES, (byte) 0);
+    Files.write(store.resolve(LATER), bytes);
+    try (FileArchive archive = FileArchive.open(store, false)) {
+      assertThat(archive.damage()).hasSize(1);
+    }
+    assertThat(files()).containsEntry("damaged-1." + LATER, Value.of(bytes));
+  }
+
+  @Test
+  void theOnlyCopyKeepsTheRecordsAfterALossThatLooksLikeASkip() throws IOException {
+    Files.delete(store.resolve("closed"));
+    byte[] bytes = files().get(RECORDS).toBytes();
+    Files.write(store.resolve(RECORDS), Arrays.copyOf(bytes, bytes.length - RECORD_BYTES));
+    Value later = files().get(LATER);
+    FileArchive.openOnlyCopy(store, false).close();
+    assertThat(files()).containsEntry("skipped." + LATER, later);
+    assertThat(StoreCheck.of(store).last()).isEqualTo(4);
+  }
+
+  @Test
+  void theFirstForgottenStateIsKeptAndNoLaterOne() throws IOException {
+    Map<String, Value> first = files();
+    for (int run = 0; run < 3; run++) {
+      try (FileArchive archive = FileArchive.open(store, false)) {
+        assertThat(contents(archive)).isEqualTo(run == 0 ? ALL : List.of());
+        assertThat(archive.damage()).isEmpty();
+        if (run > 0) {
+          append(archive, 1, 1);
+          archive.hurry();
+          while (archive.kept() < 1) {
+            Thread.onSpinWait();
+          }
+        }
+        archive.forget();
+      }
+    }
+    for (String name : List.of(SNAPSHOT, RECORDS, LATER)) {
+      assertThat(files()).containsEntry("forgotten." + name, first.get(name));
+    }
+    assertThat(files()).doesNotContainKey("forgotten.records-0000000000000000001");
+  }
+
+  /** As after a state transfer, while the last records before it are still being gathered. */
+  @Test
+  void aSnapshotThatOvertakesTheRecordsIsNoDamage(@TempDir Path other) throws IOException {
+    RecordWriter writer = new RecordWriter(other, false, 0, new SpareFiles(), 3_600_000);
+    writer.add(1, Value.of("r1"));
+    writer.roll(3, true);
+    Files.copy(store.resolve(SNAPSHOT), other.resolve(SNAPSHOT));
+    writer.coveredUpTo(2);
+    writer.close();
+    assertThat(writer.kept()).isEqualTo(2);
+    assertThat(StoreCheck.of(other).isWhole()).isTrue();
+    // The note as earlier releases wrote it.
+    Files.write(other.resolve("closed"), ArchiveFiles.header(ArchiveFiles.Kind.CLOSED, 1).array());
+    assertThat(StoreCheck.of(other).damage()).isEmpty();
+  }
+
+  @Test
   void aStoreInUseIsNotChecked() throws IOException {
     try (FileArchive archive = FileArchive.open(store, false)) {
       assertThatThrownBy(() -> StoreCheck.of(store)).hasMessageContaining("is in use");

@@ -3,6 +3,7 @@ package org.remora.socket.journal;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -10,6 +11,8 @@ import java.util.stream.Stream;
 /** Keeps damaged journals under the names {@code FILE.damaged-N}. Only an operator deletes them. */
 public final class DamagedJournals {
   private static final String MARK = ".damaged-";
+
+  private static final String OUTDATED = ".outdated";
 
   private DamagedJournals() {}
 
@@ -34,9 +37,22 @@ public final class DamagedJournals {
     }
   }
 
+  /**
+   * Renames a journal that may lack unforced writes to {@code FILE.outdated}, and returns that
+   * name. It replaces an earlier such file, because each power failure leaves one.
+   */
+  static Path keepOutdated(Path journal) throws IOException {
+    Path aside = journal.resolveSibling(journal.getFileName() + OUTDATED);
+    try {
+      return Files.move(journal, aside, StandardCopyOption.ATOMIC_MOVE);
+    } catch (IOException e) {
+      throw JournalLock.explained("cannot move aside the outdated journal", journal, e);
+    }
+  }
+
   /** Whether a file has the name of a journal that was moved aside. */
   public static boolean isAside(Path file) {
-    return String.valueOf(file.getFileName()).matches(".+\\" + MARK + "\\d+");
+    return String.valueOf(file.getFileName()).matches(".+(\\" + MARK + "\\d+|\\" + OUTDATED + ")");
   }
 
   /** The earlier files of a journal that were moved aside, and are still there. */

@@ -225,9 +225,10 @@ public final class Journal {
     if (lost) {
       LOG.error(
           "{}: the system went down before all writes were forced to the disk, so this journal"
-              + " may be incomplete and is discarded; memory {} starts empty",
+              + " may be incomplete and is discarded; memory {} starts empty. The file is kept as {}",
           file,
-          number);
+          number,
+          DamagedJournals.keepOutdated(file));
     } else {
       long end = reader.replay(contents);
       if (reader.isClean() || !rules.writesAnew()) {
