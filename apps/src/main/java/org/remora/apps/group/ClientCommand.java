@@ -183,7 +183,7 @@ public final class ClientCommand implements Runnable {
     return file.toleratesLies() ? ReplaceReplica.newest(file) : file;
   }
 
-  private static StoreSecurity security(GroupFile file) {
+  static StoreSecurity security(GroupFile file) {
     return StoreSecurity.of(Access.ofClient(file));
   }
 

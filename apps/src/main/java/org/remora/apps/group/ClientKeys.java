@@ -223,8 +223,30 @@ final class ClientKeys {
     int act(ByzantineGroup keys, ByzantineStoreClient administrator)
         throws StoreClient.NoAnswerException, InterruptedException {
       Path file = given == null ? keys.keyFile("client-" + changed) : given;
-      Path generated = keys.keyFile("new-key-of-client-" + changed);
-      administrator.rekeyClient(changed, given == null ? generate(generated) : load(file));
+      String name = "new-key-of-client-" + changed;
+      Path generated = keys.keyFile(name);
+      boolean resumes = given == null && Files.exists(generated);
+      PublicKey key = given == null ? generate(generated) : load(file);
+      try {
+        administrator.rekeyClient(changed, key);
+      } catch (StoreClient.NoAnswerException e) {
+        if (!resumes || changed != keys.log().administrator()) {
+          throw e;
+        }
+        // The interrupted command may have ended the key with which this one has signed.
+        GroupFile group = parent.newest();
+        ByzantineGroup newest = administered(group);
+        try (ByzantineStoreClient renewed =
+            new ByzantineStoreClient(
+                newest.log(),
+                changed,
+                newest.ofClientKey(name),
+                group.clients(),
+                parent.timeout(),
+                ClientCommand.security(group))) {
+          renewed.rekeyClient(changed, key);
+        }
+      }
       if (given == null) {
         rename(generated, file, StandardCopyOption.ATOMIC_MOVE);
       }

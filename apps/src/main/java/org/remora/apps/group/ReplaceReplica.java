@@ -1,6 +1,7 @@
 package org.remora.apps.group;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
@@ -9,6 +10,7 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient;
 import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.OutputFile;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.byzantine.log.SignedNote;
 import org.remora.group.config.ByzantineGroup;
@@ -89,14 +91,18 @@ final class ReplaceReplica implements Callable<Integer> {
     ByzantineGroup old = ClientKeys.administered(file);
     file.number("REPLICA", replaced, file.replicas().size());
     old.ofClient(old.log().administrator()); // no key is generated without the administrator's
-    Path keyFile = key == null ? old.newKeyFile(replaced) : key;
+    Optional<Path> unconfirmed = key == null ? unconfirmed(file) : Optional.empty();
+    Path keyFile = key == null ? unconfirmed.orElse(old.newKeyFile(replaced)) : key;
     Replacement replacement =
-        replacement(key == null ? ClientKeys.generate(keyFile) : ClientKeys.load(keyFile));
+        unconfirmed.isPresent()
+            ? Successions.replacement(file).orElseThrow()
+            : replacement(key == null ? ClientKeys.generate(keyFile) : ClientKeys.load(keyFile));
     GroupFile next = Successions.after(file, replacement);
     if (Value.of(replacement.note()).length() > SignedNote.noteBytes(old.log())) {
       throw new BadInputException(
           "the group's 'chunk-bytes' is too small for a replacement; use 'hand-over'");
     }
+    mark(keyFile, true);
     return parent.answered(
         () -> {
           boolean isDone = Successions.replacement(file).equals(Optional.of(replacement));
@@ -111,6 +117,7 @@ final class ReplaceReplica implements Callable<Integer> {
                     + ", and see the members' messages. "
                     + e.getMessage());
           }
+          mark(keyFile, false);
           return parent.print(
               object -> {
                 object.writeNumberField("replaced", replaced);
@@ -118,9 +125,46 @@ final class ReplaceReplica implements Callable<Integer> {
               },
               "Replica "
                   + replaced
-                  + " is replaced, and the group answers again. "
+                  + (isDone
+                      ? " was replaced by the previous command, and this one has changed nothing. "
+                      : " is replaced, and the group answers again. ")
                   + advice(keyFile));
         });
+  }
+
+  /**
+   * The key file of the last replacement, if this same command has made it and then failed. Another
+   * replacement would end that key, which the new replica may be using already.
+   */
+  private Optional<Path> unconfirmed(GroupFile file) {
+    return Successions.replacement(file)
+        .filter(last -> last.equals(replacement(last.key())))
+        .flatMap(last -> Successions.predecessor(file))
+        .map(before -> ClientKeys.administered(before).newKeyFile(replaced))
+        .filter(keyFile -> Files.exists(marker(keyFile)))
+        .filter(keyFile -> !Files.exists(keyFile) || isInUse(keyFile, file));
+  }
+
+  /** False for the key of a command that had no effect, while another one replaced the replica. */
+  private static boolean isInUse(Path keyFile, GroupFile file) {
+    return ClientKeys.generate(keyFile).equals(Successions.replacement(file).orElseThrow().key());
+  }
+
+  private static Path marker(Path keyFile) {
+    return Path.of(keyFile + ".pending");
+  }
+
+  /** An empty file beside a generated key says that its command has not succeeded yet. */
+  private void mark(Path keyFile, boolean isPending) {
+    try {
+      if (key == null && isPending) {
+        Files.write(marker(keyFile), new byte[0]);
+      } else if (key == null) {
+        Files.deleteIfExists(marker(keyFile));
+      }
+    } catch (IOException e) {
+      throw OutputFile.notWritable("keys", marker(keyFile), OutputFile.reason(e));
+    }
   }
 
   private String advice(Path keyFile) {

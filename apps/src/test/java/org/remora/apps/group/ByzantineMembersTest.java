@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
@@ -17,7 +18,11 @@ import org.remora.apps.Ran;
 import org.remora.byzantine.keys.KeyFiles;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.Successions;
+import org.remora.memory.Value;
 import org.remora.store.byzantine.ByzantineStoreClient;
+import org.remora.store.byzantine.ByzantineStoreServer;
+import org.remora.store.byzantine.Follower;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Ports;
@@ -104,6 +109,12 @@ class ByzantineMembersTest {
     assertThat(client(0, "--client 42 get colour")).isEqualTo("red\n");
     Path earlier = copy("earlier");
     client(0, "remove-client 2");
+    Path administrator = directory.resolve("client-1.pem");
+    Path generated = Files.createFile(directory.resolve("new-key-of-client-1.pem")); // as by a kill
+    client(0, "rekey-client 1");
+    // A kill before the command's last step leaves these files.
+    Files.move(administrator, generated);
+    Files.copy(earlier.resolveSibling("client-1.pem"), administrator);
     client(0, "rekey-client 1");
     assertThat(client(1, "remove-client 1")).contains("is the administrator");
     assertThat(client(earlier, 1, "add-client")).contains("this key is not that of client 1");
@@ -113,8 +124,12 @@ class ByzantineMembersTest {
     AtomicBoolean stop = new AtomicBoolean();
     FutureTask<Integer> counted = count(copy("counter"), 41, stop);
     group.replica(3).destroyForcibly().waitFor();
-    assertThat(client(0, "replace-replica 3 --listen unix:p4 --clients " + Ports.reserve()))
-        .contains("process-3.1.pem");
+    String replace = "replace-replica 3 --listen unix:p4 --clients " + Ports.reserve();
+    assertThat(client(0, replace)).contains("process-3.1.pem");
+    Files.createFile(directory.resolve("process-3.1.pem.pending")); // as after a timeout
+    assertThat(client(0, replace)).contains("has changed nothing", "process-3.1.pem");
+    aKeyIsFoundByItsContents();
+    aRestartedReplicaDoesNotWaitForAWithheldState();
     group.restart(3);
     client(0, "status --wait-ready");
     // From now on nothing is answered without the new replica.
@@ -126,6 +141,40 @@ class ByzantineMembersTest {
     String count = counted.get() + "\n";
     assertThat(client(0, "get count")).isEqualTo(count);
     assertThat(client(0, "clients")).hasLineCount(41).contains("42 " + key.publicKey());
+  }
+
+  private void aKeyIsFoundByItsContents() throws Exception {
+    Path file = copy("new");
+    Files.move(
+        file.resolveSibling("process-3.1.pem"),
+        file.resolveSibling("process-3.pem"),
+        StandardCopyOption.REPLACE_EXISTING);
+    KeyFiles.save(PrivateKey.generate(), file.resolveSibling("process-3.1.pem"));
+    assertThat(ClientKeys.administered(ReplaceReplica.newest(GroupFile.read(file))).hasKeyOf(3))
+        .isTrue();
+  }
+
+  /** Replica 2 can reach only replica 1, which shows the note but has no readable state. */
+  private void aRestartedReplicaDoesNotWaitForAWithheldState() throws Exception {
+    Path file = copy("liar");
+    String text = Files.readString(file);
+    for (int replica = 1; replica <= 3; replica++) {
+      text = text.replace("clients: " + group.door(replica), "clients: " + Ports.reserve());
+    }
+    Files.writeString(file, text);
+    GroupFile before = GroupFile.read(file);
+    GroupFile restarted = before.withDirectory(directory.resolve("restarted"));
+    GroupFile liar = before.withDirectory(directory.resolve("liar-data"));
+    Value note =
+        Successions.note(Successions.predecessor(GroupFile.read(group.file())).orElseThrow())
+            .orElseThrow();
+    Successions.keepNote(liar, note);
+    GroupFile next = Successions.after(liar, note).orElseThrow();
+    Files.createFile(ClientKeys.administered(next).stateFile());
+    try (var server = ByzantineStoreServer.between(next, 1)) {
+      assertThat(server.address()).isEqualTo(restarted.clients().get(0));
+      assertThat(Follower.ofMember(restarted).poll(2, null, () -> false)).isFalse();
+    }
   }
 
   @Nightly

@@ -161,17 +161,21 @@ public final class ByzantineGroup {
    * the old one, with the successor's number in its name.
    */
   private String keyName(int replica) {
-    if (step == null || predecessor == null) {
-      return "process-" + replica;
+    // The contents decide, because a failed command may have left a key that was never used.
+    for (int generation = step == null ? 0 : step.generation(); generation > 0; generation--) {
+      String name = "process-" + replica + "." + generation;
+      if (isKeyOf(replica, name)) {
+        return name;
+      }
     }
-    String name = "process-" + replica + "." + step.generation();
-    return step.replacement().replica() == replica && Files.exists(keyFile(name))
-        ? name
-        : predecessor.keyName(replica);
+    return "process-" + replica;
   }
 
   /** The public key of the private key in a file. A missing file is generated first, durably. */
   public static PublicKey keyAt(Path file) throws IOException {
+    if (Files.isRegularFile(file) && Files.size(file) == 0) {
+      Files.delete(file); // left by a command that was killed before it wrote the key
+    }
     if (!Files.exists(file)) {
       KeyFiles.save(PrivateKey.generate(), file);
       try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
@@ -189,10 +193,12 @@ public final class ByzantineGroup {
 
   /** Whether this machine has the private key of a replica. */
   public boolean hasKeyOf(int replica) {
+    return isKeyOf(replica, keyName(replica));
+  }
+
+  private boolean isKeyOf(int replica, String name) {
     try {
-      return KeyFiles.loadPrivate(keyFile(keyName(replica)))
-          .publicKey()
-          .equals(members.key(replica));
+      return KeyFiles.loadPrivate(keyFile(name)).publicKey().equals(members.key(replica));
     } catch (IOException missingOrUnreadable) {
       return false;
     }
@@ -396,6 +402,11 @@ public final class ByzantineGroup {
     if (!mayChange) {
       return signer(Ed25519.bouncyCastle(), members, log.processes() + number, name);
     }
+    return ofClientKey(name);
+  }
+
+  /** The signer of a client whose private key is in the {@link #keyFile} with this name. */
+  public Signer ofClientKey(String name) {
     try {
       return Ed25519Signer.ofClient(
           Ed25519.bouncyCastle(), KeyFiles.loadPrivate(keyFile(name)), members);

@@ -57,6 +57,7 @@ public final class Follower {
   private GroupFile group;
   private ByzantineGroup keys;
   private String label;
+  private long fetchNanos = ANSWER_MAX.toNanos();
 
   private Follower(Group group, boolean isMember) {
     this.group = (GroupFile) group;
@@ -141,7 +142,10 @@ public final class Follower {
     boolean stays = keys(found.next).hasKeyOf(replica);
     if (!hasEnded(found.next)) {
       if (stays || ownEnd != null) {
-        if (!fetchState(found.next, replica, local, stop)) {
+        // A liar may show the note and withhold the state, while no correct replica has it. A
+        // replica that is not running must then return to the old log, which gives it the state.
+        boolean mayLack = local == null && keys.hasKeyOf(replica) && !isHeld(found.next, replica);
+        if (!fetchState(found.next, replica, local, mayLack ? withTimeout(stop) : stop)) {
           return false;
         }
         Successions.keepNote(group, found.note);
@@ -153,6 +157,13 @@ public final class Follower {
     moveOn(found);
     poll(replica, null, stop);
     return true;
+  }
+
+  /** Each timeout is twice the previous one, so that a large state arrives in the end. */
+  private BooleanSupplier withTimeout(BooleanSupplier stop) {
+    long end = System.nanoTime() + fetchNanos;
+    fetchNanos *= 2;
+    return () -> stop.getAsBoolean() || System.nanoTime() - end > 0;
   }
 
   /**
