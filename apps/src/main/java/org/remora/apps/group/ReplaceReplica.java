@@ -39,7 +39,8 @@ import picocli.CommandLine.ParentCommand;
       "",
       "Examples:",
       "  remora client --group demo/group.yaml replace-replica 3",
-      "  remora client --group g.yaml replace-replica 3 --listen tcp:d:7101 --clients tcp:d:7201"
+      "  remora client --group demo/group.yaml replace-replica 3 \\",
+      "    --listen tcp:d:7101 --clients tcp:d:7201"
     })
 final class ReplaceReplica implements Callable<Integer> {
   private static final long POLL_MILLIS = 200;

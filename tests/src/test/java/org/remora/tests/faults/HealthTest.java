@@ -95,11 +95,12 @@ final class HealthTest {
       cluster.javaOptions("-Djdk.net.hosts.file=" + hosts);
       cluster.launchReplica(1);
       // The pipe opens when the lookup has begun.
-      try (OutputStream unused = Files.newOutputStream(hosts)) {
+      try (OutputStream silent = Files.newOutputStream(hosts)) {
         cluster.awaitStart(1);
         StoreClient client = cluster.clientOf(1, PATIENCE);
         client.set("colour", "red");
         assertThat(client.get("colour")).contains("red");
+        silent.flush();
       }
     }
   }

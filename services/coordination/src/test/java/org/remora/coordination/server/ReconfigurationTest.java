@@ -135,11 +135,12 @@ class ReconfigurationTest {
     return await(replicas.get(server - 1).members());
   }
 
-  /** The leader has ended its request before that of another server reaches the log. */
+  /** With a delay, the leader has ended its request before that of the other server arrives. */
   @ParameterizedTest
-  @CsvSource({"1,1,-14", "4,5,-14", "1,4,-103"})
-  void onlyOneOfTwoRequestsForTheSameVersionSucceeds(int one, int other, int refusal) {
-    start();
+  @CsvSource({"1,1,1,-14", "4,5,1,-14", "1,4,1,-14", "1,4,20000000,-103"})
+  void onlyOneOfTwoRequestsForTheSameVersionSucceeds(
+      int one, int other, long delayNanos, int refusal) {
+    start(new Fault.SlowLink(4, 1, SECOND, 2 * SECOND, delayNanos));
     long version = version(listed(1));
     CompletableFuture<Outcome> first = ask(one, null, "2", version);
     CompletableFuture<Outcome> second = ask(other, null, "3", version);
