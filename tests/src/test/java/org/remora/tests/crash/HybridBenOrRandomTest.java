@@ -42,7 +42,7 @@ class HybridBenOrRandomTest {
   @ParameterizedTest
   @CsvSource({
     "DECIDE_ON_HALF, 4, 890",
-    "OVERWRITE_OBJECTS, 4, 1230",
+    "OVERWRITE_OBJECTS, 4, 3520",
     "SKIP_PHASE_P, 5, 600",
     "FLIP_ANYWAY, 5, 21300",
     "INVENT_VALUES, 4, 10",
