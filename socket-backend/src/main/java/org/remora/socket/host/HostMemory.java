@@ -168,6 +168,18 @@ public final class HostMemory {
     }
 
     @Override
+    public long bytes() {
+      long sum = 0;
+      for (Map.Entry<Integer, BitSet> region : written.entrySet()) {
+        sum +=
+            region.getValue().stream()
+                .mapToLong(at -> JournalFile.recordBytes(table.peek(region.getKey(), at)))
+                .sum();
+      }
+      return sum;
+    }
+
+    @Override
     public Journal.Rest rest() {
       uncopied.clear();
       written.forEach((id, registers) -> uncopied.put(id, (BitSet) registers.clone()));

@@ -20,12 +20,20 @@ final class Compactor {
 
   private static final long COMPACTION_BYTES = 64L << 20;
 
+  /** Up to this size a file may hold eight times its contents, and beyond it four times. */
+  private static final long LARGE_BYTES = 1L << 30;
+
   /** How far a file may grow during a compaction at least, before writers wait for its end. */
   private static final long OVERRUN_BYTES = 4L << 20;
 
   private final Journal journal;
   private final Path file;
   private final int number;
+
+  /** Random, because all memories of a group get the same writes and should not be slow at once. */
+  private double share = randomShare();
+
+  /** The position at which to look whether a compaction is due. */
   private long compactAt = compactionAfter(0);
 
   /** The file that is being filled; null between two compactions. */
@@ -38,22 +46,31 @@ final class Compactor {
   }
 
   /**
-   * The position at which to compact a file that held {@code bytes} after the last compaction. It
-   * is random: all memories of a group get the same writes, and should not be slow at the same
-   * time.
+   * The position at which to compact a file whose contents have {@code bytes}. A compaction halves
+   * the throughput while it runs, so it is rare where that takes little room.
    */
-  private static long compactionAfter(long bytes) {
-    long most = Math.max(COMPACTION_BYTES, 4 * bytes);
-    return most - ThreadLocalRandom.current().nextLong(most / 3);
+  private long compactionAfter(long bytes) {
+    long most = Math.max(Math.min(Math.max(COMPACTION_BYTES, 8 * bytes), LARGE_BYTES), 4 * bytes);
+    return (long) (most * share);
   }
 
   /** The journal has a new file. */
   void replaced() {
-    compactAt = compactionAfter(journal.bytes());
+    share = randomShare();
+    compactAt = compactionAfter(0);
+  }
+
+  private static double randomShare() {
+    return ThreadLocalRandom.current().nextDouble(2.0 / 3, 1);
   }
 
   void beginIfDue() {
     if (running != null || journal.bytes() <= compactAt) {
+      return;
+    }
+    // The contents may have grown. Copying them would then free little.
+    compactAt = compactionAfter(journal.contentBytes());
+    if (journal.bytes() <= compactAt) {
       return;
     }
     try {

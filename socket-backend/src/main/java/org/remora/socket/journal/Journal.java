@@ -75,6 +75,11 @@ public final class Journal {
     /** Appends the records from which recovery rebuilds the contents. */
     void writeTo(JournalFile copy) throws IOException;
 
+    /** About how many bytes a new file would have; 0 if that is unknown. */
+    default long bytes() {
+      return 0;
+    }
+
     /** The contents that {@link #writeTo} has just left out, to be copied in steps. */
     default Rest rest() {
       return copy -> false;
@@ -525,6 +530,11 @@ public final class Journal {
 
   synchronized Replacement beginReplacement() throws IOException {
     return Replacement.begin(file, number, incarnation, isEach(), snapshot);
+  }
+
+  /** About the size of a file with only the present contents. */
+  synchronized long contentBytes() {
+    return snapshot.bytes();
   }
 
   /** The size of the records in the file, with its header. */

@@ -149,6 +149,11 @@ public final class JournalFile {
     return position;
   }
 
+  /** The size of the record that holds a value. */
+  public static int recordBytes(Value value) {
+    return RECORD_BYTES + value.length();
+  }
+
   /** Whether a record with {@code bytes} bytes of content fits into the room. */
   boolean fits(int bytes) {
     return room - position >= (long) RECORD_BYTES + bytes;
@@ -186,7 +191,7 @@ public final class JournalFile {
       write(channel, ByteBuffer.allocate(Integer.BYTES).putInt(0, format), FORMAT_AT);
       reformattedAt = at;
     }
-    int bytes = RECORD_BYTES + value.length();
+    int bytes = recordBytes(value);
     ByteBuffer record = bytes <= BUFFER_BYTES ? encoded.clear() : ByteBuffer.allocate(bytes);
     record.putInt(bytes - PREFIX_BYTES).putInt(0).put((byte) type).putInt(region).putInt(register);
     value.putInto(record);

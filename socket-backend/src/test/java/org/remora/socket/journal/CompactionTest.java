@@ -80,6 +80,23 @@ final class CompactionTest {
     assertRecovers(file, memory, regions);
   }
 
+  @Test
+  void aJournalWithoutOutdatedRecordsIsNotCompacted() throws Exception {
+    Path file = directory.resolve("journal");
+    HostMemory memory = memory(file);
+    Object first = Journal.keyOf(file);
+    int registers = (80 << 20) / BYTES;
+    memory.define(Region.of(0, "r", registers, BYTES, Permission.open(1), LegalChange.NEVER));
+    for (int register = 0; register < registers; register++) {
+      assertThat(
+              memory.write(1, RegionTable.UNTAGGED, 0, register, anyValue().asBuffer(), 0, BYTES))
+          .isEqualTo(Outcome.ACK);
+    }
+    assertThat(directory.resolve("journal.new")).doesNotExist();
+    assertThat(Journal.keyOf(file)).isEqualTo(first);
+    memory.close();
+  }
+
   private static void assertRecovers(Path file, HostMemory expected, int regions)
       throws IOException {
     HostMemory found = memory(file);
