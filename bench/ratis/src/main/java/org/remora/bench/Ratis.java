@@ -28,6 +28,7 @@ import org.apache.ratis.statemachine.TransactionContext;
 import org.apache.ratis.statemachine.impl.BaseStateMachine;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.UnsafeByteOperations;
+import org.apache.ratis.util.TimeDuration;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +82,9 @@ public final class Ratis implements Subject {
       NettyConfigKeys.Server.setHost(properties, "127.0.0.1");
       NettyConfigKeys.Server.setPort(properties, ports.get(i));
       RaftServerConfigKeys.Log.setUseMemory(properties, !options.containsKey(DISK));
+      // With the default of 150 ms, a pause of the shared disk ends the measured leader's term.
+      RaftServerConfigKeys.Rpc.setTimeoutMin(properties, TimeDuration.valueOf(2, TimeUnit.SECONDS));
+      RaftServerConfigKeys.Rpc.setTimeoutMax(properties, TimeDuration.valueOf(4, TimeUnit.SECONDS));
       Digest digest = new Digest();
       digests.add(digest);
       RaftServer server =
