@@ -66,7 +66,11 @@ final class Executions {
       plan = worlds.draw(seed);
     } else {
       // The operator needs all other memories while he restarts one.
-      plan = worlds.memoryCrashes(Worlds.none()).setting(RollingRestart.OPTION, 1, 4).draw(seed);
+      plan =
+          worlds
+              .memoryCrashes(Worlds.none())
+              .setting(RollingRestart.OPTION, 1, RollingRestart.MEMORIES_MAX)
+              .draw(seed);
       List<Fault> faults = new ArrayList<>(plan.faults());
       faults.add(
           new Fault.MemoryRebirth(

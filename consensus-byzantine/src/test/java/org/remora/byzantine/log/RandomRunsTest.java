@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -55,6 +56,15 @@ class RandomRunsTest {
     run(
         processes,
         Integer.getInteger("remora.runs", Integer.getInteger("remora.campaign.schedules", runs)));
+  }
+
+  /** Two liars let one epoch in ten begin, and each of five emptied memories needs two of those. */
+  @Search
+  @Test
+  void aRollingRestartEndsBesideTwoLiars() {
+    Executions executions = new Executions(5, ByzantineLogRules.KEPT);
+    assertThat(executions.draw(1662).toString()).contains("p1:twins,p4:twins", "rolling=4");
+    assertThat(executions.run(1662, 1, System.out)).isEmpty();
   }
 
   @Search

@@ -41,6 +41,11 @@ import org.remora.testing.Trial;
  */
 final class ReplicasProgram implements Program {
   private static final int RESTLESS_EVENTS = 8_000;
+
+  /**
+   * The events within which all must be done. They count from the last fault: beside f liars, each
+   * emptied memory takes two cycles of epochs, so a rolling restart as a whole may take longer.
+   */
   private static final int CALM_EVENTS_MAX = 600_000;
 
   /** Crashes and faults of links are over by then. */
@@ -136,7 +141,7 @@ final class ReplicasProgram implements Program {
                 .setting("slow-checkpoints", 0, 1)
                 .setting("checkpoint-delays", 1, 200))
         .require(SAFETY, LIVENESS)
-        .eventsMax(RESTLESS_EVENTS + CALM_EVENTS_MAX)
+        .eventsMax(RESTLESS_EVENTS + (1L + RollingRestart.MEMORIES_MAX) * CALM_EVENTS_MAX)
         .shrinkEventsMax(5_000_000);
   }
 
@@ -344,7 +349,10 @@ final class ReplicasProgram implements Program {
       broken = violation(run.world()).orElse("");
     }
     rolled = rolling.isDone(run.world(), correct);
-    return isBroken(active) || (calm && isDone() && !run.startsDue());
+    long lastFault = Math.max(RESTLESS_EVENTS, rolling.emptiedAt());
+    return isBroken(active)
+        || (calm && isDone() && !run.startsDue())
+        || run.world().events() >= lastFault + CALM_EVENTS_MAX;
   }
 
   /**
@@ -365,14 +373,20 @@ final class ReplicasProgram implements Program {
   }
 
   private @Nullable String stall() {
-    return isDone()
-        ? null
-        : ledger.unanswered()
-            + " are not answered, or some of "
-            + ledger.length()
-            + " commands not applied, "
-            + (rolled ? "" : "or a memory is not taken up, ")
-            + progress(correct);
+    if (isDone()) {
+      return null;
+    }
+    List<String> undone = new ArrayList<>();
+    if (!ledger.unanswered().isEmpty()) {
+      undone.add(ledger.unanswered() + " are not answered");
+    }
+    if (!areApplied()) {
+      undone.add("a request waits, or some of " + ledger.length() + " commands are not applied");
+    }
+    if (!rolled) {
+      undone.add("a memory is not taken up");
+    }
+    return String.join("; ", undone) + ": " + progress(correct);
   }
 
   /**
@@ -430,9 +444,11 @@ final class ReplicasProgram implements Program {
   }
 
   private boolean isDone() {
-    return rolled
-        && ledger.unanswered().isEmpty()
-        && correct.stream().allMatch(replica -> replica.core.requests.since() == Long.MAX_VALUE)
+    return rolled && ledger.unanswered().isEmpty() && areApplied();
+  }
+
+  private boolean areApplied() {
+    return correct.stream().allMatch(replica -> replica.core.requests.since() == Long.MAX_VALUE)
         && journals.get(0).applied.size() >= ledger.length()
         && journals.stream().mapToInt(j -> j.applied.size()).distinct().count() == 1;
   }

@@ -16,9 +16,13 @@ final class RollingRestart {
   /** The setting that says how many memories he empties. */
   static final String OPTION = "rolling";
 
+  /** The highest value of that setting. */
+  static final int MEMORIES_MAX = 4;
+
   private final SplittableRandom random;
   private final boolean acts;
   private int left;
+  private long emptiedAt;
 
   RollingRestart(Plan plan) {
     random = new SplittableRandom(plan.seed());
@@ -37,9 +41,15 @@ final class RollingRestart {
     if (IntStream.rangeClosed(1, world.memories()).anyMatch(m -> world.incarnation(m) > 1)
         && correct.stream().anyMatch(replica -> isReady(world, replica))) {
       left--;
+      emptiedAt = world.events();
       world.emptyMemory(1 + random.nextInt(world.memories()));
     }
     return false;
+  }
+
+  /** The number of events before he last emptied a memory; 0 if he has emptied none. */
+  long emptiedAt() {
+    return emptiedAt;
   }
 
   /** As in a replica's status: every memory answers, and none is emptied. */
