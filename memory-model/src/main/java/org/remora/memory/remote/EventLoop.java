@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -143,7 +144,10 @@ public final class EventLoop implements Clock {
   private volatile boolean called;
 
   /** How many calls of {@link #help} have polled. */
-  private volatile long helps;
+  private final AtomicLong helps = new AtomicLong();
+
+  /** When the watcher began to poll without finding work. Used by the watcher only. */
+  private long idleSince;
 
   /** The loop's own thread leaves the polling to helpers. */
   private volatile boolean aside;
@@ -338,9 +342,10 @@ public final class EventLoop implements Clock {
       LockSupport.parkNanos(this, Math.min(WATCH_NANOS, nanosMax));
       return false;
     }
-    helper = current;
-    long number = helps;
-    helps = number + 1; // written by the watcher only
+    if (!isHelper()) {
+      helper = current;
+    }
+    helps.lazySet(helps.get() + 1); // written by the watcher only
     try {
       return watchOnce(nanosMax);
     } catch (Throwable bug) { // reported to the process, not thrown at the caller
@@ -354,20 +359,36 @@ public final class EventLoop implements Clock {
   /** Polls, and waits at most once, until there was something to run. */
   private boolean watchOnce(long nanosMax) throws IOException {
     boolean ran = false;
+    boolean slept = false;
     for (int idle = 0; !stopped && !ran; idle++) {
       if (isDue() || waiter.look()) {
         ran = runOnHelper();
-      } else if (nanosMax == 0 || idle > waiter.looks()) {
+      } else if (nanosMax == 0 || slept) {
         break;
-      } else if (idle < waiter.looks()) {
+      } else if (spins(idle, nanosMax)) {
         waiter.pause();
       } else if (Thread.currentThread().isInterrupted()) {
         break; // with its interrupt flag set, it would not wait
       } else {
-        sleep(nanosMax);
+        long spun = waiter.spinNanos() > 0 ? now() - idleSince : 0;
+        sleep(Math.max(0, nanosMax - spun));
+        slept = true;
       }
     }
     return ran;
+  }
+
+  /** Whether the watcher goes on polling after {@code idle} polls without work. */
+  private boolean spins(int idle, long nanosMax) {
+    long spinNanos = waiter.spinNanos();
+    if (spinNanos <= 0) {
+      return idle < waiter.looks();
+    }
+    long now = now();
+    if (idle <= 1) {
+      idleSince = now;
+    }
+    return now - idleSince < Math.min(spinNanos, nanosMax);
   }
 
   /** Whether the calling thread is the helper. No race: only that thread can have stored itself. */
@@ -403,21 +424,21 @@ public final class EventLoop implements Clock {
     watcher = null;
     long before;
     do {
-      before = helps;
+      before = helps.get();
       if (!recalled) {
         LockSupport.parkNanos(this, HELP_NANOS);
       }
       if (recalled) {
         // A helper may have left only to submit something. If it returns, it is faster.
         recalled = false;
-        before = helps;
+        before = helps.get();
         LockSupport.parkNanos(this, WATCH_NANOS);
       }
       // Nobody signals by an interrupt here. Left set, the flag would turn waiting into spinning.
       if (!stopped) {
         Thread.interrupted();
       }
-    } while (!stopped && (helps != before || !WATCHER.compareAndSet(this, null, thread)));
+    } while (!stopped && (helps.get() != before || !WATCHER.compareAndSet(this, null, thread)));
     recalled = false;
     aside = false;
     helper = null;
@@ -523,7 +544,7 @@ public final class EventLoop implements Clock {
           || waiter.look()) {
         runOnThread();
         idle = 0;
-      } else if (++idle < waiter.looks()) {
+      } else if (spins(++idle, NEVER)) {
         waiter.pause();
       } else {
         sleep(NEVER);

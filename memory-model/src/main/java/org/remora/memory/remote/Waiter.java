@@ -15,6 +15,11 @@ public interface Waiter {
   /** How often the watcher polls before it waits. */
   int looks();
 
+  /** If positive, the watcher polls for this time before it waits, in place of {@link #looks}. */
+  default long spinNanos() {
+    return 0;
+  }
+
   /** Called by the watcher between two polls that have found no work. */
   default void pause() {
     Thread.onSpinWait();
