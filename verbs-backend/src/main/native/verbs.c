@@ -105,6 +105,23 @@ static uint8_t depth_of(struct ibv_context *device, jint wanted, int sent) {
   return at_most_255(wanted < most ? wanted : most);
 }
 
+/* Sets the resend time of an id, as the exponent of 4 us, and its traffic class unless that is negative. */
+NAT(void, setPath)(JNIEnv *env, jclass type, jlong id, jint timeout, jint traffic_class) {
+  (void)type;
+  if (!present(env, "rdma_set_option", id)) {
+    return;
+  }
+  uint8_t value = at_most_255(timeout);
+  /* An old kernel lacks this option. It keeps its own resend time, which is slower but as safe. */
+  if (rdma_set_option(pointer(id), RDMA_OPTION_ID, RDMA_OPTION_ID_ACK_TIMEOUT, &value, sizeof value) != 0 &&
+      errno != ENOSYS) {
+    fail(env, "rdma_set_option(ACK_TIMEOUT)", errno);
+  } else if (traffic_class >= 0) {
+    value = at_most_255(traffic_class);
+    check(env, "rdma_set_option(TOS)", rdma_set_option(pointer(id), RDMA_OPTION_ID, RDMA_OPTION_ID_TOS, &value, sizeof value));
+  }
+}
+
 NAT(void, connect)(JNIEnv *env, jclass type, jlong id, jint depth, jint retry, jint rnr_retry, jbyteArray data) {
   (void)type;
   uint8_t copy[UINT8_MAX];
@@ -560,8 +577,8 @@ NAT(void, closeWakeup)(JNIEnv *env, jclass type, jint fd) {
   }
 }
 
-/* A bit for each of at most 31 descriptors that can be read; 0 if none can within ms milliseconds. */
-NAT(jint, await)(JNIEnv *env, jclass type, jintArray fds, jint ms) {
+/* A bit for each of at most 31 descriptors that can be read; 0 if none can in time. A negative time is no limit. */
+NAT(jint, await)(JNIEnv *env, jclass type, jintArray fds, jlong nanos) {
   (void)type;
   enum { MAX = 31 };
   struct pollfd polled[MAX];
@@ -578,7 +595,8 @@ NAT(jint, await)(JNIEnv *env, jclass type, jintArray fds, jint ms) {
     polled[i].revents = 0;
   }
   jint ready = 0;
-  if (poll(polled, (nfds_t)count, ms) < 0) {
+  const struct timespec limit = {.tv_sec = nanos / 1000000000, .tv_nsec = nanos % 1000000000};
+  if (ppoll(polled, (nfds_t)count, nanos < 0 ? NULL : &limit, NULL) < 0) {
     if (errno != EINTR) {
       fail(env, "poll", errno);
     }

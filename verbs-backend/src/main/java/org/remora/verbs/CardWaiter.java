@@ -1,11 +1,14 @@
 package org.remora.verbs;
 
 import java.io.IOException;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.Waiter;
+import org.remora.verbs.channel.LinkPoller;
 import org.remora.verbs.nic.CompletionQueue;
 import org.remora.verbs.nic.ConnectionEvent;
+import org.remora.verbs.nic.ConnectionWatch;
 import org.remora.verbs.nic.Connections;
 import org.remora.verbs.nic.Wakeup;
 
@@ -14,6 +17,8 @@ import org.remora.verbs.nic.Wakeup;
  * the loop's polling thread may use the card. So submit tasks to this loop with {@link
  * EventLoop#put(Runnable)}, which only queues them. Never use {@link EventLoop#execute}: if the
  * loop is idle, that method runs the task on the calling thread.
+ *
+ * <p>A poll without work makes no system call. Only a sleep and the wake-up from it do.
  */
 final class CardWaiter implements Waiter {
   /** The process or host that handles the work. */
@@ -36,15 +41,34 @@ final class CardWaiter implements Waiter {
 
   private static final long SLEEP_NANOS_MAX = 1_000_000_000;
 
+  /** A loop that never runs out of work polls the links once in this many rounds. */
+  private static final int LINK_ROUNDS = 4;
+
+  // The positions in fds.
+  private static final int QUEUE = 0;
+  private static final int WAKEUP = 1;
+  private static final int EVENTS = 2;
+  private static final int LINKS = 3;
+
+  private enum State {
+    AWAKE,
+    ASLEEP,
+    /** The current or next sleep has to end. */
+    WOKEN
+  }
+
   /** The loop that this serves. */
   final EventLoop loop;
 
   private final Service service;
-  private final Connections connections;
+  private final ConnectionWatch events;
   private final CompletionQueue queue;
-  private final int spins;
+  private final long spinNanos;
   private final Wakeup wakeup;
   private final int[] fds;
+  private final AtomicReference<State> state = new AtomicReference<>(State.AWAKE);
+  private @Nullable LinkPoller links;
+  private int rounds;
 
   /** The event and the number of completions that {@link #look} has taken for {@link #poll}. */
   private @Nullable ConnectionEvent event;
@@ -55,17 +79,22 @@ final class CardWaiter implements Waiter {
    * Creates the waiter and its loop, which is not started. It never closes the queue or the
    * connections.
    *
-   * @param spins how often the loop polls without work before it sleeps
+   * @param spinNanos how long the loop polls without work before it sleeps
    */
   CardWaiter(
-      String name, Service service, Connections connections, CompletionQueue queue, int spins)
+      String name, Service service, Connections connections, CompletionQueue queue, long spinNanos)
       throws IOException {
     this.service = service;
-    this.connections = connections;
     this.queue = queue;
-    this.spins = spins;
+    this.spinNanos = spinNanos;
     wakeup = Wakeup.open();
-    fds = new int[] {queue.fd(), wakeup.fd(), connections.fd()};
+    try {
+      events = ConnectionWatch.start(name + "-events", connections);
+    } catch (IOException e) {
+      wakeup.close();
+      throw e;
+    }
+    fds = new int[] {queue.fd(), wakeup.fd(), connections.fd(), -1};
     loop = new EventLoop(name, service::failed, this);
     // Without its card, the loop would wait for completions for ever.
     queue.onFailure(
@@ -76,22 +105,45 @@ final class CardWaiter implements Waiter {
                 }));
   }
 
+  /** Makes the loop poll these links too; before it starts. */
+  void add(LinkPoller poller) {
+    links = poller;
+  }
+
   @Override
   public int looks() {
-    return spins;
+    return 0;
+  }
+
+  @Override
+  public long spinNanos() {
+    return spinNanos;
   }
 
   @Override
   public boolean look() throws IOException {
+    return pollCard() || pollLinks();
+  }
+
+  private boolean pollCard() throws IOException {
     if (event == null && completions == 0) {
-      event = connections.next();
+      event = events.next();
       completions = queue.poll();
     }
     return event != null || completions > 0;
   }
 
+  private boolean pollLinks() throws IOException {
+    return links != null && links.poll();
+  }
+
   @Override
-  public boolean poll() {
+  public boolean poll() throws IOException {
+    // The loop may skip look() while it has tasks. Steady submissions must not starve the card.
+    boolean worked = ++rounds % LINK_ROUNDS == 0 && pollLinks();
+    if (!pollCard()) {
+      return worked;
+    }
     ConnectionEvent taken = event;
     int count = completions;
     event = null;
@@ -102,7 +154,7 @@ final class CardWaiter implements Waiter {
     for (int i = 0; i < count && !loop.isStopped(); i++) {
       service.completed(queue.workRequest(i), queue.status(i), queue.bytes(i));
     }
-    return taken != null || count > 0;
+    return true;
   }
 
   @Override
@@ -114,28 +166,54 @@ final class CardWaiter implements Waiter {
 
   @Override
   public void await(long nanosMax) throws IOException {
+    if (nanosMax == 0) {
+      return;
+    }
+    long nanos = Math.min(nanosMax, SLEEP_NANOS_MAX);
+    LinkPoller poller = links;
+    if (poller != null) {
+      nanos = Math.min(nanos, poller.arm());
+      fds[LINKS] = poller.fd();
+    }
     queue.arm();
     // A completion before the arming wakes nobody, so the queue is polled once more.
-    if (!look()) {
-      Wakeup.await(fds, (int) ((Math.min(nanosMax, SLEEP_NANOS_MAX) + 999_999) / 1_000_000));
+    boolean sleeps = nanos > 0 && !pollCard() && state.compareAndSet(State.AWAKE, State.ASLEEP);
+    int ready = sleeps ? Wakeup.awaitNanos(fds, nanos) : 0;
+    // This may erase a wake-up. None is lost, because the loop checks for work next.
+    state.set(State.AWAKE);
+    if (has(ready, QUEUE)) {
+      queue.drain();
     }
-    queue.drain();
-    wakeup.drain();
+    if (has(ready, WAKEUP)) {
+      wakeup.drain();
+    }
+    if (has(ready, EVENTS)) {
+      events.markReadable();
+    }
+    if (poller != null && has(ready, LINKS)) {
+      poller.markReadable();
+    }
+  }
+
+  private static boolean has(int mask, int bit) {
+    return (mask & (1 << bit)) != 0;
   }
 
   @Override
   public void wake(Thread watcher) {
-    wakeup.wake();
+    if (state.getAndSet(State.WOKEN) == State.ASLEEP) {
+      wakeup.wake();
+    }
   }
 
   /** Ends the service. Also for a loop that was never started. */
   @Override
   public void close() {
-    service.ended();
-    try {
-      wakeup.close();
+    try (wakeup) {
+      events.close(); // before the service closes the connections
     } catch (IOException e) {
       service.failed(e);
     }
+    service.ended();
   }
 }

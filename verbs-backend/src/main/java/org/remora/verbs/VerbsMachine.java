@@ -84,7 +84,7 @@ public final class VerbsMachine implements RunningMachine {
                 authentication.apply(process),
                 random.split(),
                 settings.signers == null ? null : settings.signers.apply(process),
-                SPINS));
+                Tuning.DEFAULT));
       }
       processes.forEach(each -> links.add(each.self(), each.loop(), each.costs));
     } catch (IOException e) {

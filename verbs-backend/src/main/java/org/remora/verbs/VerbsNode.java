@@ -85,7 +85,7 @@ public final class VerbsNode implements Node {
             settings.authentication(),
             random,
             settings.signer,
-            VerbsMachine.SPINS);
+            settings.tuning);
     Transport transport = settings.transport;
     try {
       links =
@@ -101,6 +101,7 @@ public final class VerbsNode implements Node {
       process.abandon();
       throw e;
     }
+    process.poll(links);
     if (settings.identity != null) {
       process.logCheck().use(settings.identity);
       links.checkLog(process.logCheck()::log, process.logCheck()::metProcess);
@@ -148,6 +149,7 @@ public final class VerbsNode implements Node {
     private EarlierRuns earlierRuns = EarlierRuns.UNKNOWN;
     private int hostsAfter;
     private ProcessSet used;
+    private Tuning tuning = Tuning.DEFAULT;
 
     private Settings(int self, Group group) {
       this.self = Objects.checkIndex(self - 1, group.processes().size()) + 1;
@@ -241,6 +243,12 @@ public final class VerbsNode implements Node {
      */
     public Settings identity(LogIdentity ofProcess) {
       identity = Objects.requireNonNull(ofProcess);
+      return this;
+    }
+
+    /** The spin time, resend time and traffic class; {@link Tuning#DEFAULT} by default. */
+    public Settings tuning(Tuning chosen) {
+      tuning = Objects.requireNonNull(chosen);
       return this;
     }
 
@@ -350,7 +358,8 @@ public final class VerbsNode implements Node {
    * submits wait for its next call, or for the process's own thread, which resumes half a
    * millisecond after the last call.
    *
-   * @param nanosMax the longest wait for work, rounded up to milliseconds; 0 only checks
+   * @param nanosMax the longest wait for work; 0 only checks, without a system call once the
+   *     process's own thread has stopped polling
    * @throws IllegalStateException if called in a callback of this process
    */
   @Override

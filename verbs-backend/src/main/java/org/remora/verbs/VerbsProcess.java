@@ -35,6 +35,7 @@ import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LocalCoin;
 import org.remora.memory.remote.NamedAddress;
 import org.remora.memory.remote.RemoteMemories;
+import org.remora.verbs.channel.ChannelLinks;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.Card;
 import org.remora.verbs.nic.CardFailedException;
@@ -85,6 +86,7 @@ final class VerbsProcess implements ProcessContext {
 
   private final PeerAuthentication authentication;
   private final Coin coin;
+  private final Tuning tuning;
   private final @Nullable Signer signer;
   private final Connections connections = Connections.open();
   private final boolean atomics;
@@ -128,7 +130,7 @@ final class VerbsProcess implements ProcessContext {
       PeerAuthentication authentication,
       SplittableRandom random,
       @Nullable Signer signer,
-      int spins)
+      Tuning tuning)
       throws IOException {
     this.self = self;
     this.processes = processes;
@@ -139,12 +141,16 @@ final class VerbsProcess implements ProcessContext {
     this.authentication = authentication;
     this.hosts = hosts.stream().map(NamedAddress::of).toList();
     this.used = used;
+    this.tuning = tuning;
+    connections.use(tuning.path());
     Card card = connections.cardAt(address);
     atomics = card.hasAtomics();
     domain = ProtectionDomain.of(card);
     queue = CompletionQueue.of(card, 64 + used.size() * (256 + 2 * Mailbox.SLOTS));
     buffers = new OperationBuffers(domain);
-    waiter = new CardWaiter("remora-process-" + self, new Serving(), connections, queue, spins);
+    waiter =
+        new CardWaiter(
+            "remora-process-" + self, new Serving(), connections, queue, tuning.spinNanos());
     loop = waiter.loop;
     coin = new LocalCoin(random.split(), loop);
     this.signer = signer == null ? null : new CountingSigner(signer, costs, loop);
@@ -152,6 +158,11 @@ final class VerbsProcess implements ProcessContext {
     memories =
         new RemoteMemories(
             transport, hosts.size(), used, WAITING_BYTES_MAX, Authentication.newRun());
+  }
+
+  /** Lets the loop poll these links, if they run over RDMA; before {@link #start}. */
+  void poll(ChannelLinks links) {
+    links.polledByLoop(tuning.path()).ifPresent(waiter::add);
   }
 
   // Called by VerbsTransport.
@@ -174,7 +185,8 @@ final class VerbsProcess implements ProcessContext {
         hostsAfter + memory,
         authentication,
         owner,
-        generation);
+        generation,
+        tuning.path().timeout());
   }
 
   void advance(WayConnection connection, ConnectionEvent event) throws IOException {

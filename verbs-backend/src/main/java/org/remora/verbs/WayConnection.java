@@ -47,6 +47,7 @@ final class WayConnection {
   private final Connections connections;
   private final int owner;
   private final int generation;
+  private final int timeout;
   private final Handshake.Hello hello;
   private final int member;
   private final PeerAuthentication authentication;
@@ -85,6 +86,7 @@ final class WayConnection {
    * @param member the group member that the host must prove to be
    * @param owner names the connection in the numbers of work requests
    * @param generation marks the work requests of its messages
+   * @param timeout see {@link #timeout()}
    */
   WayConnection(
       Connections connections,
@@ -94,7 +96,8 @@ final class WayConnection {
       int member,
       PeerAuthentication authentication,
       int owner,
-      int generation)
+      int generation,
+      int timeout)
       throws IOException {
     this.connections = connections;
     this.hello = hello;
@@ -102,6 +105,7 @@ final class WayConnection {
     this.authentication = authentication;
     this.owner = owner;
     this.generation = generation;
+    this.timeout = timeout;
     id = connections.resolveAddress(from, host, STEP_MILLIS_MAX);
   }
 
@@ -238,6 +242,11 @@ final class WayConnection {
 
   int generation() {
     return generation;
+  }
+
+  /** The resend time for {@link #data()}, as the exponent that {@link QueuePair#restart} takes. */
+  int timeout() {
+    return timeout;
   }
 
   /** The most one-sided operations that may be posted at once. */

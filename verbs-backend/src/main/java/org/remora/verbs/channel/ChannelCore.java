@@ -50,6 +50,9 @@ final class ChannelCore implements RdmaChannel, SelectorCore.Starving {
   /** The server channel that admitted this connection; null at the end that connected. */
   private final @Nullable ServerCore server;
 
+  /** Whether the peer is authenticated, so that a {@link LinkPoller} may serve this channel. */
+  boolean trusted;
+
   private State state;
   private @Nullable ChannelWire wire;
   private @Nullable InetSocketAddress target;

@@ -8,8 +8,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Queue;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -29,6 +32,8 @@ import org.remora.memory.remote.LinkOwner;
 import org.remora.memory.remote.LinkRefusals;
 import org.remora.memory.remote.NamedAddress;
 import org.remora.memory.remote.Threads;
+import org.remora.verbs.channel.LinkConnection.Delivery;
+import org.remora.verbs.nic.PathOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * breaks. As a fallback, the process with the lower number also connects, once it has had no
  * connection for {@link Settings#greetingMillis}. The fallback is needed after a restart of the
  * lower-numbered process, because the other process may still be trying the address from before the
- * restart. One thread serves all connections.
+ * restart. One thread serves all connections, unless they are {@link #polledByLoop}.
  *
  * <p>Guarantees: between processes that do not crash, each message arrives exactly once, even if a
  * connection breaks in between, and messages of one sender arrive in order. The sender named with a
@@ -115,13 +120,13 @@ public final class ChannelLinks implements AutoCloseable {
     final LinkOutbox outbox;
     final LinkInbox inbox;
     final Backoff backoff;
-    @Nullable LinkConnection connection;
+    volatile @Nullable LinkConnection connection;
 
     /** The connection attempt in progress, if this end makes the connection. */
     @Nullable LinkConnection attempt;
 
     /** When the last connection ended; before the first, when the links were opened. */
-    long lostAt = System.nanoTime();
+    volatile long lostAt = System.nanoTime();
 
     /** The earliest time of the next connection attempt. */
     long retryAt = lostAt;
@@ -136,8 +141,6 @@ public final class ChannelLinks implements AutoCloseable {
     }
   }
 
-  private record Delivery(LinkMessage.Data data, int from, ReceivedMessage lent) {}
-
   private final int self;
   private final int processes;
   private final PeerAuthentication authentication;
@@ -147,12 +150,14 @@ public final class ChannelLinks implements AutoCloseable {
   private final RdmaServerChannel server;
   private final Thread thread;
   private final LinkChannels channels;
+  private final @Nullable RdmaFabric rdma;
+  private volatile @Nullable LinkPoller poller;
 
   /**
    * Guards the fields below. Lock order: a holder may take the selector's lock, but not the other
-   * way round.
+   * way round. Over RDMA it is the selector's lock, so that a poller needs only one.
    */
-  private final ReentrantLock lock = new ReentrantLock();
+  private final ReentrantLock lock;
 
   private final Peer[] peers;
   private final LinkRefusals refusals;
@@ -166,11 +171,8 @@ public final class ChannelLinks implements AutoCloseable {
   private volatile boolean closed;
   LinkConnection.@Nullable Logs logs;
 
-  /**
-   * The peers whose connection has ended since the last round of the links' thread, which alone
-   * uses this.
-   */
-  private final List<Integer> broken = new ArrayList<>();
+  /** The peers whose connection has ended since the last round of the links' thread. */
+  private final Queue<Integer> broken = new ConcurrentLinkedQueue<>();
 
   private ChannelLinks(
       Transport transport,
@@ -196,6 +198,11 @@ public final class ChannelLinks implements AutoCloseable {
       peers[p] = new Peer(self, p, settings);
     }
     selector = transport.openSelector(settings.channels());
+    rdma =
+        selector instanceof SelectorCore core && core.fabric instanceof RdmaFabric fabric
+            ? fabric
+            : null;
+    lock = rdma == null ? new ReentrantLock() : rdma.selector.lock;
     try {
       server = selector.openServer().bind(address);
     } catch (IOException | RuntimeException e) {
@@ -235,6 +242,25 @@ public final class ChannelLinks implements AutoCloseable {
    */
   public void checkLog(LongSupplier own, BiConsumer<Integer, Long> met) {
     logs = new LinkConnection.Logs(Objects.requireNonNull(own), Objects.requireNonNull(met));
+  }
+
+  /**
+   * Leaves the polling of the card to the process's event loop, which must use the result from now
+   * on. The loop's executor must only queue its tasks.
+   *
+   * @param path the options of the RDMA connections
+   * @return empty, without effect, if the transport is not RDMA
+   * @throws IllegalStateException if this method or {@link #start} was called before
+   */
+  public Optional<LinkPoller> polledByLoop(PathOptions path) {
+    if (poller != null || thread.getState() != Thread.State.NEW) {
+      throw new IllegalStateException("polledByLoop may be called only once, before start");
+    }
+    if (rdma != null) {
+      rdma.polledByLoop(Objects.requireNonNull(path));
+      poller = new LinkPoller(rdma.selector, rdma, this::serve);
+    }
+    return Optional.ofNullable(poller);
   }
 
   /** The address where these links listen. */
@@ -317,6 +343,7 @@ public final class ChannelLinks implements AutoCloseable {
   /** Closes all connections and ends the thread. No more messages are received. */
   @Override
   public void close() {
+    runDeferred();
     closed = true;
     selector.close();
     if (Thread.currentThread() != thread) {
@@ -362,8 +389,8 @@ public final class ChannelLinks implements AutoCloseable {
     return authentication.verify(peer, transcript, proof);
   }
 
-  long nextTo(int peer) {
-    return peers[peer].outbox.first();
+  LinkOutbox outboxOf(int peer) {
+    return peers[peer].outbox;
   }
 
   /** The process's side of the links; called on the event loop. */
@@ -380,31 +407,51 @@ public final class ChannelLinks implements AutoCloseable {
 
     @Override
     protected void transmit(int to, int channel, Value message) {
-      lock.lock();
-      try {
-        if (peers[to].outbox.add(channel, message)) {
-          flush(peers[to]);
-        }
-      } finally {
-        lock.unlock();
-      }
+      submit(
+          () -> {
+            if (peers[to].outbox.add(channel, message)) {
+              flushTo(to);
+            }
+          });
     }
 
     @Override
     protected long unreachableNanos(int to) {
-      lock.lock();
-      try {
-        return peers[to].connection != null ? 0 : System.nanoTime() - peers[to].lostAt;
-      } finally {
-        lock.unlock();
-      }
+      return peers[to].connection != null ? 0 : Math.max(1, System.nanoTime() - peers[to].lostAt);
+    }
+  }
+
+  /** Runs a step of the event loop under the lock. */
+  private void submit(Runnable step) {
+    LinkPoller known = poller;
+    if (known == null) {
+      locked(step);
+    } else {
+      known.submit(step);
+    }
+  }
+
+  private void runDeferred() {
+    LinkPoller known = poller;
+    if (known != null) {
+      locked(known::runDeferred);
+    }
+  }
+
+  private void locked(Runnable step) {
+    lock.lock();
+    try {
+      step.run();
+    } finally {
+      lock.unlock();
     }
   }
 
   /**
    * Writes as much to a peer as the channel accepts; the rest follows when it is writable again.
    */
-  private void flush(Peer peer) {
+  void flushTo(int to) {
+    Peer peer = peers[to];
     LinkConnection connection = peer.connection;
     if (connection == null || closed) {
       return;
@@ -414,20 +461,10 @@ public final class ChannelLinks implements AutoCloseable {
       if (all && peer.inbox.isAcknowledgementDue()) {
         all = connection.acknowledge(peer.inbox.acknowledge());
       }
-      await(connection, all);
+      connection.await(all);
     } catch (IOException | CancelledKeyException broken) {
       // The key is now readable, so the links' thread finds the cause.
       LOG.debug("writing to a peer failed", broken);
-    }
-  }
-
-  /** Sets the interest: always in messages, and in writing unless everything was written. */
-  private static void await(LinkConnection connection, boolean all) {
-    RdmaSelectionKey key = connection.channel.key();
-    int interest =
-        all ? RdmaSelectionKey.OP_READ : RdmaSelectionKey.OP_READ | RdmaSelectionKey.OP_WRITE;
-    if (key.interestOps() != interest) {
-      key.interestOps(interest);
     }
   }
 
@@ -453,7 +490,7 @@ public final class ChannelLinks implements AutoCloseable {
     peer.attempt = null;
     peer.backoff.reset();
     peer.retryAt = System.nanoTime() + peer.backoff.next();
-    flush(peer);
+    flushTo(connection.peer);
     return true;
   }
 
@@ -466,9 +503,17 @@ public final class ChannelLinks implements AutoCloseable {
         selector.select(millis);
         for (RdmaSelectionKey key : List.copyOf(selector.selectedKeys())) {
           selector.selectedKeys().remove(key);
-          serve(key);
+          if (key.channel() instanceof RdmaServerChannel) {
+            acceptAll();
+          } else if (poller == null) {
+            serve(key);
+          } else {
+            // The loop must not submit later messages before this thread has submitted its own.
+            locked(() -> serve(key));
+          }
         }
-        dropLateHandshakes();
+        runDeferred();
+        locked(this::dropLateHandshakes);
         reportBreaks();
       }
     } catch (ClosedSelectorException
@@ -491,9 +536,10 @@ public final class ChannelLinks implements AutoCloseable {
    * be.
    */
   private long connectAll() throws IOException {
-    long millis = settings.greetingMillis();
+    long millis;
     lock.lock();
     try {
+      millis = pending.isEmpty() ? Long.MAX_VALUE : settings.greetingMillis();
       long now = System.nanoTime();
       for (int to = 1; to <= processes; to++) {
         Peer peer = peers[to];
@@ -540,19 +586,13 @@ public final class ChannelLinks implements AutoCloseable {
     return now + TimeUnit.MILLISECONDS.toNanos(settings.greetingMillis());
   }
 
-  private void serve(RdmaSelectionKey key) throws IOException {
-    if (!key.isValid()) {
-      return;
-    }
-    if (key.channel() instanceof RdmaServerChannel) {
-      acceptAll();
-      return;
-    }
+  /** Serves a ready connection, on the links' thread or on the polling loop. */
+  private void serve(RdmaSelectionKey key) {
     LinkConnection connection = (LinkConnection) Objects.requireNonNull(key.attachment());
     List<Delivery> deliveries = new ArrayList<>();
     lock.lock();
     try {
-      String problem = serve(connection, deliveries);
+      String problem = connection.serve(deliveries);
       if (problem != null) {
         LOG.debug("process {} ends a connection to {}: {}", self, connection.peer, problem);
         drop(connection);
@@ -563,13 +603,17 @@ public final class ChannelLinks implements AutoCloseable {
     } finally {
       lock.unlock();
     }
-    // Outside the lock, because the executor is foreign code.
+    // Outside the lock unless the caller holds it, because the executor is foreign code.
     for (Delivery delivery : deliveries) {
       process.execute(
           () -> {
-            channels.arrived(delivery.data.channel(), delivery.from, delivery.data.payload());
+            channels.arrived(delivery.data().channel(), delivery.from(), delivery.data().payload());
             // Releasing it only now limits what the peer can send ahead of the event loop.
-            delivery.lent.close();
+            if (poller == null) {
+              delivery.lent().close();
+            } else {
+              submit(delivery.lent()::close);
+            }
           });
     }
   }
@@ -592,74 +636,16 @@ public final class ChannelLinks implements AutoCloseable {
     }
   }
 
-  /** Serves a ready connection; returns the reason to drop it, or null. */
-  private @Nullable String serve(LinkConnection connection, List<Delivery> deliveries)
-      throws IOException {
-    RdmaChannel channel = connection.channel;
-    if (!channel.isOpen()) {
-      return null;
-    }
-    if (!channel.isConnected()) {
-      if (channel.finishConnect()) {
-        channel.key().interestOps(RdmaSelectionKey.OP_READ);
-        connection.connected();
-        await(connection, connection.flushSmall());
-      }
-      return null;
-    }
-    for (ReceivedMessage next = channel.read(); next != null; next = channel.read()) {
-      LinkMessage message = LinkMessage.decode(next.toBytes());
-      boolean keeps = false;
-      String problem = null;
-      if (message == null) {
-        problem = "the peer sent a malformed message";
-      } else if (!connection.isProved()) {
-        problem = connection.greeting(message);
-      } else if (message instanceof LinkMessage.Data data) {
-        Peer peer = peers[connection.peer];
-        if (!peer.outbox.acknowledged(data.received())) {
-          problem = "the peer acknowledged messages that were never sent";
-        } else {
-          LinkInbox.Arrival arrival = peer.inbox.arrived(data.sequence(), data.payload().length());
-          if (arrival == LinkInbox.Arrival.NEXT) {
-            deliveries.add(new Delivery(data, connection.peer, next));
-            keeps = true;
-          } else if (arrival == LinkInbox.Arrival.GAP) {
-            problem = "the peer skipped sequence numbers";
-          }
-        }
-      } else if (!(message instanceof LinkMessage.Ack ack)
-          || !peers[connection.peer].outbox.acknowledged(ack.received())) {
-        problem = "the peer sent an unexpected message or an invalid acknowledgement";
-      }
-      if (!keeps) {
-        next.close();
-      }
-      if (problem != null) {
-        return problem;
-      }
-    }
-    Ending ending = channel.ending();
-    if (ending != null) {
-      return ending.reason();
-    }
-    if (connection.isProved()) {
-      flush(peers[connection.peer]);
-    } else {
-      await(connection, connection.flushSmall());
-    }
-    return null;
-  }
-
   private void drop(LinkConnection connection) {
     connection.channel.close();
     pending.remove(connection);
     if (connection.peer != 0) {
       Peer peer = peers[connection.peer];
       if (peer.connection == connection) {
+        peer.lostAt = System.nanoTime(); // first, because unreachableNanos takes no lock
         peer.connection = null;
-        peer.lostAt = System.nanoTime();
         broken.add(connection.peer);
+        selector.wakeup(); // the links' thread reports the break and reconnects
         if (connection.peer > self) {
           leaveToPeer(peer, System.nanoTime());
         }
@@ -672,23 +658,18 @@ public final class ChannelLinks implements AutoCloseable {
 
   /** Outside the lock, because the executor is foreign code. */
   private void reportBreaks() {
-    for (int peer : broken) {
+    while (!broken.isEmpty()) {
+      int peer = broken.remove();
       process.execute(() -> channels.broken(peer));
     }
-    broken.clear();
   }
 
   private void dropLateHandshakes() {
-    lock.lock();
-    try {
-      long now = System.nanoTime();
-      for (LinkConnection stranger : new ArrayList<>(pending)) {
-        if (stranger.deadlineNanos - now <= 0) {
-          drop(stranger);
-        }
+    long now = System.nanoTime();
+    for (LinkConnection stranger : new ArrayList<>(pending)) {
+      if (stranger.deadlineNanos - now <= 0) {
+        drop(stranger);
       }
-    } finally {
-      lock.unlock();
     }
   }
 }

@@ -3,6 +3,7 @@ package org.remora.verbs.channel;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Objects;
 import java.util.Queue;
 import java.util.function.BiConsumer;
@@ -55,6 +56,9 @@ final class LinkConnection {
     }
   }
 
+  /** A message for the process, and the receive buffer that it occupies until then. */
+  record Delivery(LinkMessage.Data data, int from, ReceivedMessage lent) {}
+
   final RdmaChannel channel;
   private final ChannelLinks links;
   private final boolean connecting;
@@ -87,11 +91,6 @@ final class LinkConnection {
     connecting = peer != 0;
   }
 
-  /** Whether the peer is authenticated. */
-  boolean isProved() {
-    return proved;
-  }
-
   /** The incarnation of the peer; valid once it is authenticated. */
   long incarnation() {
     return theirs == null ? 0 : theirs.incarnation();
@@ -100,6 +99,73 @@ final class LinkConnection {
   /** The run of the peer; valid once it is authenticated. */
   Run run() {
     return theirs == null ? Run.UNNUMBERED : theirs.run();
+  }
+
+  /** Serves this connection when it is ready; returns the reason to drop it, or null. */
+  @Nullable String serve(List<Delivery> deliveries) throws IOException {
+    if (!channel.isOpen()) {
+      return null;
+    }
+    if (!channel.isConnected()) {
+      if (channel.finishConnect()) {
+        channel.key().interestOps(RdmaSelectionKey.OP_READ);
+        connected();
+        await(flushSmall());
+      }
+      return null;
+    }
+    for (ReceivedMessage next = channel.read(); next != null; next = channel.read()) {
+      LinkMessage message = LinkMessage.decode(next.toBytes());
+      boolean keeps = false;
+      String problem = null;
+      if (message == null) {
+        problem = "the peer sent a malformed message";
+      } else if (!proved) {
+        problem = greeting(message);
+      } else if (message instanceof LinkMessage.Data data) {
+        if (!links.outboxOf(peer).acknowledged(data.received())) {
+          problem = "the peer acknowledged messages that were never sent";
+        } else {
+          LinkInbox.Arrival arrival =
+              links.inboxOf(peer).arrived(data.sequence(), data.payload().length());
+          if (arrival == LinkInbox.Arrival.NEXT) {
+            deliveries.add(new Delivery(data, peer, next));
+            keeps = true;
+          } else if (arrival == LinkInbox.Arrival.GAP) {
+            problem = "the peer skipped sequence numbers";
+          }
+        }
+      } else if (!(message instanceof LinkMessage.Ack ack)
+          || !links.outboxOf(peer).acknowledged(ack.received())) {
+        problem = "the peer sent an unexpected message or an invalid acknowledgement";
+      }
+      if (!keeps) {
+        next.close();
+      }
+      if (problem != null) {
+        return problem;
+      }
+    }
+    Ending ending = channel.ending();
+    if (ending != null) {
+      return ending.reason();
+    }
+    if (proved) {
+      links.flushTo(peer);
+    } else {
+      await(flushSmall());
+    }
+    return null;
+  }
+
+  /** Sets the interest: always in messages, and in writing unless everything was written. */
+  void await(boolean all) {
+    RdmaSelectionKey key = channel.key();
+    int interest =
+        all ? RdmaSelectionKey.OP_READ : RdmaSelectionKey.OP_READ | RdmaSelectionKey.OP_WRITE;
+    if (key.interestOps() != interest) {
+      key.interestOps(interest);
+    }
   }
 
   /** Called when the channel is connected. The connecting end sends first. */
@@ -121,7 +187,7 @@ final class LinkConnection {
   private void sayProof() throws IOException {
     Value proof = links.prove(transcript(connecting));
     long received = links.inboxOf(peer).receivedOf(incarnation());
-    put(new LinkMessage.Proof(proof, received, links.nextTo(peer)).encode());
+    put(new LinkMessage.Proof(proof, received, links.outboxOf(peer).first()).encode());
   }
 
   /** Refuses the run of the peer if a newer one was admitted; returns whether it did. */
@@ -259,6 +325,9 @@ final class LinkConnection {
         return connecting ? "the peer belongs to another log" : null;
       }
       proved = true;
+      if (channel instanceof ChannelCore core) {
+        core.trusted = true;
+      }
       return links.proved(this, proof)
           ? null
           : "the peer acknowledged messages that were never sent";

@@ -19,6 +19,11 @@ import java.util.stream.Stream;
 record RdmaDevice(String name, InetAddress address) {
   private static final Path DEVICES = Path.of("/sys/class/infiniband");
 
+  /** Looks a device up when a selector is opened. */
+  interface Source {
+    RdmaDevice find() throws IOException;
+  }
+
   /**
    * Finds a device by its name.
    *

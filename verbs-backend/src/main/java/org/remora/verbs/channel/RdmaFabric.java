@@ -18,6 +18,7 @@ import org.remora.verbs.nic.Card;
 import org.remora.verbs.nic.CompletionQueue;
 import org.remora.verbs.nic.ConnectionEvent;
 import org.remora.verbs.nic.Connections;
+import org.remora.verbs.nic.PathOptions;
 import org.remora.verbs.nic.ProtectionDomain;
 import org.remora.verbs.nic.ReceiveRequest;
 import org.remora.verbs.nic.RegisteredMemory;
@@ -96,6 +97,9 @@ final class RdmaFabric implements Fabric {
 
   private boolean waited;
 
+  /** Whether a {@link LinkPoller} exists. */
+  private boolean polled;
+
   RdmaFabric(SelectorCore selector, RdmaDevice device, ChannelOptions options) throws IOException {
     this.selector = selector;
     this.device = device;
@@ -154,6 +158,20 @@ final class RdmaFabric implements Fabric {
     return SENDS | buffer.index;
   }
 
+  /** Leaves the waiting for completions to a {@link LinkPoller}; before the first selection. */
+  void polledByLoop(PathOptions path) {
+    connections.use(path);
+    polled = true;
+  }
+
+  /**
+   * Whether only the poller may arm and drain the completion queue. A second thread could take the
+   * notification that the poller sleeps for. A closing selector waits for completions itself.
+   */
+  private boolean isPolled() {
+    return polled && selector.isOpen();
+  }
+
   // Connections.
 
   @Override
@@ -183,7 +201,9 @@ final class RdmaFabric implements Fabric {
     if (waited) {
       waited = false;
       wakeup.drain();
-      queue.drain();
+      if (!isPolled()) {
+        queue.drain();
+      }
     }
     // Take the events first, but handle them last. By then, everything that a peer sent before it
     // left is on the completion queue and has been handled.
@@ -216,13 +236,41 @@ final class RdmaFabric implements Fabric {
     return !completions.isEmpty();
   }
 
-  /** Takes everything off the completion queue. */
-  private void harvest() throws IOException {
+  /** Takes everything off the completion queue; false if it was empty. */
+  boolean harvest() throws IOException {
+    boolean found = false;
     for (int count = queue.poll(); count > 0; count = queue.poll()) {
+      found = true;
       for (int i = 0; i < count; i++) {
         completions.add(new Completion(queue.workRequest(i), queue.status(i), queue.bytes(i)));
       }
     }
+    return found;
+  }
+
+  /** Whether harvested completions wait to be handled. */
+  boolean hasCompletions() {
+    return !completions.isEmpty();
+  }
+
+  /**
+   * Handles the harvested completions in order, as long as they are successes of trusted channels.
+   * Any other one may destroy a queue pair, which is too slow for an event loop.
+   *
+   * @return whether any was handled
+   */
+  boolean pumpTrusted() {
+    boolean worked = false;
+    for (Completion next = completions.peek(); next != null; next = completions.peek()) {
+      Slot slot = slots.get((int) next.workRequest());
+      RdmaWire wire = slot == null ? null : slot.wire;
+      if (wire == null || !wire.channel.trusted || next.status() != CompletionQueue.SUCCESS) {
+        break;
+      }
+      handle(completions.remove());
+      worked = true;
+    }
+    return worked;
   }
 
   private void handle(Completion completion) {
@@ -313,6 +361,9 @@ final class RdmaFabric implements Fabric {
           Slot slot = slots.get((int) completion.workRequest());
           return slot != null && slot.wire == wire;
         });
+    if (hasCompletions()) {
+      selector.nudge(); // those of other wires are off the queue now, so no poll finds them
+    }
     wire.posted.forEach(slot -> slot.wire = null);
     wire.posted.clear();
     if (saysGoodbye) {
@@ -329,19 +380,22 @@ final class RdmaFabric implements Fabric {
 
   @Override
   public boolean arm() throws IOException {
-    queue.arm();
-    harvest();
+    if (!isPolled()) {
+      queue.arm();
+      harvest();
+    }
     return completions.isEmpty();
   }
 
   @Override
   public void await(long nanosMax) throws IOException {
-    long nanos = Math.min(nanosMax, TimeUnit.MILLISECONDS.toNanos(WAIT_MILLIS_MAX));
-    long millis = TimeUnit.NANOSECONDS.toMillis(nanos);
-    if (TimeUnit.MILLISECONDS.toNanos(millis) < nanos) {
-      millis++;
+    if (isPolled()) {
+      // Only the links' thread waits here, and nobody interrupts it.
+      Wakeup.awaitNanos(new int[] {connections.fd(), wakeup.fd()}, nanosMax);
+    } else {
+      Wakeup.awaitNanos(
+          descriptors, Math.min(nanosMax, TimeUnit.MILLISECONDS.toNanos(WAIT_MILLIS_MAX)));
     }
-    Wakeup.await(descriptors, (int) millis);
     selector.lock.lock();
     try {
       waited = true;

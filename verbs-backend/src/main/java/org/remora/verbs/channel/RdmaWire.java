@@ -24,7 +24,7 @@ final class RdmaWire implements ChannelWire {
 
   final long id;
   private final RdmaFabric fabric;
-  private final ChannelCore channel;
+  final ChannelCore channel;
 
   /** Buffers to post once the queue pair exists. */
   private final Deque<PooledBuffer> early = new ArrayDeque<>();

@@ -13,6 +13,7 @@ import java.util.PriorityQueue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
+import java.util.function.Consumer;
 import org.remora.verbs.channel.frame.ChannelFrame;
 
 /**
@@ -71,6 +72,9 @@ final class SelectorCore implements RdmaSelector {
 
   /** Whether a thread waits or is about to. A change must wake it then. */
   private boolean awaiting;
+
+  /** Whether {@link #poll} is running. It serves ready keys itself, so they wake no thread. */
+  private boolean polling;
 
   private SelectorCore(ChannelOptions options, FabricFactory factory) throws IOException {
     this.options = options;
@@ -159,6 +163,35 @@ final class SelectorCore implements RdmaSelector {
       }
     } finally {
       selecting.unlock();
+    }
+  }
+
+  /**
+   * Serves the trusted channels for a {@link LinkPoller}, which holds the lock. Wakes the selecting
+   * thread if other work is left.
+   *
+   * @return whether a completion was handled
+   */
+  boolean poll(RdmaFabric card, Consumer<RdmaSelectionKey> server) throws IOException {
+    if (!open || !card.harvest()) {
+      return false;
+    }
+    polling = true;
+    try {
+      boolean worked = card.pumpTrusted();
+      if (!ready.isEmpty()) {
+        for (KeyCore key : ready.toArray(new KeyCore[0])) {
+          if (key.channel() instanceof ChannelCore channel && channel.trusted) {
+            server.accept(key);
+          }
+        }
+      }
+      if (!ready.isEmpty() || card.hasCompletions()) {
+        nudge();
+      }
+      return worked;
+    } finally {
+      polling = false;
     }
   }
 
@@ -359,7 +392,7 @@ final class SelectorCore implements RdmaSelector {
   void update(KeyCore key) {
     if (key.readyNow() == 0) {
       ready.remove(key);
-    } else if (ready.add(key)) {
+    } else if (ready.add(key) && !polling) {
       nudge();
     }
   }

@@ -51,7 +51,7 @@ public interface Transport {
     return rdma(name, () -> new RdmaDevice(name, address));
   }
 
-  private static Transport rdma(String name, DeviceSource device) {
+  private static Transport rdma(String name, RdmaDevice.Source device) {
     return new Transport() {
       @Override
       public RdmaSelector openSelector(ChannelOptions options) throws IOException {

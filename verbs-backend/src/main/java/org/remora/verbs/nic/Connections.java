@@ -29,6 +29,7 @@ public final class Connections extends Handle {
   private final ByteBuffer event = Nic.structure(ConnectionEvent.BYTES);
   private final long eventAddress = Natives.address(event);
   private final int fd;
+  private @Nullable PathOptions path;
 
   private Connections(Nic nic, long pointer) throws IOException {
     super(pointer);
@@ -47,6 +48,17 @@ public final class Connections extends Handle {
               + e.getMessage()
               + "): check that the kernel module rdma_ucm is loaded",
           e);
+    }
+  }
+
+  /** Sets the options of the connections made or accepted from now on; by default the system's. */
+  public void use(PathOptions options) {
+    path = options;
+  }
+
+  private void setPath(long id) throws IOException {
+    if (path != null) {
+      Natives.setPath(id, path.timeout(), path.trafficClass().orElse(-1));
     }
   }
 
@@ -151,6 +163,7 @@ public final class Connections extends Handle {
 
   /** Starts to resolve the route of an id; ends as ROUTE_RESOLVED or ROUTE_ERROR. */
   public void resolveRoute(long id, int milliseconds) throws IOException {
+    setPath(id); // first, because the route contains the traffic class
     nic.disni()._resolveRoute(id, milliseconds);
   }
 
@@ -185,6 +198,7 @@ public final class Connections extends Handle {
    * allow the peer more than {@code access}.
    */
   public void prepare(long id, QueuePair pair, int access) throws IOException {
+    setPath(id);
     Natives.prepare(id, pair.pointer(), access, QueuePair.DEPTH, FOR_EVER);
   }
 

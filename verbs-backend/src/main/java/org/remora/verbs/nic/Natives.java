@@ -23,6 +23,8 @@ final class Natives {
   /** Takes one event, with status and private data, from a channel; false if there is none now. */
   static native boolean nextCmEvent(long channel, long out) throws IOException;
 
+  static native void setPath(long id, int timeout, int trafficClass) throws IOException;
+
   static native void connect(long id, int depth, int retry, int rnrRetry, byte[] data)
       throws IOException;
 
@@ -106,7 +108,7 @@ final class Natives {
 
   static native void closeWakeup(int fd) throws IOException;
 
-  static native int await(int[] fds, int milliseconds) throws IOException;
+  static native int await(int[] fds, long nanos) throws IOException;
 
   static native String[] deviceNames();
 

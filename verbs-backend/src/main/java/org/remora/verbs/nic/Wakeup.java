@@ -44,7 +44,17 @@ public final class Wakeup implements AutoCloseable {
 
   /** Waits until one of at most 31 file descriptors is readable, or the time is over. */
   public static void await(int[] fds, int milliseconds) throws IOException {
-    Natives.await(fds, milliseconds);
+    Natives.await(fds, milliseconds * 1_000_000L);
+  }
+
+  /**
+   * Like {@link #await}, in nanoseconds. A negative time is no limit, and a negative descriptor is
+   * ignored.
+   *
+   * @return a mask in which bit i is set if {@code fds[i]} is readable
+   */
+  public static int awaitNanos(int[] fds, long nanos) throws IOException {
+    return Natives.await(fds, nanos);
   }
 
   @Override

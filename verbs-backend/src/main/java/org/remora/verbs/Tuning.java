@@ -1,0 +1,113 @@
+package org.remora.verbs;
+
+import java.util.Objects;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+import org.remora.verbs.nic.PathOptions;
+
+/**
+ * Adapts a {@link VerbsNode} or a {@link MemoryHost} to its machine and network. These settings
+ * affect speed, never safety, and the members of a group may differ in them. Immutable.
+ */
+public final class Tuning {
+  private static final long SPIN_NANOS_MAX = 1_000_000_000;
+  private static final long RESEND_NANOS_MIN = 8_000;
+  private static final long RESEND_NANOS_MAX = 60_000_000_000L;
+
+  /** A card's resend time is this many nanoseconds times a power of two. */
+  private static final long RESEND_UNIT = 4_096;
+
+  /**
+   * Resends after 67 ms, and uses the system's traffic class. Spins for 50 µs, or for 10 µs on at
+   * most four processors, where a spinning thread often delays the thread that it waits for.
+   */
+  public static final Tuning DEFAULT =
+      new Tuning(
+          Runtime.getRuntime().availableProcessors() > 4 ? 50_000 : 10_000,
+          new PathOptions(14, OptionalInt.empty()));
+
+  private final long spinNanos;
+  private final PathOptions path;
+
+  private Tuning(long spinNanos, PathOptions path) {
+    this.spinNanos = spinNanos;
+    this.path = path;
+  }
+
+  /**
+   * Sets how long an event loop polls the card after its last work, before it sleeps. A time above
+   * the period of the heartbeats keeps one processor busy for each loop.
+   *
+   * @throws IllegalArgumentException unless it is between 0 and one second
+   */
+  public Tuning withSpinNanos(long nanos) {
+    if (nanos < 0 || nanos > SPIN_NANOS_MAX) {
+      throw new IllegalArgumentException(
+          "the spin time must be between 0 and 1 second, not " + nanos + " ns");
+    }
+    return new Tuning(nanos, path);
+  }
+
+  /**
+   * Sets how long the card waits for an acknowledgement before it sends a packet again. After seven
+   * such waits the connection breaks, and the process reconnects. The time is rounded up to 4.096
+   * µs times a power of two; a card may enforce a higher minimum.
+   *
+   * @throws IllegalArgumentException unless it is between 8 µs and 60 seconds
+   */
+  public Tuning withResendNanos(long nanos) {
+    if (nanos < RESEND_NANOS_MIN || nanos > RESEND_NANOS_MAX) {
+      throw new IllegalArgumentException(
+          "the resend time must be between 8 microseconds and 60 seconds, not " + nanos + " ns");
+    }
+    int exponent = Long.SIZE - Long.numberOfLeadingZeros((nanos - 1) / RESEND_UNIT);
+    return new Tuning(spinNanos, new PathOptions(exponent, path.trafficClass()));
+  }
+
+  /**
+   * Sets the traffic class, by which RoCE switches choose a priority. It is the whole byte of the
+   * IP header: four times the DSCP, plus the ECN bits. The connecting end chooses it for both
+   * directions, so a memory host answers in the class of each process.
+   *
+   * @throws IllegalArgumentException unless it is between 0 and 255
+   */
+  public Tuning withTrafficClass(int trafficClass) {
+    return new Tuning(spinNanos, new PathOptions(path.timeout(), OptionalInt.of(trafficClass)));
+  }
+
+  /** How long an event loop polls without work before it sleeps. */
+  public long spinNanos() {
+    return spinNanos;
+  }
+
+  /** The resend time, after rounding. */
+  public long resendNanos() {
+    return RESEND_UNIT << path.timeout();
+  }
+
+  /** The traffic class; empty for the system's default. */
+  public OptionalInt trafficClass() {
+    return path.trafficClass();
+  }
+
+  PathOptions path() {
+    return path;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof Tuning that && spinNanos == that.spinNanos && path.equals(that.path);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(spinNanos, path);
+  }
+
+  @Override
+  public String toString() {
+    OptionalInt chosen = trafficClass();
+    return "spin %s ns, resend %s ns, traffic class %s"
+        .formatted(spinNanos, resendNanos(), chosen.isPresent() ? chosen.getAsInt() : "default");
+  }
+}
