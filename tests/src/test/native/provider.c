@@ -126,6 +126,7 @@ struct qp {
   int used, sends_max, unreported;
   uint32_t inline_max, peer, sends_from, receives_from, access;
   int depth_out, depth_in;
+  uint8_t timeout, traffic_class;
   bool spent; /* it cannot be connected again */
   struct qp *next;
 };
@@ -155,6 +156,7 @@ struct id {
   enum { NEW, LISTENING, CONNECTING, REQUESTED, ACCEPTED, CONNECTED, OVER } state;
   struct id *peer;
   uint32_t own_number, peer_number, own_sequence, peer_sequence;
+  uint8_t timeout, tos, traffic_class; /* the class is the connecting end's tos when it resolved the route */
   struct id *next;
 };
 
@@ -891,6 +893,8 @@ int ibv_modify_qp(struct ibv_qp *qp, struct ibv_qp_attr *attr, int mask) {
     pair->peer = (mask & IBV_QP_DEST_QPN) != 0 ? attr->dest_qp_num : pair->peer;
     pair->receives_from = (mask & IBV_QP_RQ_PSN) != 0 ? attr->rq_psn : pair->receives_from;
     pair->sends_from = (mask & IBV_QP_SQ_PSN) != 0 ? attr->sq_psn : pair->sends_from;
+    pair->timeout = (mask & IBV_QP_TIMEOUT) != 0 ? attr->timeout : pair->timeout;
+    pair->traffic_class = (mask & IBV_QP_AV) != 0 ? attr->ah_attr.grh.traffic_class : pair->traffic_class;
     pair->depth_out = (mask & IBV_QP_MAX_QP_RD_ATOMIC) != 0 ? attr->max_rd_atomic : pair->depth_out;
     pair->depth_in = (mask & IBV_QP_MAX_DEST_RD_ATOMIC) != 0 ? attr->max_dest_rd_atomic : pair->depth_in;
     if ((mask & IBV_QP_STATE) != 0) {
@@ -1096,9 +1100,20 @@ int rdma_resolve_addr(struct rdma_cm_id *id, struct sockaddr *source, struct soc
   return 0;
 }
 
+int rdma_set_option(struct rdma_cm_id *cm_id, int level, int name, void *value, size_t bytes) {
+  struct id *id = (struct id *)cm_id;
+  if (level != RDMA_OPTION_ID || (name != RDMA_OPTION_ID_TOS && name != RDMA_OPTION_ID_ACK_TIMEOUT) || bytes != 1) {
+    errno = EINVAL;
+    return -1;
+  }
+  *(name == RDMA_OPTION_ID_TOS ? &id->tos : &id->timeout) = *(uint8_t *)value;
+  return 0;
+}
+
 int rdma_resolve_route(struct rdma_cm_id *id, int ms) {
   (void)ms;
   pthread_mutex_lock(&lock);
+  ((struct id *)id)->traffic_class = ((struct id *)id)->tos;
   tell((struct id *)id, RDMA_CM_EVENT_ROUTE_RESOLVED, 0, NULL, NULL, 0, 0);
   pthread_mutex_unlock(&lock);
   return 0;
@@ -1147,6 +1162,7 @@ int rdma_connect(struct rdma_cm_id *cm_id, struct rdma_conn_param *param) {
     request->id.route.addr.src_sin = *to;
     request->id.route.addr.dst_sin = cm_id->route.addr.src_sin;
     request->peer = id;
+    request->traffic_class = id->traffic_class;
     request->peer_number = cm_id->qp->qp_num;
     request->peer_sequence = id->own_sequence;
     id->peer = request;
@@ -1202,9 +1218,11 @@ int rdma_init_qp_attr(struct rdma_cm_id *cm_id, struct ibv_qp_attr *attr, int *m
   } else if (attr->qp_state == IBV_QPS_RTR) {
     attr->dest_qp_num = id->peer_number;
     attr->rq_psn = id->peer_sequence;
+    attr->ah_attr.grh.traffic_class = id->traffic_class;
     *mask |= IBV_QP_DEST_QPN | IBV_QP_RQ_PSN | IBV_QP_AV | IBV_QP_PATH_MTU;
   } else {
     attr->sq_psn = id->own_sequence;
+    attr->timeout = id->timeout;
     *mask |= IBV_QP_SQ_PSN | IBV_QP_TIMEOUT | IBV_QP_RETRY_CNT;
   }
   return 0;
@@ -1266,6 +1284,19 @@ JNIEXPORT void JNICALL Java_org_remora_tests_verbs_PlayedCard_raise(JNIEnv *env,
   pthread_mutex_lock(&lock);
   raise_event((enum ibv_event_type)event, NULL);
   pthread_mutex_unlock(&lock);
+}
+
+JNIEXPORT jint JNICALL Java_org_remora_tests_verbs_PlayedCard_pairsWith(JNIEnv *env, jclass type, jint timeout,
+                                                                        jint traffic_class) {
+  (void)env;
+  (void)type;
+  jint count = 0;
+  pthread_mutex_lock(&lock);
+  for (struct qp *pair = pairs; pair != NULL; pair = pair->next) {
+    count += pair->qp.state == IBV_QPS_RTS && pair->timeout == timeout && pair->traffic_class == traffic_class;
+  }
+  pthread_mutex_unlock(&lock);
+  return count;
 }
 
 /* How many asynchronous events nobody has read. */

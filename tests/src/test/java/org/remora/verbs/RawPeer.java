@@ -159,7 +159,8 @@ final class RawPeer implements AutoCloseable {
       if (kind == HostMessages.OPENED) {
         int number = in.getInt();
         int hostSequence = in.getInt();
-        data.restart(id, Access.NONE, number, hostSequence, sequence, WayConnection.TIMEOUT);
+        data.restart(
+            id, Access.NONE, number, hostSequence, sequence, Tuning.DEFAULT.path().timeout());
         ends.clear();
         return;
       }

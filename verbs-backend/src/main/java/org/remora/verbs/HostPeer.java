@@ -185,14 +185,14 @@ final class HostPeer implements AutoCloseable {
   }
 
   /** Connects a new queue pair for reads and writes: not every card can connect one twice. */
-  void open(int pairNumber, int sequence, int own) throws IOException {
+  void open(int pairNumber, int sequence, int own, int timeout) throws IOException {
     if (opened) {
       // From here on, nothing that was sent to the previous queue pair takes effect.
       data().close();
       data = QueuePair.create(domain, queue, 1, 1, 0);
     }
     QueuePair pair = data();
-    pair.restart(id, Access.REMOTE_ALL, pairNumber, sequence, own, WayConnection.TIMEOUT);
+    pair.restart(id, Access.REMOTE_ALL, pairNumber, sequence, own, timeout);
     opened = true;
     tellWhatChanged();
     out.clear();

@@ -61,6 +61,7 @@ final class HostServer {
   private final int namedMax;
 
   private final PeerAuthentication authentication;
+  private final Tuning tuning;
 
   /**
    * Identifies this run of the host. A process that reconnects compares it, and so never mistakes
@@ -121,7 +122,9 @@ final class HostServer {
   private final AtomicLong permissionChanges = new AtomicLong();
   private volatile @Nullable Throwable failure;
 
-  HostServer(MemoryHost.Settings settings, int spins) throws IOException {
+  HostServer(MemoryHost.Settings settings) throws IOException {
+    tuning = settings.tuning;
+    connections.use(tuning.path());
     number = settings.number;
     processes = Math.max(settings.processes, settings.growsTo);
     // A group that grows has regions with room for processes that it may never have.
@@ -153,7 +156,9 @@ final class HostServer {
               ? drawn
               : IncarnationFile.reported(settings.firstStartFile, number, drawn);
       loop =
-          new CardWaiter("remora-memory-" + number, new Serving(), connections, made, spins).loop;
+          new CardWaiter(
+                  "remora-memory-" + number, new Serving(), connections, made, tuning.spinNanos())
+              .loop;
     } catch (IOException e) {
       if (made != null) {
         made.close();
@@ -484,7 +489,7 @@ final class HostServer {
       case HostMessages.OPEN -> {
         int pairNumber = in.getInt();
         int sequence = in.getInt();
-        peer.open(pairNumber, sequence, random.nextInt(1 << 24));
+        peer.open(pairNumber, sequence, random.nextInt(1 << 24), tuning.path().timeout());
       }
       case HostMessages.LOG -> {
         var unused = admitsLog(peer.process, in.getLong()); // if not, the process disconnects

@@ -92,6 +92,7 @@ public final class MemoryHost implements Host {
     List<Region> regions = List.of();
     int growsTo;
     int group;
+    Tuning tuning = Tuning.DEFAULT;
 
     private Settings(int number, int processes, InetSocketAddress at) {
       if (number < 1 || processes < 1 || processes > PROCESSES_MAX) {
@@ -160,6 +161,12 @@ public final class MemoryHost implements Host {
       return this;
     }
 
+    /** The spin time and the resend time; {@link Tuning#DEFAULT} by default. */
+    public Settings tuning(Tuning chosen) {
+      tuning = Objects.requireNonNull(chosen);
+      return this;
+    }
+
     /** The processes that may define regions; none by default. */
     public Settings definers(ProcessSet processes) {
       definers = Objects.requireNonNull(processes);
@@ -220,11 +227,7 @@ public final class MemoryHost implements Host {
      *     #incarnationFile} forbids the start
      */
     public MemoryHost start() throws IOException {
-      return start(VerbsMachine.SPINS);
-    }
-
-    MemoryHost start(int spins) throws IOException {
-      HostServer server = new HostServer(this, spins);
+      HostServer server = new HostServer(this);
       server.start();
       return new MemoryHost(server);
     }

@@ -529,14 +529,7 @@ final class VerbsConnection implements RemoteConnection {
       int reads = HostMessages.takeReads(in);
       hasFences = HostMessages.takeHasFences(in);
       way.data()
-          .restart(
-              way.id(),
-              Access.NONE,
-              pairNumber,
-              hostSequence,
-              sequence,
-              WayConnection.TIMEOUT,
-              reads);
+          .restart(way.id(), Access.NONE, pairNumber, hostSequence, sequence, way.timeout(), reads);
       open = true;
       return this::opened;
     }

@@ -41,12 +41,6 @@ public final class VerbsMachine implements RunningMachine {
   private static final long CLOSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
   private static final long CONNECT_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
-  /**
-   * Rounds without work before a loop sleeps, about the time that a card takes to answer. With
-   * fewer processors than threads, longer spinning only delays other threads.
-   */
-  static final int SPINS = Runtime.getRuntime().availableProcessors() > 4 ? 2_000 : 50;
-
   /** The hosts of memories 1, 2, …; empty if the memories are hosted elsewhere. */
   private final List<MemoryHost> hosts = new ArrayList<>();
 

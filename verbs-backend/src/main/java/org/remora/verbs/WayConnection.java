@@ -24,13 +24,6 @@ import org.remora.verbs.nic.QueuePair;
 final class WayConnection {
   private static final int STEP_MILLIS_MAX = 5_000;
   private static final int SENDS = 128;
-
-  /**
-   * The longest wait for an answer, as an exponent: 4.096 µs · 2^18 is 1.1 s. After seven such
-   * waits the peer is considered gone.
-   */
-  static final int TIMEOUT = 18;
-
   static final int INLINE = 128;
 
   /** The event that is awaited next. */

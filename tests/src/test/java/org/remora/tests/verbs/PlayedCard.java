@@ -108,6 +108,9 @@ final class PlayedCard {
    */
   static native void failNext(int status, boolean applied);
 
+  /** The number of connected queue pairs with this timeout exponent and traffic class. */
+  static native int pairsWith(int timeout, int trafficClass);
+
   /** Raises an asynchronous event of the card. */
   static native void raise(int event);
 
