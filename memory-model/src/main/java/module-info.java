@@ -6,10 +6,12 @@ module org.remora.memory {
   exports org.remora.memory;
   exports org.remora.memory.disk;
   exports org.remora.memory.files to
+      org.remora.apps,
       org.remora.group,
       org.remora.coordination,
       org.remora.ordering,
-      org.remora.socket;
+      org.remora.socket,
+      org.remora.verbs;
   exports org.remora.memory.remote to
       org.remora.admin,
       org.remora.ordering,

@@ -356,6 +356,22 @@ public final class RegionTable {
   }
 
   /**
+   * Sets a register to ⊥, regardless of permissions: for the copy of a register that is torn.
+   *
+   * @throws IllegalArgumentException if there is no such register, or it is a word
+   */
+  public void erase(int region, int register) {
+    State state = find(region, register, 1);
+    if (state == null || state.region.words()) {
+      throw new IllegalArgumentException(
+          "register " + register + " of region " + region + " cannot be erased");
+    }
+    synchronized (state) {
+      state.registers.set(register, Value.BOTTOM);
+    }
+  }
+
+  /**
    * Restores the permission of a region, regardless of its policy: for hosts that recover their
    * state.
    *

@@ -1,7 +1,11 @@
 package org.remora.socket;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.disk.MemoryStore;
+import org.remora.socket.host.JournalStore;
 
 /**
  * The settings with which a memory host keeps its contents across restarts: the journal file, and
@@ -35,5 +39,20 @@ public record Durability(Path file, Policy policy) {
   public Durability {
     Objects.requireNonNull(file);
     Objects.requireNonNull(policy);
+  }
+
+  /**
+   * Opens the journal as the store of a memory behind an RDMA card. Both kinds of host use the same
+   * format.
+   *
+   * @param memory the number of the memory
+   * @param replacesDamaged as {@link MemoryHost.Settings#replacesDamagedJournal}
+   * @param group as {@link MemoryHost.Settings#group}; null to accept the journal of any group
+   * @throws IOException if the file is in use, foreign, damaged, or cannot be read or created. The
+   *     message says which
+   */
+  public MemoryStore open(int memory, boolean replacesDamaged, @Nullable Integer group)
+      throws IOException {
+    return new JournalStore(this, memory, replacesDamaged, group);
   }
 }

@@ -34,6 +34,7 @@ public final class JournalCheck {
   private long log;
   private boolean closed;
   private boolean outdated;
+  private boolean incomplete;
   private boolean torn;
   private @Nullable String damage;
 
@@ -87,6 +88,8 @@ public final class JournalCheck {
       regions.put(id, Wire.decodeRegion(value));
     } else if (type == Journal.RUN && id == 0) {
       log = Run.decode(value).session();
+    } else if (type == Journal.INCOMPLETE || type == Journal.COMPLETE) {
+      incomplete = type == Journal.INCOMPLETE;
     } else if (type == Journal.WRITE) {
       Region region = regions.get(id);
       if (region != null) {
@@ -112,10 +115,11 @@ public final class JournalCheck {
 
   /**
    * Whether a host on this machine would discard the contents: the journal was not closed, its
-   * writes were not forced, and the system has been restarted since or is another one.
+   * writes were not forced, and the system has been restarted since or is another one. Or the
+   * memory has answered from RAM, and was not stopped in good order.
    */
   public boolean isOutdated() {
-    return outdated;
+    return outdated || incomplete;
   }
 
   /** Whether a crash has interrupted the last write, which was not acknowledged. No damage. */

@@ -26,8 +26,7 @@ import org.remora.memory.remote.LogThrottle;
 import org.remora.memory.remote.Threads;
 import org.remora.socket.host.HostMemory;
 import org.remora.socket.host.HostState;
-import org.remora.socket.journal.DamagedJournalException;
-import org.remora.socket.journal.DamagedJournals;
+import org.remora.socket.host.Recovery;
 import org.remora.socket.journal.FullException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -102,9 +101,6 @@ public final class MemoryHost implements Host {
     try {
       long recovered =
           memory.journal == null ? Authentication.unique() : memory.journal.incarnation();
-      if (settings.group != null && settings.durability != null && memory.log() != 0) {
-        checkGroup(settings.group, settings.durability);
-      }
       // Before the first connection is served, so that no process can define one of them first.
       for (Region region : settings.regions) {
         keep(region);
@@ -143,41 +139,14 @@ public final class MemoryHost implements Host {
 
   /** The memory, with the contents of its journal if it has one. */
   private static HostMemory load(Settings settings) throws IOException {
-    HostMemory loaded = settings.emptyMemory();
-    Durability durability = settings.durability;
-    if (durability == null) {
-      return loaded;
-    }
-    try {
-      loaded.recover(durability, settings.number);
-    } catch (DamagedJournalException damaged) {
-      if (!settings.replacesDamagedJournal) {
-        throw damaged;
-      }
-      // The intact records are not used: they would be a past state under the same incarnation.
-      LOG.error(
-          "memory {} starts empty, to be filled again: {}. The file is kept as {}",
-          settings.number,
-          damaged.finding(),
-          DamagedJournals.moveAside(durability.file()));
-      loaded = settings.emptyMemory();
-      loaded.recover(durability, settings.number);
-    }
-    return loaded;
-  }
-
-  private void checkGroup(int group, Durability durability) throws IOException {
-    if (LogIdentity.group(memory.log()) != group) {
-      throw new IOException(
-          "the store %s belongs to %s, but memory %d to %s. Move it away, or name another store"
-              .formatted(
-                  durability.file(),
-                  LogIdentity.describe(memory.log()),
-                  number,
-                  group == 0
-                      ? "a group without an id"
-                      : LogIdentity.describe(LogIdentity.ofGroup(group))));
-    }
+    return settings.durability == null
+        ? settings.emptyMemory()
+        : Recovery.load(
+            settings::emptyMemory,
+            settings.durability,
+            settings.number,
+            settings.replacesDamagedJournal,
+            settings.group);
   }
 
   private static Thread daemon(Runnable task, String name) {

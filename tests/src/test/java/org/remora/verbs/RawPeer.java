@@ -12,6 +12,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.remora.memory.Permission;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.verbs.access.OperationBuffers;
+import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.Access;
 import org.remora.verbs.nic.CompletionQueue;

@@ -3,6 +3,7 @@ package org.remora.verbs;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
+import org.remora.verbs.access.RangeRead;
 
 /**
  * A memory host's description of a region (an array of registers): where the region is, and which
@@ -57,21 +58,13 @@ record Geometry(
     return new Geometry(region, 0, 0, false, 0, 0, 0, 0, null);
   }
 
-  /**
-   * The distance between the starts of two registers; a multiple of 8, so that no word straddles
-   * cache lines.
-   */
-  static int stride(int registerBytes) {
-    return (registerBytes + 7) & -8;
-  }
-
   int stride() {
-    return stride(registerBytes);
+    return RangeRead.stride(registerBytes);
   }
 
   /** The total bytes of a region. */
   static long bytes(Region region) {
-    return (long) region.registers() * stride(region.registerBytes());
+    return (long) region.registers() * RangeRead.stride(region.registerBytes());
   }
 
   long at(int register) {

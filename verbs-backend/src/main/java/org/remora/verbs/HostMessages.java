@@ -12,7 +12,7 @@ import org.remora.memory.remote.RegionCodec;
 /**
  * The messages between a process and a memory's host. Messages are needed only to connect, to
  * manage permissions and to define regions. Reads and writes are one-sided RDMA operations and need
- * no messages.
+ * no messages, unless the host answers from its disk.
  *
  * <p>The table shows each request and its answer, with their fields. A ticket is a number that
  * matches an answer to its request. A {@link Geometry} describes a region, which is an array of
@@ -21,15 +21,18 @@ import org.remora.memory.remote.RegionCodec;
  * <pre>
  *   process to host                       host to process
  *   PROVE   see Handshake                 PROVEN
- *   OPEN    queue pair, sequence          OPENED  queue pair, sequence, echoed sequence,
- *                                                 the host card's limit on reads in flight,
- *                                                 whether the host supports KEYS and WISH
+ *   OPEN    queue pair, sequence,         OPENED  queue pair, sequence, echoed sequence,
+ *           whether it knows STORE                the host card's limit on reads in flight,
+ *                                                 whether the host supports KEYS and WISH,
+ *                                                 its storage, the token of LocalRegions
  *   ASK     ticket, region                TELL    ticket, geometry
  *   KEYS    ticket, region, epoch         TELL
  *   WISH    ticket, region, epoch         CHANGED
  *   CHANGE  ticket, region, permission    CHANGED ticket, whether granted, geometry
  *   DEFINE  region, descriptor            DEFINED region, result
  *   LOG     identity                      LOG     identity
+ *   STORE   regions and registers         STORED
+ *   RETIRE  region, incarnation           the end of all connections, or nothing
  * </pre>
  *
  * <p>PROVE and PROVEN authenticate the two ends to each other.
@@ -51,6 +54,10 @@ import org.remora.memory.remote.RegionCodec;
  * <p>LOG names the sender's log, first as a part of the {@link Handshake}. A process sends it again
  * when it has learned its log, so that the memory joins that log without a new connection.
  *
+ * <p>STORE asks the host to force the present contents of some registers to its disk ({@link
+ * HostJournal}). RETIRE is {@link org.remora.memory.Memory#retire}. Earlier releases send OPEN and
+ * OPENED without the last fields.
+ *
  * <p>The host checks every message. A malformed message ends the connection of its sender.
  */
 final class HostMessages {
@@ -66,6 +73,19 @@ final class HostMessages {
   static final byte WISH = 12;
   static final byte KEYS = 13;
   static final byte LOG = 14;
+  static final byte STORE = 15;
+  static final byte STORED = 16;
+  static final byte RETIRE = 17;
+
+  /**
+   * The most registers in one STORE. It bounds the time for which one process occupies the host.
+   */
+  static final int STORED_MAX = 256;
+
+  // The storage of a host: none, at an orderly stop, or before each result.
+  static final byte STORES_NOTHING = 0;
+  static final byte STORES_AT_STOP = 1;
+  static final byte STORES_EACH = 2;
 
   // Results of a definition.
 
@@ -101,7 +121,7 @@ final class HostMessages {
     return in.hasRemaining() ? Math.max(1, in.getInt()) : Integer.MAX_VALUE;
   }
 
-  /** Reads the last part of OPENED, which an earlier release does not send. */
+  /** Reads whether the host supports fences from OPENED, which an earlier release does not send. */
   static boolean takeHasFences(ByteBuffer in) {
     return in.hasRemaining() && in.get() != 0;
   }

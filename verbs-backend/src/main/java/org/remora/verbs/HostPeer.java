@@ -10,6 +10,8 @@ import org.remora.memory.Clock;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
+import org.remora.verbs.access.LocalRegions;
+import org.remora.verbs.access.Revocation;
 import org.remora.verbs.nic.Access;
 import org.remora.verbs.nic.Card;
 import org.remora.verbs.nic.CompletionQueue;
@@ -28,6 +30,7 @@ final class HostPeer implements AutoCloseable {
   private final Card card;
   private final CompletionQueue queue;
   private final HostedRegions regions;
+  private final HostJournal journal;
   private final Handshake.Hello hello;
   private final Handshake.Challenge challenge;
   private final ProtectionDomain domain;
@@ -54,6 +57,9 @@ final class HostPeer implements AutoCloseable {
   private final Map<Integer, RegisteredMemory> shares = new HashMap<>();
 
   private int registrations;
+
+  /** The regions that the process polls without the card; null if it may not. */
+  private @Nullable LocalRegions shown;
 
   /** The geometries last sent to the process, by region. */
   private final Map<Integer, Geometry> told = new HashMap<>();
@@ -88,6 +94,7 @@ final class HostPeer implements AutoCloseable {
       Card card,
       CompletionQueue queue,
       HostedRegions regions,
+      HostJournal journal,
       Handshake.Hello hello,
       long incarnation,
       long id,
@@ -97,6 +104,7 @@ final class HostPeer implements AutoCloseable {
     this.card = card;
     this.queue = queue;
     this.regions = regions;
+    this.journal = journal;
     this.hello = hello;
     this.process = hello.process();
     this.id = id;
@@ -153,19 +161,19 @@ final class HostPeer implements AutoCloseable {
     refused = true;
     Handshake.putLog(out.clear(), log).put(Handshake.REPLACED).putLong(epoch);
     Handshake.put(out, Handshake.PROVEN, proof);
-    mailbox.send(out.flip());
+    send(out.flip());
   }
 
   /** As {@link #refuse}, because the memory belongs to another log. */
   void refuseLog(Value proof, long log) throws IOException {
     refused = true;
     Handshake.put(Handshake.putLog(out.clear(), log), Handshake.PROVEN, proof);
-    mailbox.send(out.flip());
+    send(out.flip());
   }
 
   /** Answers {@link HostMessages#LOG}. */
   void name(long log) throws IOException {
-    mailbox.send(Handshake.putLog(out.clear(), log).flip());
+    send(Handshake.putLog(out.clear(), log).flip());
   }
 
   /** The transcript that one end of this connection proves its identity over. */
@@ -181,7 +189,7 @@ final class HostPeer implements AutoCloseable {
   void proven(Value proof, @Nullable Long log) throws IOException {
     data = QueuePair.create(domain, queue, 1, 1, 0);
     Handshake.put(Handshake.putLog(out.clear(), log), Handshake.PROVEN, proof);
-    mailbox.send(out.flip());
+    send(out.flip());
   }
 
   /** Connects a new queue pair for reads and writes: not every card can connect one twice. */
@@ -197,7 +205,13 @@ final class HostPeer implements AutoCloseable {
     tellWhatChanged();
     out.clear();
     out.put(HostMessages.OPENED).putInt(pair.number()).putInt(own).putInt(sequence);
-    mailbox.send(out.putInt(card.readsMax()).put((byte) 1).flip());
+    out.putInt(card.readsMax()).put((byte) 1).put(journal.storage());
+    send(out.putLong(shown == null ? 0 : shown.token()).flip());
+  }
+
+  /** Lets the process poll without the card, if it is in this JVM. */
+  void showRegions() {
+    shown = LocalRegions.open();
   }
 
   private QueuePair data() {
@@ -210,6 +224,17 @@ final class HostPeer implements AutoCloseable {
   }
 
   // Messages to the process.
+
+  /** Safety: no message may show a change that a restart of the host would undo. */
+  private void send(ByteBuffer message) throws IOException {
+    journal.settle();
+    mailbox.send(message);
+  }
+
+  /** Answers {@link HostMessages#STORE}. */
+  void stored() throws IOException {
+    send(out.clear().put(HostMessages.STORED).flip());
+  }
 
   /** Whether the definition of a region has to wait for this process to take its messages. */
   boolean isAwaited() {
@@ -268,6 +293,9 @@ final class HostPeer implements AutoCloseable {
   private void register(HostedRegions.Hosted hosted, int rights) throws IOException {
     RegisteredMemory memory = RegisteredMemory.of(domain, hosted.bytes, hosted.access(rights));
     keys.put(hosted.region.id(), new Key(memory, ++registrations));
+    if (shown != null && (rights & Geometry.READ) != 0) {
+      shown.show(hosted.region.id(), hosted.bytes, registrations);
+    }
   }
 
   /**
@@ -304,7 +332,7 @@ final class HostPeer implements AutoCloseable {
     out.clear();
     out.put(kind).putInt(ticket).put((byte) (changed ? 1 : 0));
     HostMessages.putGeometry(out, geometry);
-    mailbox.send(out.flip());
+    send(out.flip());
   }
 
   void tellWhatChanged() throws IOException {
@@ -321,13 +349,16 @@ final class HostPeer implements AutoCloseable {
   /** Answers a request to define a region. */
   void defined(int region, byte how) throws IOException {
     out.clear();
-    mailbox.send(out.put(HostMessages.DEFINED).putInt(region).put(how).flip());
+    send(out.put(HostMessages.DEFINED).putInt(region).put(how).flip());
   }
 
   // Revocation and closing.
 
   /** Invalidates the keys of the process to a region. */
   void revoke(int region) throws IOException {
+    if (shown != null) {
+      shown.hide(region);
+    }
     RegisteredMemory share = shares.get(region);
     if (share != null) {
       Revocation.of(share::close, data()::reset);
@@ -357,6 +388,9 @@ final class HostPeer implements AutoCloseable {
    */
   @Override
   public void close() throws IOException {
+    if (shown != null) {
+      shown.close();
+    }
     QueuePair open = data;
     if (open != null) {
       try {
@@ -364,6 +398,7 @@ final class HostPeer implements AutoCloseable {
       } catch (IOException e) {
         throw new IllegalStateException("cannot close the queue pair of process " + process, e);
       }
+      journal.left(process);
     }
     connections.destroy(id, control);
     mailbox.close();

@@ -8,34 +8,33 @@ import java.net.InetSocketAddress;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.security.SecureRandom;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.FramedMemory;
 import org.remora.memory.LogIdentity;
-import org.remora.memory.Permission;
 import org.remora.memory.Region;
-import org.remora.memory.RegionConflictException;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.disk.IncarnationFile;
+import org.remora.memory.disk.MemoryStore;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LogThrottle;
 import org.remora.memory.remote.RegionCodec;
+import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.Card;
 import org.remora.verbs.nic.CardFailedException;
 import org.remora.verbs.nic.CompletionQueue;
 import org.remora.verbs.nic.ConnectionEvent;
 import org.remora.verbs.nic.Connections;
-import org.remora.verbs.nic.Device;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,10 +63,12 @@ final class HostServer {
   private final Tuning tuning;
 
   /**
-   * Identifies this run of the host. A process that reconnects compares it, and so never mistakes
-   * the empty registers of a restarted host for those it knew.
+   * Identifies the contents of the memory. A process that reconnects compares it, and so never
+   * mistakes the empty registers of a restarted host for those it knew.
    */
-  final long incarnation;
+  volatile long incarnation;
+
+  private final int localProcess;
 
   private final Connections connections = Connections.open();
   private final long listening;
@@ -86,8 +87,8 @@ final class HostServer {
   private final @Nullable HostPeer[] peers;
 
   /**
-   * The newest run of each process that was admitted, by number. Like the regions, it is lost when
-   * the host ends; its successor is another incarnation of the memory.
+   * The newest run of each process that was admitted, by number. It is kept for as long as the
+   * regions.
    */
   private final Run[] runs;
 
@@ -102,24 +103,23 @@ final class HostServer {
 
   private final Map<Integer, HostPeer> peersByGeneration = new HashMap<>();
   private final HostedRegions regions;
-  private final Map<CompletableFuture<Void>, Boolean> untold = new HashMap<>();
-  private int generations;
+  private final HostJournal journal;
 
-  /** How many bytes this JVM may lock in memory; -1 for no limit. */
-  private final long lockable = Device.lockableBytes();
+  /** The processes whose registers were copied in this round. They share one forced write. */
+  private final ArrayDeque<HostPeer> storing = new ArrayDeque<>();
+
+  final RegionChanges changes;
+  private int generations;
 
   /** The processes that were reported as beyond {@link #processes}. */
   private final BitSet beyond = new BitSet();
-
-  /** Whether the regions were reported as too large for that. */
-  private boolean overLimit;
 
   // Written on the loop, read by any thread.
   private final AtomicLong admitted = new AtomicLong();
   private final AtomicLong refused = new AtomicLong();
   private final AtomicLong superseded = new AtomicLong();
   private final AtomicLong malformed = new AtomicLong();
-  private final AtomicLong permissionChanges = new AtomicLong();
+
   private volatile @Nullable Throwable failure;
 
   HostServer(MemoryHost.Settings settings) throws IOException {
@@ -130,11 +130,13 @@ final class HostServer {
     // A group that grows has regions with room for processes that it may never have.
     namedMax = settings.growsTo == 0 ? processes : Math.max(processes, RegionCodec.PROCESSES_MAX);
     authentication = settings.authentication();
-    log = LogIdentity.ofGroup(settings.group);
+    localProcess = settings.localProcess;
+    MemoryStore store = settings.store;
+    log = store == null || store.log() == 0 ? LogIdentity.ofGroup(settings.group) : store.log();
     InetSocketAddress at = settings.at;
     peers = new HostPeer[processes + 1];
     runs = new Run[processes + 1];
-    Arrays.fill(runs, Run.UNNUMBERED);
+    Arrays.setAll(runs, process -> store == null ? Run.UNNUMBERED : store.run(process));
     long id = 0;
     CompletionQueue made = null;
     try {
@@ -145,8 +147,12 @@ final class HostServer {
           new HostedRegions(
               card.hasAtomics(), settings.definers, settings.bytesMax, settings.regionsMax);
       made = CompletionQueue.of(card, 64 + (processes + PENDING_MAX) * 4 * Mailbox.SLOTS);
-      settings.regions.forEach(region -> regions.add(region, FramedMemory.framed(region)));
-      long drawn = Authentication.unique();
+      journal = new HostJournal(settings, store, regions);
+      changes = new RegionChanges(this, peers, regions, journal);
+      for (Region region : settings.regions) {
+        regions.define(region, journal);
+      }
+      long drawn = store == null ? Authentication.unique() : store.incarnation();
       if (settings.incarnationFile != null) {
         // After the other checks, so that a start that fails is not recorded.
         IncarnationFile.check(settings.incarnationFile, number, drawn);
@@ -159,7 +165,7 @@ final class HostServer {
           new CardWaiter(
                   "remora-memory-" + number, new Serving(), connections, made, tuning.spinNanos())
               .loop;
-    } catch (IOException e) {
+    } catch (IOException | RuntimeException | OutOfMemoryError e) {
       if (made != null) {
         made.close();
       }
@@ -174,18 +180,9 @@ final class HostServer {
   }
 
   void start() {
-    if (lockable >= 0) {
-      LOG.info(
-          "the host of memory {} may lock at most {} MiB of RAM (ulimit -l). Large regions may"
-              + " exceed this limit, because a region counts once for each of the up to {}"
-              + " processes that access it. To raise the limit: {}",
-          number,
-          lockable >> 20,
-          processes,
-          Readiness.LOCK_MORE);
-    }
-    checkLimit();
+    changes.reportLimit();
     loop.start();
+    loop.put(() -> journal.watch(loop));
   }
 
   @Nullable Throwable failure() {
@@ -194,31 +191,11 @@ final class HostServer {
 
   HostCounts counts() {
     return new HostCounts(
-        admitted.get(), refused.get(), superseded.get(), malformed.get(), permissionChanges.get());
-  }
-
-  /** Defines a region of the host's own. Completes {@code told} when the processes are notified. */
-  void define(Region region, Region framed, CompletableFuture<Void> told) {
-    if (regions.get(region.id()) != null) {
-      told.completeExceptionally(
-          new RegionConflictException("region " + region.id() + " is defined already"));
-      return;
-    }
-    untold.put(told, true);
-    regions.add(region, framed);
-    checkLimit();
-    tellAll();
-    settleUntold();
-  }
-
-  /** Lets definitions stop waiting for the processes that have not taken their messages. */
-  void stopWaiting() {
-    for (HostPeer peer : peers) {
-      if (peer != null && peer.isAwaited()) {
-        peer.keptWaiting();
-      }
-    }
-    settleUntold();
+        admitted.get(),
+        refused.get(),
+        superseded.get(),
+        malformed.get(),
+        changes.permissionChanges.get());
   }
 
   /** See {@link MemoryHost#breakWayOf}. */
@@ -235,50 +212,8 @@ final class HostServer {
     return peer == null ? 0 : peer.toldCount();
   }
 
-  /** Notifies the connected processes of every region that changed for them. */
-  private void tellAll() {
-    for (HostPeer peer : peers) {
-      if (peer != null) {
-        attempt(peer, peer::tellWhatChanged);
-      }
-    }
-  }
-
-  /**
-   * Warns if the kernel will not lock the regions for all processes. It counts a region once for
-   * each of them, so the first ones connect, and the last ones never can.
-   */
-  private void checkLimit() {
-    long needed = lockable < 0 || overLimit ? 0 : regions.lockedBytes(processes);
-    if (needed > lockable && lockable >= 0) {
-      overLimit = true;
-      LOG.warn(
-          "memory {} needs {} MiB of locked RAM (each region counts once for each"
-              + " process that may access the region),"
-              + " but may lock only"
-              + " {} MiB: not all processes will connect. To raise the limit: {}",
-          number,
-          (needed >> 20) + 1,
-          lockable >> 20,
-          Readiness.LOCK_MORE);
-    }
-  }
-
-  private void settleUntold() {
-    if (untold.isEmpty()) {
-      return;
-    }
-    for (HostPeer peer : peers) {
-      if (peer != null && peer.isAwaited()) {
-        return;
-      }
-    }
-    untold.keySet().forEach(told -> told.complete(null));
-    untold.clear();
-  }
-
   /** Runs a step for a peer. If it fails, only that peer is dropped. */
-  private void attempt(HostPeer peer, Step step) {
+  void attempt(HostPeer peer, Step step) {
     try {
       step.run();
     } catch (IOException
@@ -294,13 +229,14 @@ final class HostServer {
   }
 
   @FunctionalInterface
-  private interface Step {
+  interface Step {
     void run() throws IOException;
   }
 
   private void drop(HostPeer peer) {
     peersById.remove(peer.id);
     peersByGeneration.remove(peer.generation);
+    storing.remove(peer);
     pending.remove(peer);
     peer.calm();
     if (peers[peer.process] == peer) {
@@ -311,7 +247,7 @@ final class HostServer {
     } catch (IOException e) {
       LOG.warn("memory {}: cannot release the resources of process {}", number, peer.process, e);
     }
-    settleUntold();
+    changes.settleUntold();
   }
 
   private void admit(ConnectionEvent request) {
@@ -338,6 +274,7 @@ final class HostServer {
               card,
               queue,
               regions,
+              journal,
               hello,
               incarnation,
               request.id(),
@@ -422,6 +359,7 @@ final class HostServer {
       peer.refuse(newest.epoch(), authentication.prove(refusal), own);
       return;
     }
+    journal.record(store -> store.setRun(peer.process, peer.run()));
     pending.remove(peer);
     peer.calm();
     runs[peer.process] = peer.run();
@@ -436,12 +374,15 @@ final class HostServer {
       superseded.incrementAndGet(); // counted once the old connection has ended
     }
     peers[peer.process] = peer;
+    if (peer.process == localProcess) {
+      peer.showRegions();
+    }
     peer.proven(authentication.prove(transcript), own);
     admitted.incrementAndGet();
   }
 
   /** Checks the log of a process. A memory without a log joins the first one that is named. */
-  private boolean admitsLog(int process, long theirs) {
+  private boolean admitsLog(int process, long theirs) throws IOException {
     if (!LogIdentity.admits(log, theirs)) {
       // A process without a store is refused until it has met most of its memories.
       if (!LogIdentity.admits(theirs, log) && throttle.isDue(process)) {
@@ -455,6 +396,7 @@ final class HostServer {
       return false;
     }
     if (theirs != log && LogIdentity.isLog(theirs)) {
+      journal.record(store -> store.setLog(theirs));
       log = theirs;
       LOG.info("memory {} now belongs to {}", number, LogIdentity.describe(log));
     }
@@ -489,8 +431,17 @@ final class HostServer {
       case HostMessages.OPEN -> {
         int pairNumber = in.getInt();
         int sequence = in.getInt();
+        journal.opens(peer.process, in.hasRemaining() && in.get() != 0);
         peer.open(pairNumber, sequence, random.nextInt(1 << 24), tuning.path().timeout());
       }
+      case HostMessages.STORE -> {
+        if (storing.contains(peer)) {
+          throw new IllegalArgumentException("the process did not wait for its last answer");
+        }
+        journal.copy(in);
+        storing.add(peer);
+      }
+      case HostMessages.RETIRE -> retire(peer.process, in.getInt(), in.getLong());
       case HostMessages.LOG -> {
         var unused = admitsLog(peer.process, in.getLong()); // if not, the process disconnects
         peer.name(log);
@@ -508,7 +459,7 @@ final class HostServer {
       case HostMessages.WISH -> {
         int ticket = in.getInt();
         int region = in.getInt();
-        boolean counted = wish(peer.process, region, in.getLong());
+        boolean counted = changes.wish(peer.process, region, in.getLong());
         if (peers[peer.process] == peer) {
           peer.tell(HostMessages.CHANGED, ticket, region, counted);
         }
@@ -517,7 +468,7 @@ final class HostServer {
         int ticket = in.getInt();
         int region = in.getInt();
         boolean changed =
-            change(peer.process, region, HostMessages.takePermission(in, PROCESSES_MAX));
+            changes.change(peer.process, region, HostMessages.takePermission(in, PROCESSES_MAX));
         if (peers[peer.process] == peer) {
           peer.tell(HostMessages.CHANGED, ticket, region, changed);
         }
@@ -529,24 +480,7 @@ final class HostServer {
           throw new IllegalArgumentException(
               "the request to define a region contains two different region numbers");
         }
-        int before = regions.numbers().size();
-        byte how =
-            HostedRegions.isForMore(described, namedMax)
-                ? HostMessages.TOO_FEW
-                : regions.defineFor(peer.process, described);
-        if (how != HostMessages.DONE) {
-          LOG.warn(
-              "memory {} (serving processes 1 to {}) refuses to define region {} for process {}: {}",
-              number,
-              processes,
-              region,
-              peer.process,
-              HostMessages.refusal(how) + regions.difference(described));
-        }
-        if (regions.numbers().size() > before) {
-          checkLimit();
-          tellAll();
-        }
+        byte how = changes.defineFor(peer.process, described, namedMax);
         if (peers[peer.process] == peer) {
           peer.defined(region, how);
         }
@@ -555,44 +489,23 @@ final class HostServer {
     }
   }
 
-  private boolean change(int process, int id, Permission asked) {
-    HostedRegions.Hosted region = regions.get(id);
-    if (region == null || !region.region.legalChange().isLegal(process, region.permission, asked)) {
-      return false;
+  /**
+   * Begins a new incarnation with the same contents, because a process has found that this one went
+   * back.
+   */
+  private void retire(int process, int region, long retired) throws IOException {
+    if (retired == incarnation && regions.mayRetire(process, region)) {
+      journal.record(
+          store -> {
+            LOG.warn(
+                "memory {} went back: process {} misses writes that it had acknowledged. Its store is an"
+                    + " older copy, or its disk lost writes. It continues as a new incarnation",
+                number,
+                process);
+            List.copyOf(peersById.values()).forEach(this::drop);
+            incarnation = store.renew();
+          });
     }
-    permissionChanges.incrementAndGet();
-    Permission before = region.permission;
-    region.permission = asked;
-    // Safety: a revoked right must not outlive the acknowledgement. So first the old key of every
-    // process whose rights change becomes invalid, and the accesses in flight under it end.
-    for (HostPeer peer : peers) {
-      if (peer != null
-          && HostedRegions.rights(before, peer.process) != region.rights(peer.process)) {
-        attempt(peer, () -> peer.revoke(id));
-      }
-    }
-    return true;
-  }
-
-  /** Records a wish for an epoch; false if the region has no fence for that process. */
-  private boolean wish(int process, int id, long epoch) {
-    HostedRegions.Hosted region = regions.get(id);
-    if (region == null || !region.isFenced()) {
-      return false;
-    }
-    long before = region.epoch();
-    boolean counted = regions.fences.wish(process, id, epoch).isPresent();
-    if (region.epoch() != before) {
-      permissionChanges.incrementAndGet();
-      // Safety: all keys of the old epoch end before any process learns of the new one. Otherwise a
-      // write of the old epoch could land after a read of the new one.
-      for (HostPeer peer : peers) {
-        if (peer != null) {
-          attempt(peer, () -> peer.revoke(id));
-        }
-      }
-    }
-    return counted;
   }
 
   private final class Serving implements CardWaiter.Service {
@@ -643,7 +556,7 @@ final class HostServer {
             int slot = WorkId.index(work);
             if (WorkId.kind(work) == WorkId.SENT) {
               peer.sent(slot);
-              settleUntold();
+              changes.settleUntold();
             } else {
               message(peer, peer.mailbox.received(slot, bytes));
               // The message may have ended this connection.
@@ -656,27 +569,33 @@ final class HostServer {
 
     @Override
     public void flush() {
-      // Messages are posted at once, so nothing is left to post here.
+      for (HostPeer peer = storing.poll(); peer != null; peer = storing.poll()) {
+        attempt(peer, peer::stored);
+      }
     }
 
     @Override
     public void ended() {
+      boolean isStill = failure == null;
       for (HostPeer peer : new ArrayList<>(peersById.values())) {
         try {
           drop(peer);
         } catch (IllegalStateException e) {
           // A card that has failed may refuse even this. The others still have to be ended.
+          isStill = false;
           LOG.error(
               "memory {}: cannot drop a connection during shutdown: {}", number, e.toString());
         }
       }
-      untold.keySet().forEach(told -> told.complete(null));
+      changes.endWaits();
       try {
         connections.destroy(listening, null);
         connections.close();
         queue.close();
       } catch (IOException e) {
         LOG.warn("memory {}: cannot release all resources", number, e);
+      } finally {
+        journal.close(isStill);
       }
     }
   }

@@ -1,17 +1,26 @@
 package org.remora.verbs;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.Frame;
 import org.remora.memory.FramedMemory;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
+import org.remora.memory.RegionConflictException;
 import org.remora.memory.RegionTable;
+import org.remora.memory.Value;
+import org.remora.memory.disk.MemoryStore;
+import org.remora.verbs.access.OperationBuffers;
+import org.remora.verbs.access.RangeRead;
 import org.remora.verbs.nic.Access;
 
 /**
@@ -55,11 +64,27 @@ final class HostedRegions {
     final ByteBuffer bytes;
     Permission permission;
 
+    /** Whether it came from the store, and the host has not defined it since. */
+    private boolean restored;
+
     private Hosted(Region asGiven, Region framed) {
       this.asGiven = asGiven;
       region = framed;
       permission = framed.initial();
-      bytes = OperationBuffers.aligned((int) Geometry.bytes(framed));
+      bytes = OperationBuffers.aligned((int) Geometry.bytes(framed)).order(ByteOrder.nativeOrder());
+    }
+
+    /** The present content of a register; ⊥ if it is torn. */
+    Value value(int register) {
+      int at = register * RangeRead.stride(region.registerBytes());
+      return region.words()
+          ? Value.ofWord(bytes.getLong(at))
+          : Objects.requireNonNullElse(
+              Frame.decode(bytes, at, region.registerBytes()), Value.BOTTOM);
+    }
+
+    private boolean is(Region other) {
+      return HostMessages.encode(asGiven).equals(HostMessages.encode(other));
     }
 
     boolean isFenced() {
@@ -82,7 +107,7 @@ final class HostedRegions {
 
     /** The bytes of those registers. */
     ByteBuffer bytesOfShare(int process) {
-      int length = share(process) * Geometry.stride(region.registerBytes());
+      int length = share(process) * RangeRead.stride(region.registerBytes());
       return bytes.slice((process - 1) * length, length);
     }
 
@@ -171,13 +196,81 @@ final class HostedRegions {
         || Geometry.bytes(framed) > Integer.MAX_VALUE - 64;
   }
 
-  /** Adds a region that the memory's owner defines. */
-  void add(Region region, Region framed) {
-    Hosted hosted = new Hosted(region, framed);
-    byNumber.put(region.id(), hosted);
-    if (hosted.isFenced()) {
-      fences.define(region);
+  /**
+   * Adds a region that the memory's owner defines. The same region from the store keeps its
+   * contents.
+   *
+   * @throws RegionConflictException if the id is taken
+   */
+  void define(Region region, HostJournal journal) throws IOException {
+    Hosted known = byNumber.get(region.id());
+    if (known == null) {
+      add(region, journal);
+    } else if (known.restored && known.is(region)) {
+      known.restored = false;
+      definedBytes -= known.bytes.capacity();
+    } else {
+      throw new RegionConflictException(
+          "region "
+              + region.id()
+              + " is defined already"
+              + (known.restored ? difference(region) : ""));
     }
+  }
+
+  private void add(Region region, HostJournal journal) throws IOException {
+    // Allocated first: the store must not have a region that this JVM cannot hold.
+    Hosted hosted = new Hosted(region, FramedMemory.framed(region));
+    journal.record(store -> store.define(region));
+    add(hosted);
+  }
+
+  private void add(Hosted hosted) {
+    byNumber.put(hosted.region.id(), hosted);
+    if (hosted.isFenced()) {
+      fences.define(hosted.asGiven);
+    }
+  }
+
+  /**
+   * Adds a region with its state from a store.
+   *
+   * @throws IllegalArgumentException if it is too large, as that of a host behind sockets can be
+   */
+  void restore(Region region, MemoryStore store) {
+    int id = region.id();
+    Hosted hosted = new Hosted(region, MemoryHost.framed(region));
+    hosted.restored = true;
+    hosted.permission = store.permission(id);
+    add(hosted);
+    definedBytes += hosted.bytes.capacity();
+    if (region.legalChange() instanceof LegalChange.Fenced fence) {
+      for (int process = 1; process <= fence.processes(); process++) {
+        fences.wish(process, id, store.wished(process, id));
+      }
+    }
+    ByteBuffer frames = hosted.bytes.duplicate();
+    for (int register = 0; register < region.registers(); register++) {
+      int at = register * RangeRead.stride(hosted.region.registerBytes());
+      Value value = store.value(id, register);
+      if (region.words()) {
+        hosted.bytes.putLong(at, value.word());
+      } else if (!value.isBottom()) {
+        Frame.encode(value, frames.position(at));
+      }
+    }
+  }
+
+  /**
+   * Whether a process is trusted to report that the memory went back: it may define regions, or may
+   * acquire this region and could destroy its contents anyway.
+   */
+  boolean mayRetire(int process, int region) {
+    Hosted hosted = byNumber.get(region);
+    return definers.contains(process)
+        || (hosted != null
+            && hosted.region.legalChange() instanceof LegalChange.SoleWriterForOneself policy
+            && process <= policy.processes());
   }
 
   /**
@@ -185,12 +278,10 @@ final class HostedRegions {
    *
    * @return the result, one of the codes in {@link HostMessages}
    */
-  byte defineFor(int process, Region region) {
+  byte defineFor(int process, Region region, HostJournal journal) throws IOException {
     Hosted known = byNumber.get(region.id());
     if (known != null) {
-      return HostMessages.encode(known.asGiven).equals(HostMessages.encode(region))
-          ? HostMessages.DONE
-          : HostMessages.DIFFERS;
+      return known.is(region) ? HostMessages.DONE : HostMessages.DIFFERS;
     }
     if (!definers.contains(process)) {
       return HostMessages.MAY_NOT;
@@ -207,7 +298,9 @@ final class HostedRegions {
       return HostMessages.TOO_MUCH;
     }
     try {
-      add(region, framed);
+      add(region, journal);
+    } catch (IllegalArgumentException tooLargeForTheStore) {
+      return HostMessages.TOO_LARGE;
     } catch (OutOfMemoryError e) {
       // The JVM's limit on direct memory may be lower than ours. The host goes on for the others.
       return HostMessages.TOO_MUCH;

@@ -3,6 +3,8 @@ package org.remora.verbs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import org.remora.verbs.access.OperationBuffers;
+import org.remora.verbs.access.WorkId;
 import org.remora.verbs.nic.Access;
 import org.remora.verbs.nic.ProtectionDomain;
 import org.remora.verbs.nic.QueuePair;

@@ -17,13 +17,16 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.disk.IncarnationFile;
+import org.remora.memory.disk.MemoryStore;
+import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The host of one memory. Its CPU only sets up connections and decides on permission changes; the
- * network card executes every read and write.
+ * network card executes every read and write. With a {@linkplain Settings#store store} it also
+ * copies the accessed registers to its disk.
  *
  * <p>Each process has its own protection domain here. A region is registered in that domain with
  * exactly the process's rights, or not at all if the process has no rights. A remote key (rkey)
@@ -54,8 +57,10 @@ public final class MemoryHost implements Host {
   static final int PROCESSES_MAX = 0xFFFF;
 
   private final HostServer server;
+  private final boolean hasStore;
 
-  private MemoryHost(HostServer server) {
+  private MemoryHost(HostServer server, boolean hasStore) {
+    this.hasStore = hasStore;
     this.server = server;
   }
 
@@ -93,6 +98,10 @@ public final class MemoryHost implements Host {
     int growsTo;
     int group;
     Tuning tuning = Tuning.DEFAULT;
+    @Nullable MemoryStore store;
+    boolean fromRam;
+    boolean admitsEarlier;
+    int localProcess;
 
     private Settings(int number, int processes, InetSocketAddress at) {
       if (number < 1 || processes < 1 || processes > PROCESSES_MAX) {
@@ -167,6 +176,48 @@ public final class MemoryHost implements Host {
       return this;
     }
 
+    /**
+     * Keeps the contents, permissions and incarnation in a store; by default nothing is kept. Reads
+     * and writes stay one-sided, but complete only after the host has forced their registers to the
+     * store. {@code org.remora.socket.Durability.open} provides one. The host closes it, also if
+     * {@link #start} fails.
+     */
+    public Settings store(MemoryStore kept) {
+      store = Objects.requireNonNull(kept);
+      return this;
+    }
+
+    /**
+     * Lets operations complete without the {@link #store}, and so without the host's processor. The
+     * registers are saved by {@link MemoryHost#close}. After a crash the memory starts empty, as a
+     * new incarnation.
+     */
+    public Settings answersFromRam() {
+      fromRam = true;
+      return this;
+    }
+
+    /**
+     * Admits processes of releases that do not wait for the {@link #store}; by default a host with
+     * a store refuses them. While one is connected, the host {@linkplain #answersFromRam answers
+     * from RAM}, and warns of it.
+     */
+    public Settings admitsEarlierReleases() {
+      admitsEarlier = true;
+      return this;
+    }
+
+    /**
+     * Lets a process poll the memory without the card, if it runs in this JVM. This applies to
+     * {@link org.remora.memory.Memory#readRangeFrom} with a lowest number other than 0, which may
+     * then miss a write that the card has only just acknowledged. A follower of the crash log
+     * tolerates that.
+     */
+    public Settings polledLocallyBy(int process) {
+      localProcess = process;
+      return this;
+    }
+
     /** The processes that may define regions; none by default. */
     public Settings definers(ProcessSet processes) {
       definers = Objects.requireNonNull(processes);
@@ -187,8 +238,8 @@ public final class MemoryHost implements Host {
 
     /**
      * Makes {@link #start} fail if the memory has lost its contents since its first start, as it
-     * does at every restart. The file records that start. {@link IncarnationFile} says which
-     * algorithms need this.
+     * does at every restart without a store. The file records that start. {@link IncarnationFile}
+     * says which algorithms need this.
      */
     public Settings incarnationFile(Path file) {
       incarnationFile = Objects.requireNonNull(file);
@@ -227,9 +278,17 @@ public final class MemoryHost implements Host {
      *     #incarnationFile} forbids the start
      */
     public MemoryHost start() throws IOException {
-      HostServer server = new HostServer(this);
+      HostServer server;
+      try {
+        server = new HostServer(this);
+      } catch (IOException | RuntimeException | OutOfMemoryError e) {
+        if (store != null) {
+          store.close();
+        }
+        throw e;
+      }
       server.start();
-      return new MemoryHost(server);
+      return new MemoryHost(server, store != null);
     }
   }
 
@@ -244,7 +303,9 @@ public final class MemoryHost implements Host {
     return server.address;
   }
 
-  /** Identifies this run of the host, whose memory began empty, among all runs at this address. */
+  /**
+   * The number of this incarnation of the memory. It changes when contents are lost, all or some.
+   */
   @Override
   public long incarnation() {
     return server.incarnation;
@@ -271,9 +332,9 @@ public final class MemoryHost implements Host {
    */
   @Override
   public void define(Region region) {
-    Region framed = framed(region);
+    var unused = framed(region);
     CompletableFuture<Void> told = new CompletableFuture<>();
-    server.loop.put(() -> server.define(region, framed, told));
+    server.loop.put(() -> server.changes.define(region, told));
     try {
       // Bounded: a process that is not notified in time asks when it needs the region.
       told.get(DEFINE_SECONDS_MAX, TimeUnit.SECONDS);
@@ -289,13 +350,13 @@ public final class MemoryHost implements Host {
           server.number,
           region.id());
       // Wait only once for a process that takes no messages, not again for every region.
-      server.loop.put(server::stopWaiting);
+      server.loop.put(server.changes::stopWaiting);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private static Region framed(Region region) {
+  static Region framed(Region region) {
     Region framed = FramedMemory.framed(region);
     if (HostedRegions.isTooLarge(framed)) {
       throw new IllegalArgumentException("region " + region.name() + " is too large");
@@ -303,12 +364,19 @@ public final class MemoryHost implements Host {
     return framed;
   }
 
-  /** Ends the host at once, as a crash does: after this returns it answers nothing. */
+  /**
+   * Ends the host: after this returns it answers nothing. It waits until its store has all
+   * contents.
+   */
   @Override
   public void close() {
     server.loop.stop();
-    if (!server.loop.awaitEnd(CLOSE_NANOS_MAX)) {
-      LOG.warn("memory {}: the host's thread did not stop in time", server.number);
+    while (!server.loop.awaitEnd(CLOSE_NANOS_MAX)) {
+      if (!hasStore) {
+        LOG.warn("memory {}: the host's thread did not stop in time", server.number);
+        return;
+      }
+      LOG.info("memory {} is still writing to its disk", server.number);
     }
   }
 

@@ -8,6 +8,9 @@ import java.util.Objects;
 import org.remora.memory.Frame;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Operation;
+import org.remora.verbs.access.OperationBuffers;
+import org.remora.verbs.access.RangeRead;
+import org.remora.verbs.access.WorkId;
 import org.remora.verbs.nic.QueuePair;
 import org.remora.verbs.nic.SendList;
 
@@ -19,7 +22,7 @@ import org.remora.verbs.nic.SendList;
 final class PostedWork {
   private final int owner;
   private final OperationBuffers buffers;
-  private final SendList list = new SendList(64);
+  private final SendList list = new SendList(RangeRead.TRANSFERS_MAX);
 
   /** The operations that have not completed. {@link #first} is the index of the first of them. */
   private final ArrayDeque<VerbsOperation> posted = new ArrayDeque<>();
@@ -28,6 +31,9 @@ final class PostedWork {
 
   /** The number of reads and swaps among them. A later request may overtake their answers. */
   private int readsPosted;
+
+  /** The number of their work requests. A read can have several. */
+  private int requests;
 
   private long writes;
   private long reads;
@@ -45,12 +51,7 @@ final class PostedWork {
 
   /** Whether the queue pair takes no more operations until one completes. */
   boolean isFull() {
-    return posted.size() >= WayConnection.sendsMax();
-  }
-
-  /** How many registers a single read can fetch. */
-  private static int registersMax(Geometry geometry) {
-    return 1 + (OperationBuffers.LARGEST - geometry.registerBytes()) / geometry.stride();
+    return requests >= WayConnection.sendsMax();
   }
 
   /**
@@ -80,35 +81,44 @@ final class PostedWork {
     }
   }
 
+  /**
+   * Adds an operation. Its requests share one id, and so must be posted together: only the last may
+   * signal.
+   */
   private long enlist(
-      VerbsOperation operation, Geometry geometry, WayConnection connection, int generation)
+      VerbsOperation operation,
+      int count,
+      Geometry geometry,
+      WayConnection connection,
+      int generation)
       throws IOException {
-    if (list.isFull()) {
+    if (list.size() + count > RangeRead.TRANSFERS_MAX) {
       flush(connection.data());
     }
     operation.posted = geometry;
     long work = WorkId.of(WorkId.DATA, owner, generation, first + posted.size());
     posted.add(operation);
+    operation.requests = count;
+    requests += count;
     return work;
   }
 
   private void read(
       VerbsOperation operation, Geometry geometry, WayConnection connection, int generation)
       throws IOException {
-    operation.part = Math.min(operation.left(), registersMax(geometry));
-    int bytes = (operation.part - 1) * geometry.stride() + geometry.registerBytes();
-    OperationBuffers.Buffer buffer = buffers.take(bytes);
+    RangeRead read = operation.read;
+    long transfers =
+        read.plan(geometry.registerBytes(), geometry.words(), WayConnection.sendsMax() - requests);
+    OperationBuffers.Buffer buffer = buffers.take(read.stepBytes());
     operation.buffer = buffer;
-    long work = enlist(operation, geometry, connection, generation);
-    list.read(
-        work,
-        buffer.address,
-        bytes,
-        buffer.localKey,
-        geometry.at(operation.next()),
-        geometry.key(),
-        false);
-    reads++;
+    long work = enlist(operation, Long.bitCount(transfers), geometry, connection, generation);
+    for (long to = buffer.address; transfers != 0; transfers &= transfers - 1) {
+      int transfer = Long.numberOfTrailingZeros(transfers);
+      long from = geometry.at(operation.register + read.register(transfer));
+      list.read(work, to, read.length(transfer), buffer.localKey, from, geometry.key(), false);
+      to += RangeRead.stride(read.length(transfer));
+      reads++;
+    }
     readsPosted++;
   }
 
@@ -117,14 +127,13 @@ final class PostedWork {
       throws IOException {
     Value value = Objects.requireNonNull(operation.value);
     int bytes = value.length() + (geometry.words() ? 0 : Frame.HEADER_BYTES);
-    OperationBuffers.Buffer buffer = buffers.take(bytes);
+    OperationBuffers.Buffer buffer =
+        geometry.words() ? buffers.take(bytes) : buffers.frameOf(value);
     operation.buffer = buffer;
     if (geometry.words()) {
       buffer.bytes.putLong(0, value.word());
-    } else {
-      Frame.encode(value, buffer.bytes.clear());
     }
-    long work = enlist(operation, geometry, connection, generation);
+    long work = enlist(operation, 1, geometry, connection, generation);
     list.write(
         work,
         buffer.address,
@@ -158,7 +167,7 @@ final class PostedWork {
     OperationBuffers.Buffer buffer = buffers.take(Long.BYTES);
     operation.buffer = buffer;
     flush(connection.data());
-    long work = enlist(operation, geometry, connection, generation);
+    long work = enlist(operation, 1, geometry, connection, generation);
     connection
         .data()
         .compareAndSwap(
@@ -212,6 +221,7 @@ final class PostedWork {
   VerbsOperation remove() {
     first++;
     VerbsOperation ended = posted.remove();
+    requests -= ended.requests;
     readsPosted -= ended.isRead() || ended.isSwap(ended.posted) ? 1 : 0;
     return ended;
   }
@@ -221,6 +231,7 @@ final class PostedWork {
     List<VerbsOperation> all = new ArrayList<>(posted);
     posted.clear();
     readsPosted = 0;
+    requests = 0;
     first += all.size();
     list.clear();
     return all;

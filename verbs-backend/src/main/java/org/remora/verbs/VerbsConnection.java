@@ -17,6 +17,9 @@ import org.remora.memory.Value;
 import org.remora.memory.remote.Operation;
 import org.remora.memory.remote.RemoteConnection;
 import org.remora.memory.remote.RemoteMemory;
+import org.remora.verbs.access.LocalRegions;
+import org.remora.verbs.access.OperationBuffers;
+import org.remora.verbs.access.WorkId;
 import org.remora.verbs.nic.Access;
 import org.remora.verbs.nic.CompletionQueue;
 import org.remora.verbs.nic.ConnectionEvent;
@@ -70,6 +73,7 @@ final class VerbsConnection implements RemoteConnection {
   private final RemoteMemory client;
   private final WayConnection way;
   private final PostedWork work;
+  private final Results results;
   private final ByteBuffer out = ByteBuffer.allocate(HostMessages.BYTES_MAX);
 
   /** The regions as the host has described them on this connection. */
@@ -88,8 +92,16 @@ final class VerbsConnection implements RemoteConnection {
   /** Reads and writes that wait for the queue pair, or for room in it. */
   private final ArrayDeque<VerbsOperation> waiting = new ArrayDeque<>();
 
-  /** Operations that the host must not execute, until their end is reported. */
-  private final ArrayDeque<VerbsOperation> empty = new ArrayDeque<>();
+  /**
+   * Operations that end without the card, in a task: those that the host must not execute, and
+   * local polls.
+   */
+  private final ArrayDeque<VerbsOperation> local = new ArrayDeque<>();
+
+  /** Null unless the host is in this JVM, and lets this process poll without the card. */
+  private @Nullable LocalRegions shown;
+
+  private byte storage = HostMessages.STORES_NOTHING;
 
   /**
    * The refused operation and those with unknown fate. They are settled when the queue pair is
@@ -125,6 +137,7 @@ final class VerbsConnection implements RemoteConnection {
     this.client = client;
     this.way = way;
     this.work = work;
+    results = new Results(client);
     generation = way.generation();
     attempt =
         transport
@@ -145,6 +158,17 @@ final class VerbsConnection implements RemoteConnection {
   }
 
   @Override
+  public boolean isDurable() {
+    return isOpen() && storage != HostMessages.STORES_NOTHING;
+  }
+
+  /** A check for lost writes could only mistake a torn register for one. */
+  @Override
+  public boolean losesContents() {
+    return storage == HostMessages.STORES_NOTHING;
+  }
+
+  @Override
   public boolean canPost() {
     return isOpen() && waiting.size() + requestsWaiting.size() < WAITING_MAX;
   }
@@ -154,11 +178,18 @@ final class VerbsConnection implements RemoteConnection {
     VerbsOperation posted = (VerbsOperation) operation;
     posted.begin();
     operation.refused |= operation.isOfFence() && !hasFences;
-    if (operation.isEmpty()) {
-      if (empty.isEmpty()) {
-        transport.execute(this::endEmpty);
+    if (operation.kind == Operation.Kind.WRITE && operation.register == Operation.RETIRE) {
+      operation.refused = true;
+      if (isDurable()) {
+        int region = Objects.requireNonNull(operation.region).id();
+        send(out.clear().put(HostMessages.RETIRE).putInt(region).putLong(way.incarnation()).flip());
       }
-      empty.add(posted);
+    }
+    if (operation.isEmpty() || (shown != null && posted.isPoll())) {
+      if (local.isEmpty()) {
+        transport.execute(this::endLocal);
+      }
+      local.add(posted);
     } else if (posted.needed() != 0 && !waiting.isEmpty()) {
       waiting.add(posted);
     } else {
@@ -166,12 +197,19 @@ final class VerbsConnection implements RemoteConnection {
     }
   }
 
-  private void endEmpty() {
-    List<VerbsOperation> all = List.copyOf(empty);
-    empty.clear(); // so what the completions submit calls this once again
+  private void endLocal() {
+    List<VerbsOperation> all = List.copyOf(local);
+    local.clear(); // so what the completions submit calls this once again
     for (VerbsOperation each : all) {
-      if (!isOver()) {
+      if (isOver()) {
+        return;
+      } else if (each.isEmpty()) {
         ended(each, Outcome.NAK);
+      } else if (each.readFrom(Objects.requireNonNull(shown), regions)) {
+        results.add(each, storage == HostMessages.STORES_EACH);
+      } else {
+        each.begin();
+        submit(each);
       }
     }
   }
@@ -248,6 +286,9 @@ final class VerbsConnection implements RemoteConnection {
 
   /** Posts the requests collected since the last time. */
   void flush() {
+    if (!closed && results.isDue()) {
+      send(results.request(out));
+    }
     if (closed || !work.isDue()) {
       return;
     }
@@ -286,12 +327,12 @@ final class VerbsConnection implements RemoteConnection {
 
   private void succeeded(VerbsOperation operation) {
     OperationBuffers.Buffer buffer = Objects.requireNonNull(operation.buffer);
-    long before = 0;
+
     boolean all = true;
     if (operation.isRead()) {
-      all = operation.takePart();
+      all = operation.read.take(buffer.bytes);
     } else {
-      before = buffer.bytes.getLong(0);
+      operation.before = buffer.bytes.getLong(0);
     }
     boolean swap = operation.isSwap(operation.posted);
     work.giveBack(operation);
@@ -302,13 +343,13 @@ final class VerbsConnection implements RemoteConnection {
       waiting.add(operation); // a range need not be a snapshot
       return;
     }
-    if (operation.kind == Operation.Kind.WRITE && swap && before != operation.expected) {
+    if (operation.kind == Operation.Kind.WRITE && swap && operation.before != operation.expected) {
       // The expected word was wrong, so nothing was written. Try again with the current word.
-      operation.expected = before;
+      operation.expected = operation.before;
       waiting.add(operation);
       return;
     }
-    client.ended(operation, Outcome.ACK, operation.takeValue(), operation.takeValues(), before, "");
+    results.add(operation, storage == HostMessages.STORES_EACH);
   }
 
   private void ended(VerbsOperation operation, Outcome outcome) {
@@ -354,8 +395,8 @@ final class VerbsConnection implements RemoteConnection {
   /** Asks the host to connect a new queue pair for reads and writes. */
   private void open() {
     sequence = transport.randomSequence();
-    out.clear();
-    send(out.put(HostMessages.OPEN).putInt(way.data().number()).putInt(sequence).flip());
+    out.clear().put(HostMessages.OPEN).putInt(way.data().number()).putInt(sequence);
+    send(out.put((byte) 1).flip());
   }
 
   /** Called when reads and writes are possible, for the first time or again. */
@@ -528,10 +569,20 @@ final class VerbsConnection implements RemoteConnection {
       }
       int reads = HostMessages.takeReads(in);
       hasFences = HostMessages.takeHasFences(in);
+      if (in.hasRemaining() && !established) {
+        storage = in.get();
+        shown = LocalRegions.find(in.getLong());
+      }
       way.data()
           .restart(way.id(), Access.NONE, pairNumber, hostSequence, sequence, way.timeout(), reads);
       open = true;
       return this::opened;
+    }
+    if (kind == HostMessages.STORED) {
+      return () -> {
+        results.stored(this::isOver);
+        postWaiting();
+      };
     }
     if (kind == HostMessages.LOG && way.named() != null) {
       long theirs = in.getLong();

@@ -1,130 +1,61 @@
 package org.remora.verbs;
 
-import java.nio.ByteBuffer;
-import java.util.AbstractList;
-import java.util.Arrays;
-import java.util.List;
 import java.util.Objects;
-import java.util.RandomAccess;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Frame;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Operation;
+import org.remora.verbs.access.LocalRegions;
+import org.remora.verbs.access.OperationBuffers;
+import org.remora.verbs.access.RangeRead;
 
 /**
  * A read, write or other request from a process to a remote memory. This class adds to {@link
  * Operation} the state that is needed to execute the request over RDMA.
  */
 final class VerbsOperation extends Operation {
-  /** Reads of a register that is being written, before it counts as torn. */
-  private static final int PASSES_MAX = 64;
-
-  private static final Value[] NOTHING = {};
-
   OperationBuffers.@Nullable Buffer buffer;
 
   /** The region's geometry when the work request was posted. */
   Geometry posted = Geometry.none(-1);
 
-  /** How many registers the work request reads. */
-  int part;
+  /** How many work requests it has in the queue pair. */
+  int requests;
 
-  /** For each register of a range, the last value that was not torn; ⊥ if there was none. */
-  private Value[] found = NOTHING;
+  /** The progress and the result of a read. */
+  final RangeRead read = new RangeRead();
 
-  /** The same for a read of one register, which needs no array. */
-  private Value single = Value.BOTTOM;
-
-  /** How many registers the present pass over them has read, and whether one was torn. */
-  private int read;
-
-  private boolean torn;
-  private int passes;
+  /** The word that a compare-and-swap has found. */
+  long before;
 
   /** Prepares the slot for an operation that has not been posted yet. */
   void begin() {
-    single = Value.BOTTOM;
-    found = kind == Kind.READ_RANGE ? new Value[count] : NOTHING;
-    Arrays.fill(found, Value.BOTTOM);
-    read = 0;
-    torn = false;
-    passes = 0;
-    if (kind == Kind.WRITE) {
+    before = 0;
+    if (isRead()) {
+      read.begin(kind == Kind.READ_RANGE, count, isPoll() ? least : 0);
+    } else if (kind == Kind.WRITE) {
       expected = 0;
     }
   }
 
-  /** The first register of the next work request. */
-  int next() {
-    return register + read;
+  /** Whether this is a read that wants only values from some number on. */
+  boolean isPoll() {
+    return kind == Kind.READ_RANGE && least != 0;
   }
 
-  /** How many registers are left to read. */
-  int left() {
-    return count - read;
+  /** Completes a poll without the card; false if the host does not allow that now. */
+  boolean readFrom(LocalRegions shown, Geometries regions) {
+    Geometry known = regions.get(Objects.requireNonNull(region).id());
+    return known != null
+        && !known.words()
+        && isAllowed(known)
+        && shown.read(read, known.region(), known.registration(), register, known.registerBytes());
   }
 
-  /**
-   * Takes the registers that the last work request has read; returns whether the read is complete.
-   */
-  boolean takePart() {
-    ByteBuffer bytes = Objects.requireNonNull(buffer).bytes;
-    for (int i = 0; i < part; i++) {
-      int at = i * posted.stride();
-      Value value =
-          posted.words()
-              ? Value.ofWord(bytes.getLong(at))
-              : Frame.decode(bytes, at, posted.registerBytes());
-      if (value == null) {
-        torn = true;
-      } else if (kind == Kind.READ) {
-        single = value;
-      } else {
-        found[read + i] = value;
-      }
-    }
-    read += part;
-    if (read == count && torn && ++passes < PASSES_MAX) {
-      // All are read again, not only the torn one: the newest value of a slot may be in its other
-      // register by now.
-      read = 0;
-      torn = false;
-    }
-    return read == count;
-  }
-
-  /** Removes the value of a complete read of one register; ⊥ for other operations. */
-  Value takeValue() {
-    Value value = single;
-    single = Value.BOTTOM;
-    return value;
-  }
-
-  /** Removes the values of a complete read of a range; none for other operations. */
-  List<Value> takeValues() {
-    List<Value> values = found.length == 0 ? List.of() : new Values(found);
-    found = NOTHING;
-    return values;
-  }
-
-  /** An unmodifiable list that owns its array. {@link List#of} would copy the array. */
-  private static final class Values extends AbstractList<Value> implements RandomAccess {
-    private final Value[] values;
-
-    Values(Value[] values) {
-      this.values = values;
-    }
-
-    @Override
-    public Value get(int index) {
-      return values[index];
-    }
-
-    @Override
-    public int size() {
-      return values.length;
-    }
+  /** Whether the result shows the content of a register, counted from the operation's first. */
+  boolean shows(int index) {
+    return !isRead() || read.hasValue(index);
   }
 
   boolean isRead() {

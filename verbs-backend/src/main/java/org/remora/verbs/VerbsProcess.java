@@ -35,6 +35,8 @@ import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LocalCoin;
 import org.remora.memory.remote.NamedAddress;
 import org.remora.memory.remote.RemoteMemories;
+import org.remora.verbs.access.OperationBuffers;
+import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.ChannelLinks;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.Card;

@@ -21,6 +21,7 @@ import org.remora.memory.remote.OperationGate;
 import org.remora.memory.remote.RemoteConnection;
 import org.remora.memory.remote.RemoteMemory;
 import org.remora.memory.remote.Transport;
+import org.remora.verbs.access.WorkId;
 import org.remora.verbs.nic.ConnectionEvent;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -109,12 +110,6 @@ final class VerbsTransport implements Transport {
   @Override
   public int rangeMax() {
     return Integer.MAX_VALUE;
-  }
-
-  /** Hosts have no disk. A check for lost writes could only mistake a torn register for one. */
-  @Override
-  public boolean keepsContents() {
-    return false;
   }
 
   @Override

@@ -15,6 +15,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.verbs.access.WorkId;
 
 /** Tests the encoding of the messages between a process and a memory's host. */
 class HostMessagesTest {

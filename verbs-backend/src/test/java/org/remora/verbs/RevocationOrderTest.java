@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.remora.verbs.access.Revocation;
 
 /**
  * Tests the steps of revoking an RDMA key. If the kernel refuses to release the key, the queue pair

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.remora.memory.files.FinalWrites;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
@@ -12,7 +13,8 @@ import picocli.CommandLine.Model.CommandSpec;
  * command by closing that stream.
  *
  * <p>The command calls {@link #close} once it has shut down. After a signal, a shutdown hook waits
- * a limited time for {@code close}, and then the JVM exits.
+ * a limited time for {@code close}, and then the JVM exits. The time for saving data does not
+ * count.
  */
 public final class Ending implements AutoCloseable {
   private static final long CLOSE_SECONDS_MAX = 10;
@@ -49,7 +51,11 @@ public final class Ending implements AutoCloseable {
   private void tellAndWait() {
     told.countDown();
     try {
-      if (!ended.await(CLOSE_SECONDS_MAX, TimeUnit.SECONDS)) {
+      long seconds = 0;
+      while (seconds < CLOSE_SECONDS_MAX && !ended.await(1, TimeUnit.SECONDS)) {
+        seconds += FinalWrites.areRunning() ? 0 : 1;
+      }
+      if (ended.getCount() > 0) {
         System.err.println(
             command
                 + ": exiting by force, because the shutdown did not finish within "

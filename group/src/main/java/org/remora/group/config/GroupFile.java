@@ -37,6 +37,7 @@ public final class GroupFile implements Group {
           "memories",
           "replicas",
           "log",
+          "rdma",
           "byzantine");
 
   private static final Set<String> REPLICA_KEYS =
@@ -64,6 +65,7 @@ public final class GroupFile implements Group {
   private final int id;
   private final Configuration members;
   private final LogSection log;
+  private final RdmaSection rdma;
   private final Stores stores;
   private Successions.@Nullable Step step;
 
@@ -125,7 +127,14 @@ public final class GroupFile implements Group {
             memories.size(),
             begun < replicas.size() ? begun : 0,
             "ordering".equals(service));
-    stores = new Stores(top, transport, directory, memoryEntries, replicaEntries);
+    rdma = RdmaSection.of(top);
+    stores =
+        new Stores(
+            top,
+            transport == Transport.RDMA && rdma.answersFromRam(),
+            directory,
+            memoryEntries,
+            replicaEntries);
   }
 
   /** Rejects addresses and settings that the transport does not support. */
@@ -293,6 +302,10 @@ public final class GroupFile implements Group {
   /** The transport between the members. */
   Transport transport() {
     return transport;
+  }
+
+  RdmaSection rdma() {
+    return rdma;
   }
 
   /** The addresses of all replicas and memories. */

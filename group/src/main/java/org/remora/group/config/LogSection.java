@@ -22,6 +22,21 @@ record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats) {
   private static final long ORDERING_HEARTBEAT_NANOS = 50_000_000;
 
   /**
+   * Polls, notices and retries follow a card's round trip of microseconds. The idle poll and the
+   * timeouts stay those of sockets, because they cover disks and pauses of the JVM.
+   */
+  private static final LogSettings.Timing RDMA_TIMING =
+      new LogSettings.Timing(
+          200_000,
+          LogSettings.Timing.NETWORK.pollNanosMax(),
+          200_000,
+          20_000,
+          LogSettings.Timing.NETWORK.retryNanosMax(),
+          LogSettings.Timing.NETWORK.resendNanos(),
+          LogSettings.Timing.NETWORK.silenceNanos(),
+          LogSettings.Timing.NETWORK.holdBackNanos());
+
+  /**
    * Reads the section. A file without it has the defaults.
    *
    * @param firstReplicas the number of replicas that the log began with; 0 if none was added since
@@ -30,7 +45,9 @@ record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats) {
   static LogSection of(
       YamlMap top, Transport transport, int memories, int firstReplicas, boolean orders) {
     LogSettings standard =
-        LogSettings.of(1).withTiming(LogSettings.Timing.NETWORK).withProcesses(firstReplicas);
+        LogSettings.of(1)
+            .withTiming(transport == Transport.RDMA ? RDMA_TIMING : LogSettings.Timing.NETWORK)
+            .withProcesses(firstReplicas);
     HeartbeatOmega.Settings heartbeats = HeartbeatOmega.Settings.NETWORK;
     if (orders) {
       heartbeats = heartbeats.withPeriod(ORDERING_HEARTBEAT_NANOS);

@@ -4,6 +4,7 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
@@ -28,7 +29,7 @@ public final class MemorySettings {
       Set.of("definers", "bytes-max", "regions-max", "connections-max", "store", "fsync");
 
   /** Those of them that memories over RDMA do not support. */
-  static final List<String> SOCKETS_ONLY = List.of("connections-max", "store", "fsync");
+  static final List<String> SOCKETS_ONLY = List.of("connections-max");
 
   private final List<SettingSource> sources;
 
@@ -123,15 +124,21 @@ public final class MemorySettings {
     limit("bytes-max", Long.MAX_VALUE, settings::bytesMax);
     limit("regions-max", 1 << 20, n -> settings.regionsMax((int) n));
     limit("connections-max", 1 << 16, n -> settings.connectionsMax((int) n));
+    durability().ifPresent(settings::durable);
+  }
+
+  /** The journal and its policy; empty if the memory has none. */
+  Optional<Durability> durability() {
     if (has("store")) {
       Durability.Policy policy =
           has("fsync")
               ? value("fsync", Durability.Policy.class, MemorySettings::policy)
               : Durability.Policy.EACH;
-      settings.durable(new Durability(path("store"), policy));
+      return Optional.of(new Durability(path("store"), policy));
     } else if (has("fsync")) {
       throw new GroupException("--fsync needs --store");
     }
+    return Optional.empty();
   }
 
   /** Applies a limit, if it is given. It must be at least 1. */
@@ -183,7 +190,7 @@ public final class MemorySettings {
     };
   }
 
-  private static long number(String text, long min, long max) {
+  static long number(String text, long min, long max) {
     long number = Long.parseLong(text);
     if (number < min || number > max) {
       throw new IllegalArgumentException(

@@ -7,15 +7,19 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.GroupException;
 import org.remora.memory.Host;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
+import org.remora.memory.RegionConflictException;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.socket.Durability;
 import org.remora.socket.Endpoint;
 import org.remora.verbs.MemoryHost;
+import org.remora.verbs.Tuning;
 import org.remora.verbs.VerbsNode;
 import org.remora.verbs.channel.PeerAuthentication;
 
@@ -35,25 +39,50 @@ public final class Rdma {
     int member = processes + number;
     ByzantineGroup byzantine = file.byzantine();
     if (byzantine != null) {
-      MemoryHost.Settings settings =
-          settings(number, processes, processes, given, authentication(file, member))
-              .definers(ProcessSet.none())
-              .regions(List.of(byzantine.region()))
-              .firstStartFile(Starts.besideMemory(file, given, byzantine.firstStartFile(number)));
-      Path earlier = Starts.besideMemory(file, given, byzantine.earlierStartFile(number));
-      // A log of protocol version 2 cannot take up an emptied memory.
-      return start(
-          Files.exists(earlier) ? settings.incarnationFile(earlier) : settings, given, List.of());
+      return byzantineMemory(file, byzantine, number, given);
     }
     int most = Math.max(REPLICAS_MAX, file.replicas().size());
     PeerAuthentication authentication =
         given.has("key-file")
             ? ofKey(given.path("key-file"), member)
             : authentication(file, member);
-    return start(
-        settings(number, processes, most, given, authentication).growsTo(most).group(file.id()),
-        given,
-        List.of());
+    MemoryHost.Settings settings =
+        settings(number, processes, most, given, authentication)
+            .growsTo(most)
+            .group(file.id())
+            .polledLocallyBy(number);
+    return start(settings, file, number, given, file.memories().size() > 1);
+  }
+
+  private static Host byzantineMemory(
+      GroupFile file, ByzantineGroup group, int number, MemorySettings given) throws IOException {
+    int processes = file.firstReplicas();
+    MemoryHost.Settings settings =
+        settings(number, processes, processes, given, authentication(file, processes + number))
+            .definers(ProcessSet.none())
+            .regions(List.of(group.region()))
+            .firstStartFile(startFile(file, given, group.firstStartFile(number)));
+    Path earlier = startFile(file, given, group.earlierStartFile(number));
+    if (Files.exists(earlier)) {
+      settings.incarnationFile(
+          earlier); // A log of protocol version 2 cannot take up an emptied memory.
+    }
+    try {
+      return start(settings, file, number, given, file.memories().size() > 2);
+    } catch (RegionConflictException e) {
+      throw Starts.ofAnotherLog(group, number, given, e);
+    }
+  }
+
+  /**
+   * The record of a memory's first start. Safety: a memory that began without a journal has it
+   * beside the group file. Without that record, its first journal would pass for a memory that was
+   * never written.
+   */
+  private static Path startFile(GroupFile file, MemorySettings given, String name) {
+    return Files.exists(file.beside(name))
+        ? file.beside(name)
+        : Starts.besideMemory(file, given, name);
   }
 
   /**
@@ -79,12 +108,11 @@ public final class Rdma {
    */
   public static MemoryHost start(
       MemoryHost.Settings settings, MemorySettings given, List<Region> regions) throws IOException {
-    MemoryHost host;
-    try {
-      host = settings.start();
-    } catch (IOException e) {
-      throw noCard("memory", given.cardAddress().getHostString(), e);
+    Durability durability = given.durability().orElse(null);
+    if (durability != null) {
+      settings.store(durability.open(given.number(), false, null));
     }
+    MemoryHost host = start(settings, given);
     try {
       // Members may be connected by now, but by default none of them may define regions.
       regions.forEach(host::define);
@@ -92,6 +120,53 @@ public final class Rdma {
     } catch (IllegalArgumentException e) {
       host.close();
       throw e;
+    }
+  }
+
+  /**
+   * Starts the memory of a group. {@code isRefilled} if the others can replace a damaged journal.
+   */
+  private static Host start(
+      MemoryHost.Settings settings,
+      GroupFile file,
+      int number,
+      MemorySettings given,
+      boolean isRefilled)
+      throws IOException {
+    RdmaSection rdma = file.rdma();
+    settings.tuning(tuning(rdma));
+    if (rdma.answersFromRam()) {
+      settings.answersFromRam();
+    }
+    // Not always: a liar could claim an earlier release, and so keep the memories from their disks.
+    if (!rdma.demandsDisks()) {
+      settings.admitsEarlierReleases();
+    }
+    Durability durability = given.durability().orElse(null);
+    if (durability != null) {
+      settings.store(durability.open(number, isRefilled, file.id()));
+    } else if (rdma.demandsDisks()) {
+      throw new GroupException(
+          file
+              + " has 'answer-from: disk', but memory "
+              + number
+              + " has no place on a disk: set 'directory', or 'answer-from: ram'");
+    }
+    return start(settings, given);
+  }
+
+  private static MemoryHost start(MemoryHost.Settings settings, MemorySettings given)
+      throws IOException {
+    try {
+      return settings.start();
+    } catch (IOException e) {
+      throw noCard("memory", given.cardAddress().getHostString(), e);
+    } catch (OutOfMemoryError e) {
+      throw new IOException(
+          "the memory's regions do not fit into this JVM: "
+              + e.getMessage()
+              + "; raise -XX:MaxDirectMemorySize",
+          e);
     }
   }
 
@@ -104,7 +179,8 @@ public final class Rdma {
       VerbsNode.Settings settings =
           VerbsNode.of(self, members)
               .authentication(authentication(file, self))
-              .hostsAfter(file.firstReplicas());
+              .hostsAfter(file.firstReplicas())
+              .tuning(tuning(file.rdma()));
       if (identity != null) {
         settings.identity(identity);
       }
@@ -112,6 +188,17 @@ public final class Rdma {
     } catch (IOException e) {
       throw noCard("replica", String.valueOf(file.replicas().get(self - 1).host()), e);
     }
+  }
+
+  private static Tuning tuning(RdmaSection rdma) {
+    Tuning tuning = Tuning.DEFAULT;
+    if (rdma.spinMicros() >= 0) {
+      tuning = tuning.withSpinNanos(1_000L * rdma.spinMicros());
+    }
+    if (rdma.resendMicros() >= 0) {
+      tuning = tuning.withResendNanos(1_000L * rdma.resendMicros());
+    }
+    return rdma.trafficClass() < 0 ? tuning : tuning.withTrafficClass(rdma.trafficClass());
   }
 
   /** The key of a group, for one of its members. */

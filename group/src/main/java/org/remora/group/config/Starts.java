@@ -51,21 +51,22 @@ public final class Starts {
       sources.add(new SettingSource.Options().with("store", journal));
     }
     MemorySettings given = new MemorySettings(sources);
-    if (file.transport() != Transport.RDMA) {
-      if (file.step() == null) {
-        file.stores()
-            .requireNoDataLeft(number, "memory", given.has("store") ? given.path("store") : null);
-      }
-      if (!given.has("store") && file.stores().saysNothingOfStores()) {
-        LoggerFactory.getLogger(Starts.class)
-            .warn(
-                "memory {} keeps nothing on disk. To change that, set 'directory' in {}",
-                number,
-                file);
-      }
+    if (file.step() == null) {
+      file.stores()
+          .requireNoDataLeft(number, "memory", given.has("store") ? given.path("store") : null);
+    }
+    if (!given.has("store") && file.stores().saysNothingOfStores()) {
+      LoggerFactory.getLogger(Starts.class)
+          .warn(
+              "memory {} keeps nothing on disk. To change that, set 'directory' in {}",
+              number,
+              file);
     }
     if (file.transport() == Transport.RDMA) {
       return Rdma.memory(file, number, given);
+    } else if (file.rdma().isGiven()) {
+      LoggerFactory.getLogger(Starts.class)
+          .warn("the section 'rdma' of {} has no effect without 'transport: rdma'", file);
     }
     boolean ownKeys = given.has("key-file") || given.has("tls-store");
     Security security = ownKeys ? given.security() : file.credentials().ofMemory(number);
@@ -104,18 +105,23 @@ public final class Starts {
           .firstStartFile(besideMemory(file, given, group.firstStartFile(number)))
           .start();
     } catch (RegionConflictException e) {
-      throw new GroupException(
-          "memory "
-              + number
-              + " is to serve "
-              + group.region().name()
-              + ", but "
-              + given.path("store")
-              + " belongs to another log, and was left unchanged: "
-              + e.getMessage()
-              + ". Restore the 'members' file and the settings with which that log began, or use"
-              + " another store. To add a client, run 'remora client add-client'");
+      throw ofAnotherLog(group, number, given, e);
     }
+  }
+
+  static GroupException ofAnotherLog(
+      ByzantineGroup group, int number, MemorySettings given, RegionConflictException e) {
+    return new GroupException(
+        "memory "
+            + number
+            + " is to serve "
+            + group.region().name()
+            + ", but "
+            + given.path("store")
+            + " belongs to another log, and was left unchanged: "
+            + e.getMessage()
+            + ". Restore the 'members' file and the settings with which that log began, or use"
+            + " another store. To add a client, run 'remora client add-client'");
   }
 
   /** A file that records the first start of a memory: beside its store, or else the group file. */

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /** The places where the members of a group file keep their data. */
 final class Stores {
   private final YamlMap top;
-  private final Transport transport;
+  private final boolean answersFromRam;
 
   /** The directory of the stores that the file does not name; null for none. */
   private final @Nullable Path directory;
@@ -21,12 +21,12 @@ final class Stores {
 
   Stores(
       YamlMap top,
-      Transport transport,
+      boolean answersFromRam,
       @Nullable Path directory,
       List<YamlMap> memoryEntries,
       List<YamlMap> replicaEntries) {
     this.top = top;
-    this.transport = transport;
+    this.answersFromRam = answersFromRam;
     this.directory = directory;
     this.memoryEntries = memoryEntries;
     this.replicaEntries = replicaEntries;
@@ -101,7 +101,7 @@ final class Stores {
     if (entry.has("store")) {
       return entry.path("store");
     }
-    return directory == null || transport == Transport.RDMA
+    return directory == null
         ? null
         : directory.resolve("member-" + memory).resolve("memory" + suffix);
   }
@@ -141,10 +141,12 @@ final class Stores {
             .filter(m -> journalOf(m, "") != null)
             .count();
     String advice = ". To keep everything, set 'directory' in " + top.file();
-    if (top.has("byzantine") && transport == Transport.RDMA) {
+    if (answersFromRam && journals > 0) {
       return Optional.of(
-          "memories over RDMA keep nothing on disk, and the Byzantine log cannot continue after a"
-              + " majority of them has stopped at once. Make backups");
+          "with 'answer-from: ram', memories reach the disk only at an orderly stop. If a majority of them crashes at once, "
+              + (top.has("byzantine")
+                  ? "the log cannot continue, and all commands since the last backup are lost"
+                  : "the log can lose the last acknowledged commands, and may wait for 'remora client accept-loss'"));
     } else if (saysNothingOfStores()) {
       return Optional.of(
           "nothing is kept on disk, so a stop of all members loses all data" + advice);
@@ -154,9 +156,7 @@ final class Stores {
               + " a stop of all replicas that have the state loses all data"
               + advice
               + ", and remove 'store: none'");
-    } else if (storeOf(replica) != null
-        && journals < memoryEntries.size()
-        && transport != Transport.RDMA) {
+    } else if (storeOf(replica) != null && journals < memoryEntries.size()) {
       return Optional.of(
           "this replica has a store, but not all memories have. A crash of all members can lose the"
               + " last commands"

@@ -17,6 +17,11 @@ public interface RemoteConnection {
     return false;
   }
 
+  /** Whether this incarnation is known to end with its host, so that it can never go back. */
+  default boolean losesContents() {
+    return false;
+  }
+
   /** Whether {@link #post} may be called. */
   boolean canPost();
 

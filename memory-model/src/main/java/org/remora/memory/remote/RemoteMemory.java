@@ -122,7 +122,7 @@ public final class RemoteMemory implements Memory {
 
   @Override
   public long connection() {
-    return transport.keepsContents() ? connectionNumber : 0;
+    return connectionNumber;
   }
 
   @Override
@@ -576,7 +576,7 @@ public final class RemoteMemory implements Memory {
   public void opened(RemoteConnection opened, long proven) {
     incarnation = proven;
     established = opened;
-    connectionNumber++;
+    connectionNumber += opened.losesContents() ? 0 : 1;
     establishedAt = transport.clock().now();
     // A host may drop each connection for what it is sent. So the wait grows while connections end
     // soon.

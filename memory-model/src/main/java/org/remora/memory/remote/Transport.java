@@ -50,11 +50,6 @@ public interface Transport {
     return true;
   }
 
-  /** Whether a host may restart with its contents, and so from an older copy of them. */
-  default boolean keepsContents() {
-    return true;
-  }
-
   /** A new slot for an operation. */
   default Operation operation() {
     return new Operation();

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -99,6 +100,9 @@ public final class HostMemory {
   /** The largest admitted run of each process, by its number. */
   private final Map<Integer, Run> runs = new ConcurrentHashMap<>();
 
+  /** Whether the journal may lack acknowledged writes. Guarded by the journal's lock. */
+  private boolean incomplete;
+
   /** Creates an empty memory, whose registers must each fit into a frame. */
   public HostMemory(int regionsMax, long bytesMax, int frameBytesMax) {
     this.regionsMax = regionsMax;
@@ -129,6 +133,8 @@ public final class HostMemory {
           wrote(counted(region), register);
           written.computeIfAbsent(region, r -> new BitSet()).set(register);
         }
+        case Journal.ERASE -> erase(region, register);
+        case Journal.INCOMPLETE, Journal.COMPLETE -> incomplete = type == Journal.INCOMPLETE;
         case Journal.RUN -> runs.put(region, Run.decode(value));
         case Journal.WISH -> table.wish(register, region, value.word());
         case Journal.PERMISSION -> table.restore(region, Wire.decodePermission(value));
@@ -138,6 +144,38 @@ public final class HostMemory {
       throw new IOException(
           "this memory cannot hold the contents of the journal: " + e.getMessage(), e);
     }
+  }
+
+  /**
+   * Records a change that the card or its host has checked, and applies it as recovery does.
+   *
+   * @param type a type of record, but no definition
+   */
+  void record(int type, int region, int register, Value value) throws IOException, FullException {
+    Journal kept = Objects.requireNonNull(journal);
+    synchronized (kept) {
+      kept.reserve(value.length());
+      recovered(type, region, register, value);
+      if (type == Journal.WRITE) {
+        keep(kept, region, register, value);
+      } else {
+        kept.put(type, region, register, value);
+      }
+    }
+  }
+
+  private void erase(int region, int register) {
+    table.erase(region, register);
+    written.getOrDefault(region, new BitSet()).clear(register);
+    uncopied.getOrDefault(region, new BitSet()).clear(register);
+  }
+
+  boolean isIncomplete() {
+    return incomplete;
+  }
+
+  synchronized List<Region> regions() {
+    return descriptors.values().stream().map(Wire::decodeRegion).toList();
   }
 
   /**
@@ -204,6 +242,9 @@ public final class HostMemory {
   }
 
   private void snapshot(JournalFile copy) throws IOException {
+    if (incomplete) {
+      copy.append(Journal.INCOMPLETE, 0, 0, Value.EMPTY);
+    }
     for (Map.Entry<Integer, Run> run : runs.entrySet()) {
       copy.append(Journal.RUN, run.getKey(), 0, run.getValue().encode());
     }

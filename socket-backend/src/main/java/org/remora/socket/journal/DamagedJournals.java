@@ -41,7 +41,7 @@ public final class DamagedJournals {
    * Renames a journal that may lack unforced writes to {@code FILE.outdated}, and returns that
    * name. It replaces an earlier such file, because each power failure leaves one.
    */
-  static Path keepOutdated(Path journal) throws IOException {
+  public static Path keepOutdated(Path journal) throws IOException {
     Path aside = journal.resolveSibling(journal.getFileName() + OUTDATED);
     try {
       return Files.move(journal, aside, StandardCopyOption.ATOMIC_MOVE);

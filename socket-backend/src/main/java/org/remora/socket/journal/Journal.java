@@ -62,6 +62,15 @@ public final class Journal {
   /** A process wishes for an epoch. Its number is in the place of the register. */
   public static final int WISH = 6;
 
+  /** A register behind an RDMA card was found torn, and reads as ⊥. */
+  public static final int ERASE = 16;
+
+  /** The memory acknowledges writes without the journal from here on. */
+  public static final int INCOMPLETE = 17;
+
+  /** The journal has all acknowledged writes again. */
+  public static final int COMPLETE = 18;
+
   private static final long INTERVAL_MILLIS = 10;
 
   /** Receives the records that recovery finds. */

@@ -52,6 +52,9 @@ import org.remora.memory.files.OperatingSystem;
  * {@link Journal#DEFINE_FENCED} record defines such a region. A {@link Journal#WISH} record stores
  * that a process has asked for a new epoch.
  *
+ * <p>Format 4 adds three types of record for memories behind RDMA cards: {@link Journal#ERASE},
+ * {@link Journal#INCOMPLETE} and {@link Journal#COMPLETE}.
+ *
  * <p>Callers must hold the journal's lock, except to force the file.
  */
 public final class JournalFile {
@@ -63,7 +66,8 @@ public final class JournalFile {
   static final int FORMAT_MIN = 1;
   private static final int FORMAT_OF_RUNS = 2;
   private static final int FORMAT_OF_FENCES = 3;
-  static final int FORMAT_MAX = 3;
+  private static final int FORMAT_OF_CARDS = 4;
+  static final int FORMAT_MAX = 4;
   static final int NUMBER_AT = 12;
   static final int INCARNATION_AT = 16;
   static final int BOOT_AT = 24;
@@ -179,6 +183,7 @@ public final class JournalFile {
     return switch (type) {
       case Journal.RUN -> FORMAT_OF_RUNS;
       case Journal.DEFINE_FENCED, Journal.WISH -> FORMAT_OF_FENCES;
+      case Journal.ERASE, Journal.INCOMPLETE, Journal.COMPLETE -> FORMAT_OF_CARDS;
       default -> FORMAT_MIN;
     };
   }

@@ -66,12 +66,6 @@ class CardCosts {
     assertThat(PlayedCard.doorbells() - before).isEqualTo(BATCHES);
   }
 
-  /** Otherwise the log checks it after each new connection, and takes torn registers for lost. */
-  @Test
-  void aMemoryNeedsNoCheckForLostWrites() {
-    assertThat(memory.connection()).isZero();
-  }
-
   @Test
   void aReadAllocatesOnlyItsValue() throws Exception {
     BiConsumer<Integer, Round> read = (i, round) -> memory.read(SLOTS, i, round);

@@ -1,8 +1,12 @@
 package org.remora.crash.log.context;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
+import org.remora.memory.Forgettable;
 import org.remora.memory.ForwardingMemory;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
@@ -40,6 +44,7 @@ final class WatchedMemory extends ForwardingMemory {
   private final LogContext core;
   private final Evidence evidence;
   private final List<Runnable> held = new ArrayList<>();
+  @Forgettable private final ArrayDeque<Write> spare = new ArrayDeque<>();
 
   /** The last connection that passed the check, and the last whose check began; 0 for none. */
   private long trusted;
@@ -62,20 +67,36 @@ final class WatchedMemory extends ForwardingMemory {
 
   @Override
   public void write(Region region, int register, Value value, Completion completion) {
-    memory.write(
-        region,
-        register,
-        value,
-        outcome -> {
-          if (!isTrusted()) {
-            hold(() -> completion.completed(Outcome.UNKNOWN));
-            return;
-          }
-          if (outcome == Outcome.ACK) {
-            evidence.add(core.layout(), region, value);
-          }
-          completion.completed(outcome);
-        });
+    Write write = spare.isEmpty() ? new Write() : spare.pop();
+    write.region = region;
+    write.value = value;
+    write.completion = completion;
+    memory.write(region, register, value, write);
+  }
+
+  /**
+   * A write in flight. The objects are reused, so that an append allocates nothing for each memory.
+   */
+  private final class Write implements Completion {
+    @Nullable Region region;
+    Value value = Value.BOTTOM;
+    @Nullable Completion completion;
+
+    @Override
+    public void completed(Outcome outcome) {
+      Completion caller = Objects.requireNonNull(completion);
+      boolean isTrusted = isTrusted();
+      if (isTrusted && outcome == Outcome.ACK) {
+        evidence.add(core.layout(), Objects.requireNonNull(region), value);
+      }
+      value = Value.BOTTOM;
+      spare.push(this);
+      if (isTrusted) {
+        caller.completed(outcome);
+      } else {
+        hold(() -> caller.completed(Outcome.UNKNOWN));
+      }
+    }
   }
 
   @Override

@@ -1,4 +1,4 @@
-package org.remora.verbs;
+package org.remora.verbs.access;
 
 import java.io.IOException;
 
@@ -6,10 +6,12 @@ import java.io.IOException;
  * Revokes a process's RDMA key. Once the revocation is acknowledged, no access with that key can
  * take effect.
  */
-final class Revocation {
+public final class Revocation {
   /** A step that the card or the kernel may refuse. */
   @FunctionalInterface
-  interface Step {
+  public interface Step {
+
+    /** Takes the step. */
     void run() throws IOException;
   }
 
@@ -27,7 +29,7 @@ final class Revocation {
    * @throws IOException if the key cannot be released even then: the caller must acknowledge
    *     nothing before it has ended all queue pairs that the key works on
    */
-  static void of(Step giveBack, Step reset) throws IOException {
+  public static void of(Step giveBack, Step reset) throws IOException {
     try {
       giveBack.run();
     } catch (IOException held) {

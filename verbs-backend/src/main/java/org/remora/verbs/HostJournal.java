@@ -1,0 +1,224 @@
+package org.remora.verbs;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.Clock;
+import org.remora.memory.disk.MemoryStore;
+import org.remora.memory.files.FinalWrites;
+import org.remora.memory.remote.LogThrottle;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a memory behind a card in its {@link MemoryStore}, if it has one. Used on the host's event
+ * loop.
+ *
+ * <p>The host does not see reads and writes. So a process names the registers that it has accessed,
+ * and reports the result only after the host has answered ({@link Results}):
+ *
+ * <pre>
+ * on STORE(registers):  copy the present content of each to the store; ⊥ if it is torn
+ * before any other change (region, permission, wish, run, log):  record it in the store
+ * before each message to a process:  force the store
+ * </pre>
+ *
+ * <p><b>A restart undoes no result.</b> The copy is made after the access, so it has that value or
+ * the value of a later write. A torn register is being overwritten, and an interrupted write may
+ * leave ⊥ in any case. Its last copy must not stay: that may be older than the value of the result.
+ * A process learns of every other change by a message, even of a refusal by the card.
+ *
+ * <p>Processes name no registers if the host answers from RAM, or if they run an earlier release.
+ * The store is marked as incomplete before such a process gets a key. When the last of them has
+ * lost its queue pairs, all registers are copied, and the mark is removed.
+ */
+final class HostJournal {
+  private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
+
+  private final int number;
+  private final @Nullable MemoryStore store;
+  private final boolean fromRam;
+  private final boolean admitsEarlier;
+  private final HostedRegions regions;
+  private final LogThrottle throttle = new LogThrottle();
+
+  /** The connected processes that name no registers. */
+  private final BitSet unreported = new BitSet();
+
+  /**
+   * Whether the store may be marked as incomplete, and whether that mark is known to be on the
+   * disk.
+   */
+  private boolean marked;
+
+  private boolean markForced;
+
+  /** Fills {@code regions} from the store. */
+  HostJournal(MemoryHost.Settings settings, @Nullable MemoryStore store, HostedRegions regions) {
+    number = settings.number;
+    fromRam = settings.fromRam;
+    admitsEarlier = settings.admitsEarlier;
+    this.store = store;
+    this.regions = regions;
+    if (store != null) {
+      store.regions().forEach(region -> regions.restore(region, store));
+    }
+  }
+
+  /** The storage, as {@link HostMessages#OPENED} reports it. */
+  byte storage() {
+    return store == null
+        ? HostMessages.STORES_NOTHING
+        : fromRam ? HostMessages.STORES_AT_STOP : HostMessages.STORES_EACH;
+  }
+
+  /** A change of the store. */
+  @FunctionalInterface
+  interface Change {
+    void make(MemoryStore store) throws IOException;
+  }
+
+  /**
+   * Records a change, which the host applies only if this succeeds. Without effect if there is no
+   * store.
+   */
+  void record(Change change) throws IOException {
+    try {
+      if (store != null) {
+        change.make(store);
+      }
+    } catch (IOException e) {
+      if (throttle.isDue("store")) {
+        LOG.error(
+            "memory {} leaves operations unanswered because it cannot store their data: {}",
+            number,
+            e.getMessage());
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Called before a process can access registers.
+   *
+   * @param reports whether it knows {@link HostMessages#STORE}
+   * @throws IOException if the process must be refused
+   */
+  void opens(int process, boolean reports) throws IOException {
+    if (store == null || (reports && !fromRam)) {
+      return;
+    }
+    if (!fromRam && throttle.isDue(process)) {
+      LOG.warn(
+          "memory {}: process {} runs an earlier release, which does not wait for disks. {}",
+          number,
+          process,
+          admitsEarlier
+              ? "Until it is upgraded, a crash of this host empties the memory"
+              : "It is refused");
+    }
+    if (!fromRam && !admitsEarlier) {
+      throw new IOException("the process runs an earlier release");
+    }
+    unreported.set(process);
+    settle();
+  }
+
+  /** Called when the queue pairs of a process have ended. */
+  void left(int process) {
+    if (!fromRam) {
+      unreported.clear(process);
+    }
+  }
+
+  /**
+   * Copies the registers of a {@link HostMessages#STORE}.
+   *
+   * @throws IllegalArgumentException if the message is malformed
+   */
+  void copy(ByteBuffer in) throws IOException {
+    for (int named = 1; in.hasRemaining(); named++) {
+      HostedRegions.Hosted hosted = regions.get(in.getInt());
+      if (hosted == null || named > HostMessages.STORED_MAX) {
+        throw new IllegalArgumentException("the request to store registers is invalid");
+      }
+      int register = Objects.checkIndex(in.getInt(), hosted.region.registers());
+      if (!marked) { // else all registers are copied before the mark is removed
+        record(to -> to.setValue(hosted.region.id(), register, hosted.value(register)));
+      }
+    }
+  }
+
+  /** Makes durable all that a message may depend on. */
+  void settle() throws IOException {
+    record(this::settle);
+  }
+
+  private void settle(MemoryStore to) throws IOException {
+    if (unreported.isEmpty()) {
+      if (marked) {
+        copyAll(to);
+        markForced = false;
+        to.setComplete(true);
+        marked = false;
+      }
+      to.force();
+    } else if (!markForced) {
+      marked = true;
+      to.setComplete(false);
+      to.force();
+      markForced = true;
+    }
+  }
+
+  private void copyAll(MemoryStore to) throws IOException {
+    for (int id : regions.numbers()) {
+      HostedRegions.Hosted hosted = Objects.requireNonNull(regions.get(id));
+      if (!hosted.region.holdsHeartbeats()) {
+        for (int register = 0; register < hosted.region.registers(); register++) {
+          to.setValue(id, register, hosted.value(register));
+        }
+      }
+    }
+  }
+
+  /** Checks and repairs the store from now on. */
+  void watch(Clock clock) {
+    if (store != null) {
+      store.inspect();
+      var unused = clock.after(TimeUnit.MILLISECONDS.toNanos(500), () -> watch(clock));
+    }
+  }
+
+  /**
+   * Completes the store, and closes it.
+   *
+   * @param isStill whether all queue pairs have ended. If not, a write could land after the copy
+   */
+  void close(boolean isStill) {
+    if (store == null) {
+      return;
+    }
+    if (marked && isStill) {
+      FinalWrites.run(() -> save(store));
+    } else {
+      store.close();
+    }
+  }
+
+  private void save(MemoryStore to) {
+    try (to) {
+      unreported.clear();
+      to.inspect();
+      settle(to);
+    } catch (IOException e) {
+      LOG.error(
+          "memory {} could not save its contents, and will start empty: {}",
+          number,
+          e.getMessage());
+    }
+  }
+}
