@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
@@ -45,6 +46,9 @@ final class Guests {
   private final SocketProcess process;
   private final Function<Value, CompletableFuture<Value>> answers;
 
+  /** The event loop that does the work of the calls. It may be another than the process's. */
+  private final Executor worker;
+
   /** The oldest first. */
   private final Set<Guest> connected = new LinkedHashSet<>();
 
@@ -59,9 +63,11 @@ final class Guests {
 
   Guests(
       SocketProcess process,
+      Executor worker,
       int requestBytesMax,
       Function<Value, CompletableFuture<Value>> answers) {
     this.process = process;
+    this.worker = worker;
     this.requestBytesMax = requestBytesMax;
     this.answers = answers;
   }
@@ -104,12 +110,18 @@ final class Guests {
         due.put(guest.host, ofHost);
       }
       guest.serveFirst();
-      // The function may leave its work to a task, which then runs before this one.
-      process.execute(
-          () -> {
-            creditNanos -= Math.min(BURST_NANOS, process.loop().now() - now);
-            serve();
-          });
+      // The function may leave its work to a task, which then runs before this one. The next call
+      // waits for that, so guests cannot fill the worker's queue.
+      worker.execute(() -> served(now));
+    }
+  }
+
+  private void served(long begin) {
+    if (process.isEventLoop()) {
+      creditNanos -= Math.min(BURST_NANOS, process.loop().now() - begin);
+      serve();
+    } else {
+      process.execute(() -> served(begin));
     }
   }
 

@@ -177,6 +177,9 @@ final class LinkReceiver extends Connection {
       begin(Wire.READY, 0, 0);
       return true;
     }
+    if (!process.hasLinks()) {
+      return false; // Nobody would take the messages.
+    }
     int number = hello.from().number();
     if (number > process.processes() || number == process.self() || hello.first() < 1) {
       return false;

@@ -2,9 +2,12 @@ package org.remora.socket;
 
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.remora.memory.ForwardingProcess;
 import org.remora.memory.Node;
 import org.remora.memory.ProcessContext;
@@ -14,8 +17,9 @@ import org.remora.memory.Value;
 
 /**
  * A process outside a group that calls the group's processes, at the addresses at which they listen
- * for each other. They answer if they {@linkplain SocketProcess#serveGuests serve guests}. A guest
- * has an event loop, a clock and a signer, but no address and no memories. It is process 1 of 1.
+ * for each other. They answer if they {@linkplain SocketProcess#serveGuests serve guests}. A
+ * process on another transport opens a {@link Port} for them. A guest has an event loop, a clock
+ * and a signer, but no address and no memories. It is process 1 of 1.
  *
  * <p>The guest knows which process answers. That process knows only that the guest has the group's
  * key, or any certificate of a trusted authority. So requests must prove their sender themselves.
@@ -92,5 +96,53 @@ public final class SocketGuest extends ForwardingProcess implements Node {
   @Override
   public void close() {
     own.close();
+  }
+
+  /**
+   * A socket at which a process answers guests, although it reaches its group by other means, such
+   * as RDMA. It has a thread of its own, and the limits of {@link SocketProcess#serveGuests}.
+   */
+  public static final class Port implements AutoCloseable {
+    private final SocketProcess listener;
+
+    private Port(SocketProcess listener) {
+      this.listener = listener;
+    }
+
+    /**
+     * Starts to answer guests in the name of a process.
+     *
+     * @param security the credentials of that process
+     * @param requestBytesMax a longer request ends its connection
+     * @param answers is called on the port's thread, with any bytes. It may leave its work to a
+     *     task on the event loop of {@code process}: the next call waits for that task
+     * @throws IOException if the address cannot be used
+     */
+    public static Port open(
+        ProcessContext process,
+        Endpoint address,
+        Security security,
+        int requestBytesMax,
+        Function<Value, CompletableFuture<Value>> answers)
+        throws IOException {
+      // The listener needs the number of the process. It never uses the addresses before its own.
+      var group = new SocketProcess.Group(Collections.nCopies(process.self(), address), List.of());
+      SocketProcess.Settings settings = SocketProcess.of(process.self(), group, security);
+      settings.hasLinks = false;
+      SocketProcess listener = settings.start();
+      listener.guests = new Guests(listener, process::execute, requestBytesMax, answers);
+      return new Port(listener);
+    }
+
+    /** The exception that has stopped this port; empty if there was none. */
+    public Optional<Throwable> failure() {
+      return listener.failure();
+    }
+
+    /** Ends the connections of all guests, and frees the address. */
+    @Override
+    public void close() {
+      listener.close();
+    }
   }
 }

@@ -313,7 +313,7 @@ public final class SocketProcess implements Node {
    *     in it. A failed future gives no answer
    */
   public void serveGuests(int requestBytesMax, Function<Value, CompletableFuture<Value>> answers) {
-    guests = new Guests(this, requestBytesMax, Objects.requireNonNull(answers));
+    guests = new Guests(this, this::execute, requestBytesMax, Objects.requireNonNull(answers));
   }
 
   /** The endpoint at which this process listens. */
@@ -409,10 +409,14 @@ public final class SocketProcess implements Node {
     return group.memories().get(memory - 1);
   }
 
+  boolean hasLinks() {
+    return settings.hasLinks;
+  }
+
   /** Called when this process may send. */
   void startLinks() {
     for (LinkSender sender : senders) {
-      if (sender != null) {
+      if (sender != null && hasLinks()) {
         sender.start();
       }
     }
@@ -533,6 +537,9 @@ public final class SocketProcess implements Node {
     private long linkBytesMax = 64L << 20;
     private long memoryBytesMax = 64L << 20;
     private int looks = LOOKS;
+
+    /** False for a {@link SocketGuest.Port}, which exchanges no messages with other processes. */
+    boolean hasLinks = true;
 
     private Settings(int self, Group group, Security security) {
       this.self = Objects.checkIndex(self - 1, group.processes().size()) + 1;

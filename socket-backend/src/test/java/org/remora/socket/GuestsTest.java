@@ -11,6 +11,7 @@ import java.nio.channels.SocketChannel;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -86,6 +87,37 @@ class GuestsTest extends SocketScene {
     first.close();
     server(request -> Value.of("second " + request.asText()));
     assertThat(ask(guest, "b")).isEqualTo("second b");
+  }
+
+  @Test
+  void aPortGivesItsProcessOneCallAtATime() throws IOException {
+    SocketProcess process =
+        open(
+            SocketProcess.of(1, new SocketProcess.Group(List.of(freePort()), List.of()), KEYS)
+                .start());
+    AtomicInteger waiting = new AtomicInteger();
+    Function<Value, CompletableFuture<Value>> answers =
+        request -> {
+          Value ahead = Value.of(waiting.getAndIncrement() + " ahead");
+          return CompletableFuture.supplyAsync(
+              () -> {
+                waiting.decrementAndGet();
+                return ahead;
+              },
+              process::execute);
+        };
+    open(SocketGuest.Port.open(process, address, KEYS, REQUEST_BYTES_MAX, answers));
+    SocketGuest guest = guest(KEYS);
+    assertThat(ask(guest, "first")).isEqualTo("0 ahead");
+    List<Value> all = new CopyOnWriteArrayList<>();
+    guest.execute(
+        () -> {
+          for (int i = 0; i < 100; i++) {
+            guest.ask(1, Value.EMPTY, all::add);
+          }
+        });
+    await("all answers", () -> all.size() == 100);
+    assertThat(all).containsOnly(Value.of("0 ahead"));
   }
 
   @Test
@@ -186,6 +218,7 @@ class GuestsTest extends SocketScene {
     Guests guests =
         new Guests(
             process,
+            process::execute,
             REQUEST_BYTES_MAX,
             request -> {
               served.incrementAndGet();
