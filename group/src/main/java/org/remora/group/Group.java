@@ -89,16 +89,16 @@ public interface Group {
   LogSettings settings();
 
   /**
-   * A copy of the secret that all members share; empty if the group uses TLS.
+   * A copy of the secret that all members share; empty if the group uses only TLS.
    *
    * @throws GroupException if it cannot be read
    */
   Optional<byte[]> key();
 
   /**
-   * The TLS context between the replicas and their clients; empty if the group uses a key. That of
-   * {@code client} accepts every replica, and that of a member accepts clients only. Otherwise as
-   * {@link #tls(String, String)}.
+   * The TLS context between the replicas and their clients; empty if the group uses only a key.
+   * That of {@code client} accepts every replica, and that of a member accepts clients only.
+   * Otherwise as {@link #tls(String, String)}.
    */
   default Optional<SSLContext> tls(String name) {
     return tls(name, name.equals("client") ? "process" : "client");
@@ -106,7 +106,7 @@ public interface Group {
 
   /**
    * A TLS context that presents the certificate of {@code name}, and accepts only {@code peer}, on
-   * whatever host; empty if the group uses a key. The files are checked and watched as {@link
+   * whatever host; empty if the group uses only a key. The files are checked and watched as {@link
    * org.remora.socket.TlsSecurity} describes. A server must still demand a client certificate.
    *
    * @param name {@code process-N} for a replica, {@code memory-N}, or {@code client}

@@ -50,7 +50,7 @@ public final class LearnerStarter {
    * @param machine in its initial state
    * @throws IOException if the system has no file descriptor left
    * @throws GroupException if the client's key or certificate cannot be used, or if the group's
-   *     transport is RDMA
+   *     transport is RDMA and a replica lacks the address {@code learners}
    */
   public Member start(StateMachine machine) throws IOException {
     Objects.requireNonNull(machine);

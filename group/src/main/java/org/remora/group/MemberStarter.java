@@ -21,12 +21,14 @@ import org.remora.group.config.Ownership;
 import org.remora.group.config.Starts;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
+import org.remora.log.SignedRequests;
 import org.remora.memory.Archive;
 import org.remora.memory.Host;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
 import org.remora.memory.disk.FileArchive;
 import org.remora.socket.MemoryHost;
+import org.remora.socket.SocketGuest;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -216,6 +218,12 @@ public final class MemberStarter {
     Node node = held.add(Starts.process(group, self, signer, false));
     held.watch(() -> node.failure().map(Throwable::toString));
     Log log = joiner.join(node, machine, archive, held::watch);
+    SocketGuest.Port learners =
+        Starts.learnerPort(group, node, log.feature(SignedRequests.class).orElseThrow()::answer);
+    if (learners != null) {
+      held.add(learners);
+      held.watch(() -> learners.failure().map(why -> "the port for learners: " + why));
+    }
     FaultLogger.start(node, log.feature(FaultStatus.class).orElseThrow());
     return new Member(group, node, log, null, held);
   }

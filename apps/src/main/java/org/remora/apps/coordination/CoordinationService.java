@@ -184,7 +184,7 @@ public final class CoordinationService implements ReplicaProcess.Door {
   /**
    * The addresses for clients, as {@code /zookeeper/config} names them. Monitors compare those
    * hosts with their connect string, so a wildcard or loopback address gets the name of the
-   * replica's host.
+   * replica's host. A loopback address does not get that of an RDMA card, which no client uses.
    */
   private static List<InetSocketAddress> servers(GroupFile file) throws IOException {
     List<InetSocketAddress> servers = new ArrayList<>();
@@ -192,7 +192,9 @@ public final class CoordinationService implements ReplicaProcess.Door {
       String host = file.replicas().get(servers.size()).host();
       InetAddress address = at.getAddress();
       boolean isVague =
-          address != null && (address.isAnyLocalAddress() || address.isLoopbackAddress());
+          address != null
+              && (address.isAnyLocalAddress()
+                  || (address.isLoopbackAddress() && !file.isOverRdma()));
       servers.add(
           host != null && isVague
               ? new InetSocketAddress(

@@ -22,6 +22,7 @@ import org.remora.group.config.Starts;
 import org.remora.memory.Host;
 import org.remora.memory.Names;
 import org.remora.memory.Node;
+import org.remora.socket.SocketGuest;
 
 /**
  * The value of {@code --liar}: the lies of a replica that tests a Byzantine group.
@@ -63,6 +64,7 @@ record Lies(@Nullable Liar inTheLog, List<CoordinationLiar> inTheService) {
    * @param started gets the address for clients
    * @param failed gets the reason why the replica has stopped
    */
+  @SuppressWarnings("try") // the port for learners only has to be open
   int run(
       GroupFile file,
       int self,
@@ -90,11 +92,12 @@ record Lies(@Nullable Liar inTheLog, List<CoordinationLiar> inTheService) {
                     return states.get(states.size() - 1);
                   });
       byzantine.serveLearners(node, liar.answers());
-      try (CoordinationServer server =
-          states.isEmpty()
-              ? null
-              : CoordinationServer.listen(
-                  node, liar.replicas().get(0).asLog(), states.get(0), clients, settings)) {
+      try (SocketGuest.Port learners = Starts.learnerPort(file, node, liar.answers());
+          CoordinationServer server =
+              states.isEmpty()
+                  ? null
+                  : CoordinationServer.listen(
+                      node, liar.replicas().get(0).asLog(), states.get(0), clients, settings)) {
         if (server != null) {
           server.serve(null);
           inTheService.forEach(server::lie);

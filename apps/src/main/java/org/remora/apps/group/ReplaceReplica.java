@@ -66,6 +66,12 @@ final class ReplaceReplica implements Callable<Integer> {
   @Option(names = "--admin", paramLabel = "ADDRESS", description = "Its new admin port.")
   private @Nullable String admin;
 
+  @Option(
+      names = "--learners",
+      paramLabel = "ADDRESS",
+      description = "Its new address for learners, in a group over RDMA.")
+  private @Nullable String learners;
+
   /** A Byzantine group after all replacements that its replicas report now. */
   static GroupFile newest(GroupFile file) {
     Follower follower = Follower.ofClient(file);
@@ -179,6 +185,7 @@ final class ReplaceReplica implements Callable<Integer> {
     Optional.ofNullable(listen).ifPresent(address -> addresses.put("listen", address));
     Optional.ofNullable(clients).ifPresent(address -> addresses.put("clients", address));
     Optional.ofNullable(admin).ifPresent(address -> addresses.put("admin", address));
+    Optional.ofNullable(learners).ifPresent(address -> addresses.put("learners", address));
     try {
       return new Replacement(replaced, newKey, addresses);
     } catch (IllegalArgumentException e) {

@@ -18,8 +18,10 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Member;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.Starts;
 import org.remora.memory.Node;
 import org.remora.memory.disk.FileArchive;
+import org.remora.socket.SocketGuest;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreSecurity;
 import org.remora.store.StoreServer;
@@ -104,7 +106,20 @@ public final class StoreService implements ReplicaProcess.Opener {
             file.clients().get(self - 1),
             StoreSecurity.of(Access.ofReplica(file, self)),
             byzantine.log().entryBytes() + REQUEST_BYTES);
-    return new Server(server.address(), server::close, () -> null);
+    try {
+      SocketGuest.Port learners = Starts.learnerPort(file, node, answers);
+      Runnable stop =
+          () -> {
+            server.close();
+            if (learners != null) {
+              learners.close();
+            }
+          };
+      return new Server(server.address(), stop, () -> null);
+    } catch (IOException e) {
+      server.close();
+      throw e;
+    }
   }
 
   /**

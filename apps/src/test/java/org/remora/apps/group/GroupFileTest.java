@@ -149,8 +149,8 @@ class GroupFileTest {
             + " tcp:HOST:PORT",
         "rdma    | bytes-max: 1000000 | store: memory-2    | :5: store: not supported with"
             + " transport rdma",
-        "rdma    | key-file: group.key | tls: {}           | :1: tls: not supported with"
-            + " transport rdma",
+        "rdma    | key-file: group.key | tls: {}           | :1: tls: protects only the clients"
+            + " with transport rdma; add 'key-file'",
         "rdma    | ring: 256           | entry-bytes: 1000001 | :12: entry-bytes: must be"
             + " at most 1000000",
       })

@@ -266,7 +266,12 @@ public final class ByzantineGroup {
    *
    * @param member its number among the replicas, followed by the memories
    */
-  Signer ofMember(int member) {
+  public Signer ofMember(int member) {
+    if (!settings.has("memories")) {
+      throw settings.mistake(
+          "over RDMA the memories need keys, too: in the section 'byzantine', add 'memories: FILE'"
+              + " with their public keys. 'remora init --byzantine --transport rdma' writes such a group");
+    }
     int replicas = log.processes();
     List<PublicKey> keys = new ArrayList<>(members.keys().subList(0, replicas));
     Membership all;
@@ -363,7 +368,7 @@ public final class ByzantineGroup {
     };
   }
 
-  /** Lets a replica's process answer learners, if its transport can. */
+  /** Lets a replica's process answer learners at its address for members, if that is a socket. */
   public void serveLearners(Node process, Function<Value, CompletableFuture<Value>> answers) {
     if (process instanceof SocketProcess sockets) {
       sockets.serveGuests(log.entryBytes(), answers); // A request fits into an entry.

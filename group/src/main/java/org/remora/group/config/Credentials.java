@@ -14,8 +14,9 @@ import org.remora.socket.Security;
 import org.remora.socket.TlsSecurity;
 
 /**
- * The shared key or the certificates of a group. Each is read when it is asked for, so a machine
- * needs only its own. The methods throw {@link GroupException} if that fails.
+ * The shared key or the certificates of a group. The crash log over RDMA may have both: the key for
+ * the cards, and TLS for all sockets. Each is read when it is asked for, so a machine needs only
+ * its own. The methods throw {@link GroupException} if that fails.
  */
 public final class Credentials {
   private final YamlMap top;
@@ -32,7 +33,7 @@ public final class Credentials {
 
   Credentials(YamlMap top, byte @Nullable [] key, boolean isTrial) {
     this.isTrial = isTrial;
-    if ((top.has("key-file") ? 1 : 0) + (top.has("tls") ? 1 : 0) + (key == null ? 0 : 1) != 1) {
+    if (top.has("key-file") ? key != null : key == null && !top.has("tls")) {
       throw top.mistake("either " + (top.isFile() ? "key-file" : "a key") + " or tls is needed");
     }
     this.top = top;
@@ -44,8 +45,12 @@ public final class Credentials {
     return tls != null;
   }
 
+  boolean hasKey() {
+    return given != null || top.has("key-file");
+  }
+
   Optional<byte[]> key() {
-    if (tls != null) {
+    if (!hasKey()) {
       return Optional.empty();
     }
     return Optional.of(given != null ? given.clone() : Secrets.key(top.path("key-file")));

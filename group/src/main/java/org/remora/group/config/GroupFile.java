@@ -41,7 +41,7 @@ public final class GroupFile implements Group {
           "byzantine");
 
   private static final Set<String> REPLICA_KEYS =
-      Set.of("listen", "clients", "admin", "store", "spare", "added");
+      Set.of("listen", "clients", "admin", "learners", "store", "spare", "added");
 
   private static final List<String> SERVICES = List.of("store", "coordination", "ordering");
 
@@ -137,6 +137,25 @@ public final class GroupFile implements Group {
             replicaEntries);
   }
 
+  /** Rejects the settings that only a group over RDMA needs, in other groups. */
+  private void checkSocketsBesideCards() {
+    // A file for RDMA stays valid when an option selects TCP.
+    boolean hasCards =
+        isOverRdma()
+            || (top.has("transport") && top.value("transport", Transport::parse) == Transport.RDMA);
+    if (credentials.usesTls() && credentials.hasKey() && (!hasCards || toleratesLies())) {
+      throw top.mistake(
+          "tls", "replaces the shared key; only the crash log with transport rdma has both");
+    }
+    for (int replica = 1; replica <= replicas.size(); replica++) {
+      if (learners(replica).isPresent() && !(hasCards && toleratesLies())) {
+        throw replicaEntries
+            .get(replica - 1)
+            .mistake("learners", "only for a Byzantine group with transport rdma");
+      }
+    }
+  }
+
   /** Rejects addresses and settings that the transport does not support. */
   private void checkTransport() {
     for (List<YamlMap> members : List.of(memoryEntries, replicaEntries)) {
@@ -149,12 +168,14 @@ public final class GroupFile implements Group {
             });
       }
     }
+    checkSocketsBesideCards();
     if (transport != Transport.RDMA) {
       return;
     }
     requireModule("transport", "org.remora.verbs.VerbsNode", "verbs-backend");
-    if (credentials.usesTls() && !top.has("byzantine")) {
-      throw top.mistake("tls", "not supported with transport rdma; use 'key-file' instead");
+    if (!credentials.hasKey() && !top.has("byzantine")) {
+      throw top.mistake(
+          "tls", "protects only the clients with transport rdma; add 'key-file' for the members");
     }
     for (YamlMap memory : memoryEntries) {
       for (String key : MemorySettings.SOCKETS_ONLY) {
@@ -306,6 +327,30 @@ public final class GroupFile implements Group {
 
   RdmaSection rdma() {
     return rdma;
+  }
+
+  /** Whether the addresses of the replicas and memories are those of RDMA cards. */
+  public boolean isOverRdma() {
+    return transport == Transport.RDMA;
+  }
+
+  /** The socket at which a replica answers learners, if that is not its address for members. */
+  public Optional<Endpoint> learners(int replica) {
+    YamlMap entry = replicaEntries.get(replica - 1);
+    return entry.has("learners") ? Optional.of(entry.endpoint("learners")) : Optional.empty();
+  }
+
+  /** The addresses that a learner calls. Each replica must have one. */
+  List<Endpoint> learners() {
+    List<Endpoint> all = new ArrayList<>();
+    for (YamlMap entry : replicaEntries) {
+      if (isOverRdma() && !entry.has("learners")) {
+        throw entry.mistake(
+            "learners cannot use RDMA: add 'learners: tcp:HOST:PORT' to each replica, and restart it");
+      }
+      all.add(entry.endpoint(entry.has("learners") ? "learners" : "listen"));
+    }
+    return all;
   }
 
   /** The addresses of all replicas and memories. */

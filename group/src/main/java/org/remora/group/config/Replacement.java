@@ -19,7 +19,7 @@ import org.remora.byzantine.keys.PublicKey;
 @SuppressWarnings("exports") // the command requires the Byzantine log
 public record Replacement(int replica, PublicKey key, Map<String, String> addresses) {
   /** The keys of a replica's addresses in the group file. */
-  public static final List<String> ADDRESSES = List.of("listen", "clients", "admin");
+  public static final List<String> ADDRESSES = List.of("listen", "clients", "admin", "learners");
 
   private static final String BEGINNING = "a successor with a new replica ";
 

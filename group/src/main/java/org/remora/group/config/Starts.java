@@ -6,6 +6,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.GroupException;
 import org.remora.memory.Archive;
@@ -15,9 +18,11 @@ import org.remora.memory.Node;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.RegionConflictException;
 import org.remora.memory.Signer;
+import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.DirectorySync;
+import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.Security;
 import org.remora.socket.SocketGuest;
@@ -168,14 +173,23 @@ public final class Starts {
     return settings.start();
   }
 
-  /** Starts the process of a learner, which calls the replicas at their addresses for members. */
+  /** Starts the process of a learner, which calls the replicas over sockets. */
   public static SocketGuest guest(GroupFile file, Signer signer, boolean callerRuns)
       throws IOException {
-    if (file.transport() == Transport.RDMA) {
-      throw new GroupException(
-          file + " has 'transport: rdma', but learners reach the replicas over sockets only");
+    return SocketGuest.start(file.learners(), file.credentials().ofClient(), signer, callerRuns);
+  }
+
+  /** Opens the port of a Byzantine replica for learners; null if the group gives it none. */
+  public static SocketGuest.@Nullable Port learnerPort(
+      GroupFile file, Node replica, Function<Value, CompletableFuture<Value>> answers)
+      throws IOException {
+    Endpoint address = file.learners(replica.self()).orElse(null);
+    if (address == null) {
+      return null;
     }
-    return SocketGuest.start(file.replicas(), file.credentials().ofClient(), signer, callerRuns);
+    int requestBytesMax = Objects.requireNonNull(file.byzantine()).log().entryBytes();
+    return SocketGuest.Port.open(
+        replica, address, file.credentials().ofReplica(replica.self()), requestBytesMax, answers);
   }
 
   /** Opens the store of a replica; {@link Archive#NONE} if it has none. */
