@@ -52,12 +52,32 @@ server_options() {
   done
 }
 
+# Whether the arguments select RDMA, or name a file or directory of a group that does: uses_rdma ARGUMENT..
+uses_rdma() {
+  local word before='' file rdma='transport[:= ]+.?(rdma|verbs)'
+  [[ $* =~ --$rdma ]] && return
+  for word in "$@"; do
+    case $before:$word in
+      --group:* | --config:*) file=$word ;;
+      *:--group=* | *:--config=*) file=${word#*=} ;;
+      *) file=$word/group.yaml ;;
+    esac
+    [[ -f $file && -r $file && $(sed -n '/^[^#]*transport:/p' <"$file") =~ $rdma ]] && return
+    before=$word
+  done
+  return 1
+}
+
 # Replaces this shell with the command, with the JVM options in $options: start CONF_DIRECTORY JAR ARGUMENT..
 start() {
   local conf=$1 jar=$2 name=$0 terminal=false own=()
   shift 2
   case ${1:-} in
-    replica | memory | coordination | up | node) server_options "$conf/server.options" ;;
+    replica | memory | coordination | up | node)
+      local files=("$conf/server.options")
+      if uses_rdma "$@"; then files+=("$conf/rdma.options"); fi
+      server_options "${files[@]}"
+      ;;
     ordering) server_options "$conf/server.options" "$conf/ordering.options" ;;
   esac
   read -r -d '' -a own <<<"${REMORA_JAVA_OPTIONS:-}" || true

@@ -28,7 +28,8 @@ class DeployTest {
   @ValueSource(strings = {"store", "coordination", "ordering", "replica", "memory"})
   void unitsStartWhatThereIsAndNeverGiveUp(String unit) throws IOException {
     List<String> lines = Files.readAllLines(DIST.resolve("systemd/remora-" + unit + "@.service"));
-    assertThat(lines).contains("StartLimitIntervalSec=0", "Restart=always");
+    assertThat(lines)
+        .contains("StartLimitIntervalSec=0", "Restart=always", "LimitMEMLOCK=infinity");
     assertThat(lines)
         .filteredOn(line -> line.startsWith("ExecStart="))
         .map(line -> line.replaceAll(".*/bin/remora | \\$REMORA_ARGUMENTS", "").replace("%i", "1"))

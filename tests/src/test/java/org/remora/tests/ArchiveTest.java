@@ -195,6 +195,17 @@ class ArchiveTest {
   }
 
   @Test
+  void onlyMembersOverRdmaGetMoreDirectMemory() throws Exception {
+    environment.put("REMORA_JAVA_OPTIONS", "-XX:+PrintCommandLineFlags -version");
+    Files.writeString(work.resolve("group.yaml"), "id: 1\ntransport: rdma\n");
+    Files.writeString(work.resolve("tcp.yaml"), "# transport: rdma\n");
+    for (String words : List.of("up .", "replica --group group.yaml", "memory --transport=rdma")) {
+      assertThat(output("remora " + words)).contains("MaxDirectMemorySize");
+    }
+    assertThat(output("remora replica --group tcp.yaml")).doesNotContain("MaxDirectMemorySize");
+  }
+
+  @Test
   void aScriptThatWasCopiedOrLacksJavaSaysSo() throws Exception {
     Files.copy(ROOT.resolve("remora"), work.resolve("of-checkout"));
     assertRefused(run("bash of-checkout --version"), "works only in Remora's checkout");
