@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Date;
 import java.util.List;
 import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.sec.ECPrivateKey;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.BasicConstraints;
 import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
@@ -51,6 +52,7 @@ final class Authority {
   /** Certificates begin this much earlier, because the clocks of the machines may differ. */
   private static final Duration SKEW = Duration.ofHours(1);
 
+  private static final int KEY_BITS = 256;
   private static final int FILE_BYTES_MAX = 1 << 20;
   private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -109,7 +111,7 @@ final class Authority {
   }
 
   String keyText() throws IOException {
-    return text(key);
+    return text(key, certificate.getSubjectPublicKeyInfo());
   }
 
   /**
@@ -214,9 +216,18 @@ final class Authority {
     return SubjectPublicKeyInfo.getInstance(pair.getPublic().getEncoded());
   }
 
-  /** As a PEM file, in PKCS #8. */
-  static String text(PrivateKey key) throws IOException {
-    return pem("PRIVATE KEY", key.getEncoded());
+  /** The private key as a PEM file, in PKCS #8. */
+  static String text(KeyPair pair) throws IOException {
+    return text(pair.getPrivate(), publicKey(pair));
+  }
+
+  /** Java leaves out the public point. Without it, GnuTLS does not present the certificate. */
+  private static String text(PrivateKey key, SubjectPublicKeyInfo point) throws IOException {
+    PrivateKeyInfo bare = PrivateKeyInfo.getInstance(key.getEncoded());
+    BigInteger secret = ECPrivateKey.getInstance(bare.parsePrivateKey()).getKey();
+    ECPrivateKey whole = new ECPrivateKey(KEY_BITS, secret, point.getPublicKeyData(), null);
+    return pem(
+        "PRIVATE KEY", new PrivateKeyInfo(bare.getPrivateKeyAlgorithm(), whole).getEncoded());
   }
 
   /** As a PEM file. */

@@ -4,6 +4,7 @@ import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -12,6 +13,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.cert.X509CertificateHolder;
 import org.jspecify.annotations.Nullable;
@@ -107,7 +109,8 @@ public final class CertificatesCommand implements Callable<Integer> {
 
   private List<Holder> holders() {
     Group group = Group.read(directory.resolve(NewGroup.FILE));
-    List<Holder> all = Holder.all(group.replicas(), group.memories());
+    List<Holder> all =
+        Holder.all(group.replicas(), group.memories(), replica -> hostsForClients(group, replica));
     List<String> known = all.stream().map(Holder::name).toList();
     for (String name : names) {
       if (!known.contains(name)) {
@@ -116,6 +119,13 @@ public final class CertificatesCommand implements Callable<Integer> {
       }
     }
     return all.stream().filter(each -> names.isEmpty() || names.contains(each.name())).toList();
+  }
+
+  private static List<String> hostsForClients(Group group, int replica) {
+    return Stream.concat(group.clients(replica).stream(), group.admin(replica).stream())
+        .filter(at -> at.isUnresolved() || !at.getAddress().isAnyLocalAddress())
+        .map(InetSocketAddress::getHostString)
+        .toList();
   }
 
   private Path trusted() {
@@ -166,7 +176,7 @@ public final class CertificatesCommand implements Callable<Integer> {
           old + " is missing, but its key exists; restore the certificate, or delete the key");
     } else {
       KeyPair pair = Authority.newKey();
-      files.writeSecret(holder.keyFile(), Authority.text(pair.getPrivate()));
+      files.writeSecret(holder.keyFile(), Authority.text(pair));
       toCopy.add(holder.keyFile());
       key = Authority.publicKey(pair);
     }

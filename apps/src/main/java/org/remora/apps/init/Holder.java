@@ -1,7 +1,10 @@
 package org.remora.apps.init;
 
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.IntFunction;
 import org.remora.socket.Endpoint;
 
 /**
@@ -11,25 +14,34 @@ import org.remora.socket.Endpoint;
  * @param hosts the names of its machine; empty for clients and Unix-domain sockets
  */
 record Holder(String name, List<String> hosts) {
-  /** All members of a group, and its clients. */
-  static List<Holder> all(List<Endpoint> replicas, List<Endpoint> memories) {
+  /**
+   * All members of a group, and its clients.
+   *
+   * @param forClients the hosts at which clients reach a replica, by its number
+   */
+  static List<Holder> all(
+      List<Endpoint> replicas, List<Endpoint> memories, IntFunction<List<String>> forClients) {
     List<Holder> all = new ArrayList<>();
     for (int i = 0; i < replicas.size(); i++) {
-      all.add(new Holder("process-" + (i + 1), hosts(replicas.get(i))));
+      all.add(new Holder("process-" + (i + 1), hosts(replicas.get(i), forClients.apply(i + 1))));
     }
     for (int i = 0; i < memories.size(); i++) {
-      all.add(new Holder("memory-" + (i + 1), hosts(memories.get(i))));
+      all.add(new Holder("memory-" + (i + 1), hosts(memories.get(i), List.of())));
     }
     all.add(new Holder("client", List.of()));
     return all;
   }
 
-  private static List<String> hosts(Endpoint endpoint) {
-    String host = endpoint.host();
-    if (host == null) {
-      return List.of();
+  private static List<String> hosts(Endpoint listen, List<String> others) {
+    Set<String> hosts = new LinkedHashSet<>();
+    if (listen.host() != null) {
+      hosts.add(listen.host());
     }
-    return host.equals(NewGroup.LOOPBACK) ? List.of(host, "localhost") : List.of(host);
+    hosts.addAll(others);
+    if (hosts.contains(NewGroup.LOOPBACK) || hosts.contains("localhost")) {
+      hosts.addAll(List.of(NewGroup.LOOPBACK, "localhost"));
+    }
+    return List.copyOf(hosts);
   }
 
   String certificateFile() {

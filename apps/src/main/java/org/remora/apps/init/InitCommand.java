@@ -9,8 +9,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.bouncycastle.util.IPAddress;
 import org.jspecify.annotations.Nullable;
@@ -43,6 +45,8 @@ import picocli.CommandLine.Spec;
       "  remora init demo",
       "  remora init chain --service ordering --byzantine",
       "  remora init shop --hosts a.example,b.example,c.example --tls --data /var/lib/remora",
+      "  remora init trial --transport rdma --cards 10.0.0.1",
+      "  remora init fast --transport rdma --hosts a,b,c --cards 10.0.0.1,10.0.0.2,10.0.0.3 --tls",
       "  remora init locks --service coordination --byzantine",
       "  remora init bank --byzantine --hosts a,b,c --memory-hosts d,e,f --clients 2"
     })
@@ -82,14 +86,29 @@ public final class InitCommand implements Callable<Integer> {
       paramLabel = "D,E,F",
       description =
           "Other machines for the memories. Required with --byzantine and --hosts, because a"
-              + " machine that lies must not control a memory.")
+              + " machine that lies must not control a memory. With RDMA, name their cards.")
   private @Nullable String memoryHosts;
+
+  @Option(
+      names = "--transport",
+      paramLabel = "NAME",
+      description = "tcp (the default) or rdma, between the members. Clients always use TCP.")
+  private String transport = "tcp";
+
+  @Option(
+      names = "--cards",
+      paramLabel = "A,B,C",
+      description =
+          "The IPv4 addresses or names of the RDMA cards, one for each of --hosts, which then are"
+              + " for clients. Each list defaults to the other. One card without --hosts puts all"
+              + " members on this machine.")
+  private @Nullable String cards;
 
   @Option(
       names = "--tls",
       description =
           "Encrypts the connections, with certificates in place of a shared key; not those of ZooKeeper"
-              + " clients.")
+              + " clients, and not those over RDMA.")
   private boolean tls;
 
   @Option(
@@ -156,8 +175,13 @@ public final class InitCommand implements Callable<Integer> {
     refuseIf(
         !List.of("store", "coordination", "ordering").contains(service),
         "--service must be store, coordination or ordering, not " + service);
+    refuseIf(
+        !List.of("tcp", "rdma").contains(transport),
+        "--transport must be tcp or rdma, not " + transport);
+    refuseIf(cards != null && !isOverRdma(), "--cards needs --transport rdma");
     refuseIf(members != null && hosts != null, "give either --members or --hosts, not both");
-    refuseIf(memoryHosts != null && hosts == null, "--memory-hosts needs --hosts");
+    refuseIf(members != null && !isLocal(), "give either --members or several --cards, not both");
+    refuseIf(memoryHosts != null && isLocal(), "--memory-hosts needs --hosts");
     refuseIf(clients != null && !byzantine, "--clients needs --byzantine");
     refuseIf(
         clients != null && service.equals("ordering"),
@@ -167,19 +191,24 @@ public final class InitCommand implements Callable<Integer> {
         data.isBlank() || data.matches("(?s).*\\p{C}.*"),
         "--data must be a path without control characters");
     refuseIf(
-        byzantine && hosts != null && memoryHosts == null,
-        "--byzantine with --hosts needs --memory-hosts: a replica that lies could corrupt a memory"
-            + " on its own machine");
-    List<String> ofReplicas =
-        hosts == null
-            ? Collections.nCopies(count("--members", members, 3, MEMBERS_MAX), NewGroup.LOOPBACK)
-            : hosts("--hosts", hosts);
-    List<String> ofMemories =
-        memoryHosts == null ? ofReplicas : hosts("--memory-hosts", memoryHosts);
-    for (String host : ofMemories) {
-      refuseIf(
-          memoryHosts != null && ofReplicas.contains(host),
-          host + " is in both --hosts and --memory-hosts; name other machines for the memories");
+        byzantine && !isLocal() && memoryHosts == null,
+        "--byzantine on several machines needs --memory-hosts: a replica that lies could corrupt a"
+            + " memory on its own machine");
+    List<String> ofReplicas = replicaHosts();
+    List<String> ofCards = isOverRdma() ? cards(ofReplicas) : List.of();
+    List<String> ofMemories = isOverRdma() ? ofCards : ofReplicas;
+    if (memoryHosts != null) {
+      ofMemories = hosts("--memory-hosts", memoryHosts);
+      for (String host : ofMemories) {
+        refuseIf(
+            ofReplicas.contains(host) || ofCards.contains(host),
+            "%s is in both %s and --memory-hosts; name other machines for the memories"
+                .formatted(host, cards != null && ofCards.contains(host) ? "--cards" : "--hosts"));
+      }
+    }
+    if (isOverRdma()) {
+      ofCards.forEach(InitCommand::checkCard);
+      ofMemories.forEach(InitCommand::checkCard);
     }
     refuseIf(
         byzantine && ofReplicas.size() < 3,
@@ -187,11 +216,54 @@ public final class InitCommand implements Callable<Integer> {
     return new NewGroup(
         service,
         ofReplicas,
+        ofCards,
         ofMemories,
-        hosts == null ? FreePorts.block(NewGroup.ports(ofReplicas.size())) : 0,
+        isLocal() ? FreePorts.block(NewGroup.ports(ofReplicas.size())) : 0,
         tls || byzantine,
         byzantine ? count("--clients", clients, 1, CLIENTS_MAX) : 0,
         data);
+  }
+
+  private boolean isOverRdma() {
+    return transport.equals("rdma");
+  }
+
+  /** Whether all members are on this machine. */
+  private boolean isLocal() {
+    return hosts == null && (cards == null || !cards.contains(","));
+  }
+
+  private List<String> replicaHosts() {
+    if (hosts != null) {
+      return hosts("--hosts", hosts);
+    }
+    return cards == null || isLocal()
+        ? Collections.nCopies(count("--members", members, 3, MEMBERS_MAX), NewGroup.LOOPBACK)
+        : hosts("--cards", cards);
+  }
+
+  /** The card of each replica. */
+  private List<String> cards(List<String> ofReplicas) {
+    if (cards == null) {
+      refuseIf(
+          isLocal(),
+          "--transport rdma needs --cards: the address of this machine's card, or one for each"
+              + " machine; see 'remora devices'");
+      return ofReplicas;
+    }
+    List<String> given = hosts("--cards", cards);
+    if (isLocal()) {
+      return Collections.nCopies(ofReplicas.size(), given.get(0));
+    }
+    refuseIf(
+        given.size() != ofReplicas.size(),
+        "--cards must name one card for each of the %d --hosts, not %d"
+            .formatted(ofReplicas.size(), given.size()));
+    return given;
+  }
+
+  private static void checkCard(String host) {
+    refuseIf(host.contains(":"), "an RDMA card needs an IPv4 address, not " + host);
   }
 
   private static List<String> hosts(String option, String list) {
@@ -229,7 +301,10 @@ public final class InitCommand implements Callable<Integer> {
     if (group.isOrdering()) {
       names.addAll(new NewOrderers(group).names());
     }
-    if (hosts == null) {
+    if (group.hasMemoryKeys()) {
+      names.add(NewGroup.MEMORIES);
+    }
+    if (isLocal()) {
       names.add(data + "/member-1");
     }
     for (String name : names) {
@@ -252,7 +327,7 @@ public final class InitCommand implements Callable<Integer> {
         replicas == 1 ? "replica" : "replicas",
         group.tolerated() == 0 ? "No machine" : group.tolerated() + " of them",
         byzantine ? "lie" : "fail");
-    if (hosts == null) {
+    if (isLocal()) {
       out.println("\nStart it on this machine, and use it from another terminal:");
       out.println("  " + CommandLineText.line(List.of("up", directory.toString())));
       out.println("  " + firstRequest(file, group.isStore()));
@@ -268,13 +343,24 @@ public final class InitCommand implements Callable<Integer> {
         out.println("  run:  remora " + machine.command());
       }
       if (!group.tls()) {
-        out.println("\nThe connections are not encrypted. On a shared network, use --tls.");
+        out.println(
+            isOverRdma()
+                ? "\nThe connections of clients are not encrypted. On a shared network, use --tls."
+                : "\nThe connections are not encrypted. On a shared network, use --tls.");
       }
       if (service.equals("coordination")) {
         out.println(
             "\nZooKeeper clients need no login and no TLS, unless you add options for that:");
         out.println("  remora coordination --help");
       }
+    }
+    if (isOverRdma()) {
+      Set<String> all = new LinkedHashSet<>(group.cards());
+      all.addAll(group.memoryHosts());
+      out.printf(
+          "%nThe members use RDMA at %s.%n"
+              + "Cards do not encrypt, so admit only members to their network. Check each machine:%n  %s%n",
+          String.join(", ", all), CommandLineText.line(List.of("devices")));
     }
     if (group.isOrdering()) {
       new NewOrderers(group).report(out, directory);
@@ -298,6 +384,7 @@ public final class InitCommand implements Callable<Integer> {
   private void json(JsonGenerator object, NewGroup group, List<String> written) throws IOException {
     object.writeStringField("group", directory.resolve(NewGroup.FILE).toString());
     object.writeStringField("service", service);
+    object.writeStringField("transport", transport);
     object.writeNumberField("replicas", group.hosts().size());
     object.writeNumberField("memories", group.memoryHosts().size());
     object.writeNumberField("tolerates", group.tolerated());
@@ -308,8 +395,7 @@ public final class InitCommand implements Callable<Integer> {
       new NewOrderers(group).json(object);
     }
     object.writeArrayFieldStart("machines");
-    for (NewGroup.Machine machine :
-        hosts == null ? List.<NewGroup.Machine>of() : group.machines()) {
+    for (NewGroup.Machine machine : isLocal() ? List.<NewGroup.Machine>of() : group.machines()) {
       object.writeStartObject();
       object.writeStringField("name", machine.name());
       strings(object, "files", machine.files());

@@ -19,7 +19,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OrderingLoader;
@@ -123,9 +122,18 @@ final class LocalGroup implements AutoCloseable {
     }
   }
 
+  /** The addresses of TCP. The ports of an RDMA card are checked by the card, at the start. */
   private Set<InetSocketAddress> addresses() {
+    List<Endpoint> sockets = new ArrayList<>();
+    if (!file.isOverRdma()) {
+      sockets.addAll(file.memories());
+      sockets.addAll(file.replicas());
+    }
+    for (int number = 1; number <= file.replicas().size(); number++) {
+      file.learners(number).ifPresent(sockets::add);
+    }
     Set<InetSocketAddress> all = new LinkedHashSet<>();
-    for (Endpoint at : Stream.concat(file.memories().stream(), file.replicas().stream()).toList()) {
+    for (Endpoint at : sockets) {
       if (at.host() != null) {
         all.add(new InetSocketAddress(at.host(), at.port()));
       }
@@ -176,7 +184,11 @@ final class LocalGroup implements AutoCloseable {
     }
     // All keys are read first, so that a bad one stops the start before it writes anything.
     for (int number = 1; number <= file.memories().size(); number++) {
-      file.tls("memory-" + number);
+      if (file.isOverRdma()) {
+        byzantine.ofMember(file.replicas().size() + number);
+      } else {
+        file.tls("memory-" + number);
+      }
     }
     for (int number = 1; number <= file.replicas().size(); number++) {
       file.tls("process-" + number);

@@ -21,7 +21,8 @@ import org.remora.socket.Endpoint;
  *
  * @param service the value of {@code service} in the group file
  * @param hosts of the replicas
- * @param memoryHosts of the memories
+ * @param cards of the replicas; empty unless the group runs over RDMA
+ * @param memoryHosts of the memories; over RDMA, their cards
  * @param firstPort of a block with each {@link Port} of each member; 0 for the same ports on every
  *     host
  * @param signingClients the number of clients of a Byzantine group; 0 for crash faults
@@ -30,6 +31,7 @@ import org.remora.socket.Endpoint;
 record NewGroup(
     String service,
     List<String> hosts,
+    List<String> cards,
     List<String> memoryHosts,
     int firstPort,
     boolean tls,
@@ -44,6 +46,7 @@ record NewGroup(
   private static final String KEY = "group.key";
   private static final String KEYS = "keys";
   private static final String MEMBERS = "members";
+  static final String MEMORIES = "memories";
 
   /** The names in the directory that a group may use. */
   static final List<String> NAMES =
@@ -57,7 +60,9 @@ record NewGroup(
     ADMIN(7400),
     /** Only orderers have this port and the next. */
     PARTICIPATION(9443),
-    OPERATIONS(8443);
+    OPERATIONS(8443),
+    /** Only Byzantine replicas over RDMA have this port. */
+    LEARNERS(7500);
 
     final int standard;
 
@@ -75,6 +80,22 @@ record NewGroup(
 
   boolean isByzantine() {
     return signingClients > 0;
+  }
+
+  boolean isOverRdma() {
+    return !cards.isEmpty();
+  }
+
+  /**
+   * Whether the members share a key. Cards have no TLS, so there certificates do not replace it.
+   */
+  private boolean hasKey() {
+    return !tls || (isOverRdma() && !isByzantine());
+  }
+
+  /** Whether the memories have signing keys, with which they prove their identity on the cards. */
+  boolean hasMemoryKeys() {
+    return isOverRdma() && isByzantine();
   }
 
   boolean isStore() {
@@ -101,8 +122,16 @@ record NewGroup(
     return Math.min(memories, isByzantine() ? (hosts.size() - 1) / 2 : hosts.size() - 1);
   }
 
+  private List<String> hostsOf(Port port) {
+    return switch (port) {
+      case MEMORY -> memoryHosts;
+      case REPLICA -> isOverRdma() ? cards : hosts;
+      default -> hosts;
+    };
+  }
+
   Endpoint address(Port port, int member) {
-    String host = (port == Port.MEMORY ? memoryHosts : hosts).get(member - 1);
+    String host = hostsOf(port).get(member - 1);
     if (firstPort > 0) {
       int before = List.of(Port.values()).indexOf(port) * hosts.size();
       return Endpoint.tcp(host, firstPort + before + member - 1);
@@ -116,7 +145,8 @@ record NewGroup(
   void write(NewFiles files, Duration lifetime) throws IOException {
     if (tls) {
       writeCertificates(files, lifetime);
-    } else {
+    }
+    if (hasKey()) {
       byte[] key = new byte[32];
       new SecureRandom().nextBytes(key);
       files.writeSecret(KEY, HexFormat.of().formatHex(key) + "\n");
@@ -124,13 +154,10 @@ record NewGroup(
     if (isByzantine()) {
       List<String> signers = new ArrayList<>(numbered("process", hosts.size()));
       signers.addAll(numbered("client", signingClients + (hasLearner() ? 1 : 0)));
-      List<PublicKey> keys = new ArrayList<>();
-      for (String name : signers) {
-        PrivateKey key = PrivateKey.generate();
-        files.write(KEYS + "/" + name + ".pem", key);
-        keys.add(key.publicKey());
+      writeKeys(files, signers, MEMBERS);
+      if (hasMemoryKeys()) {
+        writeKeys(files, numbered("memory", memoryHosts.size()), MEMORIES);
       }
-      files.write(MEMBERS, new Membership(keys));
       if (hasLearner()) {
         int last = firstPort + ports(hosts.size()) - 1;
         String port = firstPort > 0 ? "" + last : LearnerFile.CLIENTS_DEFAULT;
@@ -143,15 +170,29 @@ record NewGroup(
     files.write(FILE, yaml());
   }
 
+  /** Writes a private key for each signer, and the list of their public keys. */
+  private static void writeKeys(NewFiles files, List<String> signers, String list)
+      throws IOException {
+    List<PublicKey> keys = new ArrayList<>();
+    for (String name : signers) {
+      PrivateKey key = PrivateKey.generate();
+      files.write(KEYS + "/" + name + ".pem", key);
+      keys.add(key.publicKey());
+    }
+    files.write(list, new Membership(keys));
+  }
+
   private void writeCertificates(NewFiles files, Duration lifetime) throws IOException {
     Instant now = Instant.now();
     Authority authority = Authority.create(now);
     files.writeSecret(AUTHORITY + "/ca.key", authority.keyText());
     files.write(AUTHORITY + "/ca.crt", Authority.text(authority.certificate()));
     files.write(CERTIFICATES + "/ca.crt", Authority.text(authority.certificate()));
-    for (Holder holder : Holder.all(addresses(Port.REPLICA), addresses(Port.MEMORY))) {
+    for (Holder holder :
+        Holder.all(
+            addresses(Port.REPLICA), addresses(Port.MEMORY), n -> List.of(hosts.get(n - 1)))) {
       KeyPair pair = Authority.newKey();
-      files.writeSecret(holder.keyFile(), Authority.text(pair.getPrivate()));
+      files.writeSecret(holder.keyFile(), Authority.text(pair));
       files.write(
           holder.certificateFile(),
           Authority.text(
@@ -161,7 +202,7 @@ record NewGroup(
   }
 
   List<Endpoint> addresses(Port port) {
-    return IntStream.rangeClosed(1, (port == Port.MEMORY ? memoryHosts : hosts).size())
+    return IntStream.rangeClosed(1, hostsOf(port).size())
         .mapToObj(member -> address(port, member))
         .toList();
   }
@@ -180,9 +221,20 @@ record NewGroup(
     text.append("service: ").append(service).append('\n');
     // Without ./ the name "none" would mean that nothing is kept.
     text.append("directory: ").append(scalar(data.equals("none") ? "./none" : data)).append('\n');
-    text.append(tls ? "tls:\n  stores: " + CERTIFICATES : "key-file: " + KEY).append('\n');
+    if (isOverRdma()) {
+      text.append("transport: rdma # each 'listen' is on an RDMA card; clients use TCP\n");
+    }
+    if (hasKey()) {
+      text.append("key-file: " + KEY + "\n");
+    }
+    if (tls) {
+      text.append("tls:\n  stores: " + CERTIFICATES + "\n");
+    }
     if (isByzantine()) {
       text.append("byzantine:\n  members: " + MEMBERS + "\n  keys: " + KEYS + "\n");
+      if (hasMemoryKeys()) {
+        text.append("  memories: " + MEMORIES + "\n");
+      }
       text.append("  run: first # needs a new name whenever the group starts again without data\n");
       text.append("  administrator: 1\n");
     }
@@ -195,6 +247,9 @@ record NewGroup(
       // On hosts the admin port is the same for every service, so one set of probes fits all.
       if (!isStore() || firstPort == 0) {
         text.append("    admin: ").append(address(Port.ADMIN, member)).append('\n');
+      }
+      if (isOverRdma() && isByzantine() && !isOrdering()) {
+        text.append("    learners: ").append(address(Port.LEARNERS, member)).append('\n');
       }
     }
     return text.toString();
@@ -212,9 +267,10 @@ record NewGroup(
    */
   List<Machine> machines() {
     List<Machine> machines = new ArrayList<>();
-    boolean together = memoryHosts.equals(hosts);
+    boolean together = memoryHosts.equals(hostsOf(Port.REPLICA));
     for (int n = 1; n <= hosts.size(); n++) {
-      List<String> files = together ? needs("process-" + n, "memory-" + n) : needs("process-" + n);
+      List<String> files =
+          together ? memberNeeds("process-" + n, "memory-" + n) : memberNeeds("process-" + n);
       if (isByzantine()) {
         files.add(KEYS + "/process-" + n + ".pem");
       }
@@ -227,11 +283,12 @@ record NewGroup(
           new Machine(hosts.get(n - 1), files, together ? command + " --with-memory" : command));
     }
     for (int n = 1; !together && n <= memoryHosts.size(); n++) {
+      List<String> files = memberNeeds("memory-" + n);
+      if (hasMemoryKeys()) {
+        files.add(KEYS + "/memory-" + n + ".pem");
+      }
       machines.add(
-          new Machine(
-              memoryHosts.get(n - 1),
-              needs("memory-" + n),
-              "memory --group " + FILE + " --number " + n));
+          new Machine(memoryHosts.get(n - 1), files, "memory --group " + FILE + " --number " + n));
     }
     for (int n = 1; !isOrdering() && n <= signingClients; n++) {
       List<String> files = needs("client");
@@ -253,6 +310,15 @@ record NewGroup(
       machines.add(new Machine("clients", needs("client"), "client --group " + FILE + " status"));
     }
     return machines;
+  }
+
+  /** Clients with TLS do not get the shared key, with which they could act as members. */
+  private List<String> memberNeeds(String... names) {
+    List<String> files = needs(names);
+    if (tls && isOverRdma()) {
+      files.add(hasKey() ? KEY : MEMORIES);
+    }
+    return files;
   }
 
   private List<String> needs(String... names) {

@@ -1,6 +1,7 @@
 package org.remora.apps.init;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.InputStream;
@@ -11,6 +12,8 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -25,7 +28,9 @@ import org.remora.apps.Ran;
 import org.remora.apps.group.LearnerFile;
 import org.remora.group.Group;
 import org.remora.group.config.GroupFile;
+import org.remora.group.config.Transport;
 import org.remora.socket.Endpoint;
+import org.remora.store.KeyValueStore;
 import org.remora.tests.support.Integration;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
@@ -33,6 +38,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 /** {@code remora init} and {@code remora certificates}. No member is started. */
 class InitCommandTest {
   private static final String HOSTS = "--hosts 127.0.0.1,127.0.0.2,127.0.0.3";
+  private static final String RDMA = "--transport rdma --cards 127.0.1.1,127.0.1.2,127.0.1.3";
 
   @TempDir Path parent;
   private Path directory;
@@ -92,6 +98,16 @@ class InitCommandTest {
         "--hosts a,b,c --byzantine | needs --memory-hosts",
         "--hosts a,b,c --memory-hosts c,d,e --byzantine | c is in both",
         "--memory-hosts d | needs --hosts",
+        "--transport unix | must be tcp or rdma",
+        "--transport rdma | needs --cards",
+        "--cards a | needs --transport rdma",
+        "--transport rdma --cards a:7100 | --cards must list host names",
+        "--transport rdma --cards x --hosts a,b,c | one card for each of the 3 --hosts, not 1",
+        "--transport rdma --cards x,y --members 2 | either --members or several --cards",
+        "--transport rdma --cards ::1 | needs an IPv4 address",
+        "--transport rdma --hosts a --memory-hosts ::1 | needs an IPv4 address",
+        "--transport rdma --cards x,y,z --byzantine | needs --memory-hosts",
+        "--transport rdma --hosts a --cards x --memory-hosts x | x is in both --cards",
         "--clients 2 | needs --byzantine",
         "--days 5 | needs --tls",
         "--tls --days 0 | --days must be in 1.."
@@ -99,6 +115,65 @@ class InitCommandTest {
   void aMistakeGetsOneLineAndNoFile(String options, String message) {
     assertRefused(Ran.remora("init " + options, directory.toString()), message);
     assertThat(parent).isEmptyDirectory();
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--cards 127.0.1.1 --members 2                           | 127.0.1.1 | 127.0.0.1",
+        "--cards 127.0.1.1,127.0.1.2                             | 127.0.1.2 | 127.0.1.2",
+        "--hosts 127.0.0.1,127.0.0.2                             | 127.0.0.2 | 127.0.0.2",
+        "--hosts 127.0.0.1,127.0.0.2 --cards 127.0.1.1,127.0.1.2 | 127.0.1.2 | 127.0.0.2"
+      })
+  void overRdmaMembersUseTheCardsAndClientsTheHosts(String options, String card, String host) {
+    init("--transport rdma " + options);
+    GroupFile group = GroupFile.read(directory.resolve("group.yaml"));
+    assertThat(group.isOverRdma()).isTrue();
+    assertThat(group.replicas().get(1).host()).isEqualTo(card);
+    assertThat(group.memories().get(1).host()).isEqualTo(card);
+    assertThat(group.clients(2).orElseThrow().getHostString()).isEqualTo(host);
+  }
+
+  @Test
+  void overRdmaClientsGetTlsAndOnlyMembersTheKey() throws Exception {
+    assertThat(init(HOSTS + " " + RDMA + " --tls").out())
+        .contains("memory-2.key group.key\n", "--number 2 --with-memory", "client.key\n");
+    Path file = directory.resolve("group.yaml");
+    assertThat(Group.read(file).key()).isPresent();
+    assertThat(GroupFile.read(file, Transport.TCP).tls("memory-2")).isPresent();
+    assertThat(certificate("process-2").getSubjectAlternativeNames())
+        .contains(List.of(7, "127.0.0.2"));
+    assertThat(Ran.of("certificates", directory.toString(), "process-2").code()).isZero();
+    assertThat(certificate("process-2").getSubjectAlternativeNames())
+        .contains(List.of(7, "127.0.0.2"));
+    assertThatThrownBy(() -> without("transport")).hasMessageContaining("replaces the shared key");
+  }
+
+  @Test
+  void aByzantineGroupOverRdmaSaysWhichSettingItLacks() {
+    init("--transport rdma --cards 127.0.1.1 --byzantine");
+    assertThatThrownBy(() -> without("  memories").byzantine().ofMember(1))
+        .hasMessageContaining("in the section 'byzantine', add 'memories: FILE'");
+    assertThatThrownBy(() -> without("    learners").learner(1).start(new KeyValueStore()))
+        .hasMessageContaining("add 'learners: tcp:HOST:PORT' to each replica");
+    assertThatThrownBy(() -> without("transport")).hasMessageContaining("learners: only for a");
+  }
+
+  /** The group without the lines of a key. */
+  private GroupFile without(String key) throws IOException {
+    String text =
+        Files.readString(directory.resolve("group.yaml")).replaceAll("(?m)^" + key + ":.*", "");
+    return GroupFile.read(Files.writeString(directory.resolve("edited.yaml"), text));
+  }
+
+  @Test
+  void aKeyHasItsPublicPointForGnuTls() throws Exception {
+    init("--tls --members 1");
+    String key = contents().get("certificates/client.key").replaceAll("-.*-", "");
+    byte[] certified = certificate("client").getPublicKey().getEncoded();
+    assertThat(Base64.getMimeDecoder().decode(key))
+        .endsWith(Arrays.copyOfRange(certified, certified.length - 65, certified.length));
   }
 
   @Test
@@ -118,6 +193,7 @@ class InitCommandTest {
   @ValueSource(
       strings = {
         "--tls",
+        RDMA + " --service coordination --byzantine --memory-hosts 127.0.1.4",
         "--byzantine --clients 2 --memory-hosts 127.0.0.4",
         "--service coordination --byzantine --memory-hosts 127.0.0.4"
       })
@@ -156,6 +232,10 @@ class InitCommandTest {
     boolean isReplica = command.matches("remora (replica|coordination) .* --number .*");
     if (command.startsWith("remora memory") || command.contains("--with-memory")) {
       assertThat(group.tls("memory-" + number)).isPresent();
+    }
+    if (group.isOverRdma() && command.contains("--number")) {
+      int before = isReplica ? 0 : group.replicas().size();
+      group.byzantine().ofMember(before + Integer.parseInt(number));
     }
     if (!command.startsWith("remora memory")) {
       assertThat(group.tls(isReplica ? "process-" + number : "client")).isPresent();
