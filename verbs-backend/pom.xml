@@ -13,6 +13,7 @@
   <properties>
     <!-- DiSNI uses JDK internals of direct buffers. -->
     <test.options>--add-exports java.base/sun.nio.ch=ALL-UNNAMED</test.options>
+    <native.libraries>optional</native.libraries>
   </properties>
 
   <dependencies>
@@ -62,12 +63,16 @@
 
   <profiles>
     <profile>
-      <!-- The native build is skipped with a notice if the compiler or a header is missing. -->
+      <!-- A release must not lack RDMA unnoticed. REMORA_NATIVE=optional allows that. -->
+      <id>release</id>
+      <properties>
+        <native.libraries>required</native.libraries>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Optional libraries are skipped with a notice if Linux, the compiler or a header is missing. -->
       <id>native</id>
       <activation>
-        <os>
-          <name>Linux</name>
-        </os>
         <file>
           <exists>/bin/sh</exists>
         </file>
@@ -90,6 +95,7 @@
                     <argument>${project.basedir}/src/main/native/build.sh</argument>
                     <argument>${java.home}</argument>
                     <argument>${project.build.outputDirectory}/META-INF/native</argument>
+                    <argument>${native.libraries}</argument>
                   </arguments>
                 </configuration>
               </execution>

@@ -1,25 +1,43 @@
 #!/bin/sh
-# Builds the native libraries: build.sh JAVA_HOME OUTPUT
+# Builds the native libraries:                   build.sh JAVA_HOME OUTPUT [required|optional]
+# Prints what this machine lacks to build them:  build.sh JAVA_HOME
 #
 # OUTPUT/linux-ARCH/libdisni.so holds the natives that DiSNI declares, libremora-verbs.so those of our own.
-# If they cannot be built here, the script prints the reason and the build continues without them; with
-# REMORA_NATIVE=required it fails instead.
+# If they cannot be built here, the script prints the reason. It then fails if they are required; by default they are
+# optional. The variable REMORA_NATIVE takes precedence over that argument.
 set -eu
 java=$1
-output=$2/linux-$(uname -m)
 here=$(dirname "$0")
 cc=${CC:-cc}
 
+lack() {
+  [ "$(uname -s)" = Linux ] || { echo "RDMA needs Linux" && return; }
+  command -v "$cc" >/dev/null || { echo "there is no C compiler (Debian: gcc libibverbs-dev librdmacm-dev)" && return; }
+  for header in /usr/include/infiniband/verbs.h /usr/include/rdma/rdma_cma.h; do
+    [ -e "$header" ] || { echo "there is no $header (Debian: libibverbs-dev librdmacm-dev)" && return; }
+  done
+  [ -e "$java/include/jni.h" ] || echo "there is no $java/include/jni.h, which is part of a JDK"
+}
+
+[ $# -gt 1 ] || { lack && exit; }
+output=$2/linux-$(uname -m)
+need=${REMORA_NATIVE:-${3:-optional}}
+case $need in
+  required | optional) ;;
+  *) echo "verbs-backend: REMORA_NATIVE must be required or optional, not $need" >&2 && exit 2 ;;
+esac
+
 skip() {
+  if [ "$need" = required ]; then
+    echo "verbs-backend: this build needs the native libraries, but $1. To build without RDMA, set REMORA_NATIVE=optional" >&2
+    exit 1
+  fi
   echo "verbs-backend: without native libraries: $1" >&2
-  [ "${REMORA_NATIVE:-}" != required ] || exit 1
   exit 0
 }
 
-command -v "$cc" >/dev/null || skip "there is no C compiler (Debian: gcc)"
-for header in "$java/include/jni.h" /usr/include/infiniband/verbs.h /usr/include/rdma/rdma_cma.h; do
-  [ -e "$header" ] || skip "there is no $header (Debian: libibverbs-dev librdmacm-dev)"
-done
+why=$(lack)
+[ -z "$why" ] || skip "$why"
 
 # Nothing to do if no source is newer.
 newest=$output/libremora-verbs.so
