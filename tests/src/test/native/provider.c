@@ -11,6 +11,7 @@
  *   reads=1     reads and atomics are answered late: what follows them without a fence may be executed before
  *   resets=0    a reset is taken for an error, and a queue pair in error cannot be connected again (Intel's irdma)
  *   locked=N    the most bytes of all registrations together (RLIMIT_MEMLOCK)
+ *   instant=1   requests are executed inside the call that posts them, to measure the software above the card
  *
  * And what no card may do, to test the checks that have to notice it:
  *
@@ -56,7 +57,7 @@ static const uint64_t NO_ANSWER_NANOS = 300000000;
 /* ---- What is played ---- */
 
 static struct {
-  long inline_max, depth, atomics, keys, reads, locked, relaxed, late, torn, races, resets, connects;
+  long inline_max, depth, atomics, keys, reads, locked, relaxed, late, torn, races, resets, connects, instant;
 } play = {.inline_max = 512, .depth = 16, .atomics = 1, .locked = -1, .resets = 1, .connects = 1};
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
@@ -179,6 +180,7 @@ static int fail_status;
 static bool fail_applied;
 static bool holds_writes;
 static long doorbells;
+static long bytes_read, bytes_moved, bytes_registered;
 
 static struct ibv_device device = {.node_type = IBV_NODE_CA, .transport_type = IBV_TRANSPORT_IB, .name = "played0"};
 static struct ibv_context card;
@@ -546,6 +548,9 @@ static void *run(void *unused) {
 
 static int poll_cq(struct ibv_cq *queue, int max, struct ibv_wc *out) {
   struct cq *cq = (struct cq *)queue;
+  if (__atomic_load_n(&cq->count, __ATOMIC_ACQUIRE) == 0) {
+    return 0; /* as on a card, without waiting for anybody */
+  }
   pthread_mutex_lock(&lock);
   int count = cq->count < max ? cq->count : max;
   for (int i = 0; i < count; i++) {
@@ -567,6 +572,33 @@ static int req_notify_cq(struct ibv_cq *cq, int solicited) {
   return 0;
 }
 
+/* Executes a permitted read or write at once, if nothing is before it; false if it must be queued. With the lock. */
+static bool is_instant(struct qp *pair, const struct ibv_send_wr *wr) {
+  bool write = wr->opcode == IBV_WR_RDMA_WRITE;
+  if (play.instant == 0 || pair->sends != NULL || pair->qp.state != IBV_QPS_RTS || (!write && wr->opcode != IBV_WR_RDMA_READ)) {
+    return false;
+  }
+  struct qp *peer = answering(pair);
+  uint32_t bytes = wr->sg_list->length;
+  if (peer == NULL || !opens(peer->qp.pd, wr->wr.rdma.rkey, wr->wr.rdma.remote_addr, bytes,
+                             write ? IBV_ACCESS_REMOTE_WRITE : IBV_ACCESS_REMOTE_READ)) {
+    return false;
+  }
+  void *here = (void *)(uintptr_t)wr->sg_list->addr;
+  void *there = (void *)(uintptr_t)wr->wr.rdma.remote_addr;
+  if (write) {
+    memcpy(there, here, bytes);
+  } else { /* a long read must not hold up the other queue pairs */
+    pthread_mutex_unlock(&lock);
+    memcpy(here, there, bytes);
+    pthread_mutex_lock(&lock);
+  }
+  if ((wr->send_flags & IBV_SEND_SIGNALED) != 0) {
+    complete(pair, pair->qp.send_cq, (struct ibv_wc){.wr_id = wr->wr_id}, 0);
+  }
+  return true;
+}
+
 static int post_send(struct ibv_qp *qp, struct ibv_send_wr *wr, struct ibv_send_wr **bad) {
   struct qp *pair = (struct qp *)qp;
   int code = 0;
@@ -579,11 +611,13 @@ static int post_send(struct ibv_qp *qp, struct ibv_send_wr *wr, struct ibv_send_
   for (; wr != NULL && code == 0; wr = code == 0 ? wr->next : wr) {
     uint32_t bytes = wr->num_sge == 0 ? 0 : wr->sg_list->length;
     bool is_inline = (wr->send_flags & IBV_SEND_INLINE) != 0;
+    bytes_moved += bytes;
+    bytes_read += wr->opcode == IBV_WR_RDMA_READ ? bytes : 0;
     if (qp->state != IBV_QPS_RTS && qp->state != IBV_QPS_ERR) {
       code = EINVAL;
     } else if (pair->used >= pair->sends_max || (is_inline && bytes > pair->inline_max)) {
       code = ENOMEM;
-    } else {
+    } else if (!is_instant(pair, wr)) {
       struct work *work = calloc(1, sizeof *work);
       work->wr = *wr;
       if (wr->num_sge != 0) {
@@ -602,7 +636,11 @@ static int post_send(struct ibv_qp *qp, struct ibv_send_wr *wr, struct ibv_send_
   if (qp->state == IBV_QPS_ERR) {
     flush(pair);
   }
-  pthread_cond_signal(&posted);
+  while (play.instant != 0 && step(pair) == 1) {
+  }
+  if (pair->sends != NULL) {
+    pthread_cond_signal(&posted);
+  }
   pthread_mutex_unlock(&lock);
   return code;
 }
@@ -626,7 +664,6 @@ static int post_recv(struct ibv_qp *qp, struct ibv_recv_wr *wr, struct ibv_recv_
   if (qp->state == IBV_QPS_ERR) {
     flush(pair);
   }
-  pthread_cond_signal(&posted);
   pthread_mutex_unlock(&lock);
   return code;
 }
@@ -663,6 +700,7 @@ __attribute__((constructor)) static void begin(void) {
   option(options, "races=", &play.races);
   option(options, "resets=", &play.resets);
   option(options, "connects=", &play.connects);
+  option(options, "instant=", &play.instant);
   open_context(&card);
   pthread_t thread;
   pthread_create(&thread, NULL, run, NULL);
@@ -750,6 +788,7 @@ struct ibv_mr *ibv_reg_mr_iova2(struct ibv_pd *pd, void *address, size_t length,
     errno = ENOMEM;
   } else {
     locked += (long)length;
+    bytes_registered += (access & ALL_RIGHTS) != 0 ? (long)length : 0;
     mr = calloc(1, sizeof *mr);
     mr->mr.context = pd->context;
     mr->mr.pd = pd;
@@ -791,6 +830,7 @@ int ibv_rereg_mr(struct ibv_mr *mr, int flags, struct ibv_pd *pd, void *address,
   (void)length;
   pthread_mutex_lock(&lock);
   ((struct mr *)mr)->access = (unsigned int)access;
+  mr->lkey = mr->rkey = keys++ << 8; /* a card may change them */
   pthread_mutex_unlock(&lock);
   return 0;
 }
@@ -1320,11 +1360,27 @@ JNIEXPORT void JNICALL Java_org_remora_tests_verbs_PlayedCard_holdWrites(JNIEnv 
   pthread_mutex_unlock(&lock);
 }
 
-JNIEXPORT jlong JNICALL Java_org_remora_tests_verbs_PlayedCard_doorbells(JNIEnv *env, jclass type) {
-  (void)env;
-  (void)type;
-  pthread_mutex_lock(&lock);
-  jlong count = doorbells;
-  pthread_mutex_unlock(&lock);
-  return count;
+#define COUNTER(method, counter)                                                                      \
+  JNIEXPORT jlong JNICALL Java_org_remora_tests_verbs_PlayedCard_##method(JNIEnv *env, jclass type) { \
+    (void)env;                                                                                        \
+    (void)type;                                                                                       \
+    pthread_mutex_lock(&lock);                                                                        \
+    jlong value = counter;                                                                            \
+    pthread_mutex_unlock(&lock);                                                                      \
+    return value;                                                                                     \
+  }
+
+/* The large registrations without remote rights. */
+static long count_spares(void) {
+  long found = 0;
+  for (struct mr *mr = registrations; mr != NULL; mr = mr->next) {
+    found += mr->mr.length > (4 << 20) && (mr->access & ALL_RIGHTS) == 0;
+  }
+  return found;
 }
+
+COUNTER(doorbells, doorbells)
+COUNTER(bytesRead, bytes_read)
+COUNTER(bytesMoved, bytes_moved)
+COUNTER(bytesRegistered, bytes_registered)
+COUNTER(spares, count_spares())

@@ -480,13 +480,17 @@ NAT(void, invalidateWindow)(JNIEnv *env, jclass type, jlong qp, jint key, jlong 
 
 /* ---- Registered memory ---- */
 
-NAT(void, changeMrAccess)(JNIEnv *env, jclass type, jlong mr, jint access) {
+/* Returns the remote key above the local one. A card may have changed them. */
+NAT(jlong, changeMrAccess)(JNIEnv *env, jclass type, jlong mr, jint access) {
   (void)type;
-  if (present(env, "ibv_rereg_mr", mr)) {
-    int code = ibv_rereg_mr(pointer(mr), IBV_REREG_MR_CHANGE_ACCESS, NULL, NULL, 0, access);
-    /* Its errors are of its own kind; the reason is in errno. */
-    check(env, "ibv_rereg_mr", code == 0 ? 0 : -1);
+  if (!present(env, "ibv_rereg_mr", mr)) {
+    return 0;
   }
+  struct ibv_mr *memory = pointer(mr);
+  int code = ibv_rereg_mr(memory, IBV_REREG_MR_CHANGE_ACCESS, NULL, NULL, 0, access);
+  /* Its errors are of its own kind; the reason is in errno. */
+  check(env, "ibv_rereg_mr", code == 0 ? 0 : -1);
+  return (jlong)((uint64_t)memory->rkey << 32 | memory->lkey);
 }
 
 /* ---- Waiting ---- */

@@ -50,6 +50,9 @@ final class RawPeer implements AutoCloseable {
   private int tickets;
   private int sending;
 
+  /** Whether it claims to know {@link HostMessages#STORE}; else it is of an earlier release. */
+  boolean reports;
+
   final ProtectionDomain domain;
   final QueuePair control;
   final QueuePair data;
@@ -150,10 +153,11 @@ final class RawPeer implements AutoCloseable {
   void open() throws IOException {
     sequence = (sequence + 1_000) & 0xFFFFFF;
     send(
-        ByteBuffer.allocate(9)
+        ByteBuffer.allocate(reports ? 10 : 9)
             .put(HostMessages.OPEN)
             .putInt(data.number())
             .putInt(sequence)
+            .put(reports ? new byte[] {1} : new byte[0])
             .array());
     while (true) {
       ByteBuffer in = ByteBuffer.wrap(receive());

@@ -5,12 +5,15 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
+import org.remora.memory.LegalChange;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Authentication;
 import org.remora.verbs.access.LocalRegions;
+import org.remora.verbs.access.Registrations;
 import org.remora.verbs.access.Revocation;
 import org.remora.verbs.nic.Access;
 import org.remora.verbs.nic.Card;
@@ -34,6 +37,7 @@ final class HostPeer implements AutoCloseable {
   private final Handshake.Hello hello;
   private final Handshake.Challenge challenge;
   private final ProtectionDomain domain;
+  private final Registrations registrar;
   private final QueuePair control;
   private final ByteBuffer out = ByteBuffer.allocate(HostMessages.BYTES_MAX);
 
@@ -95,6 +99,7 @@ final class HostPeer implements AutoCloseable {
       CompletionQueue queue,
       HostedRegions regions,
       HostJournal journal,
+      Function<ProtectionDomain, Registrations> registrars,
       Handshake.Hello hello,
       long incarnation,
       long id,
@@ -111,6 +116,7 @@ final class HostPeer implements AutoCloseable {
     this.generation = generation;
     challenge = new Handshake.Challenge(incarnation, Authentication.nonce());
     domain = ProtectionDomain.of(card);
+    registrar = registrars.apply(domain);
     QueuePair made = null;
     try {
       made = QueuePair.create(domain, queue, Mailbox.SLOTS, Mailbox.SLOTS, 0);
@@ -291,7 +297,9 @@ final class HostPeer implements AutoCloseable {
   }
 
   private void register(HostedRegions.Hosted hosted, int rights) throws IOException {
-    RegisteredMemory memory = RegisteredMemory.of(domain, hosted.bytes, hosted.access(rights));
+    boolean changes = !(hosted.region.legalChange() instanceof LegalChange.Never);
+    RegisteredMemory memory =
+        registrar.register(2 * hosted.region.id(), hosted.bytes, hosted.access(rights), changes);
     keys.put(hosted.region.id(), new Key(memory, ++registrations));
     if (shown != null && (rights & Geometry.READ) != 0) {
       shown.show(hosted.region.id(), hosted.bytes, registrations);
@@ -320,7 +328,8 @@ final class HostPeer implements AutoCloseable {
     if (hosted.share(process) > 0) {
       shares.put(
           region,
-          RegisteredMemory.of(domain, hosted.bytesOfShare(process), hosted.access(Geometry.WRITE)));
+          registrar.register(
+              2 * region + 1, hosted.bytesOfShare(process), hosted.access(Geometry.WRITE), true));
     }
   }
 
@@ -401,6 +410,7 @@ final class HostPeer implements AutoCloseable {
       journal.left(process);
     }
     connections.destroy(id, control);
+    registrar.close();
     mailbox.close();
     for (Key key : keys.values()) {
       key.memory.close();

@@ -28,6 +28,7 @@ import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.LogThrottle;
 import org.remora.memory.remote.RegionCodec;
+import org.remora.verbs.access.Registrations;
 import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.Card;
@@ -73,6 +74,7 @@ final class HostServer {
   private final Connections connections = Connections.open();
   private final long listening;
   private final Card card;
+  private final boolean keepsSpares;
   private final CompletionQueue queue;
   final InetSocketAddress address;
   final EventLoop loop;
@@ -143,6 +145,7 @@ final class HostServer {
       id = connections.listen(at, BACKLOG);
       address = connections.localAddress(id);
       card = connections.card(id);
+      keepsSpares = Registrations.allowsSpares(card);
       regions =
           new HostedRegions(
               card.hasAtomics(), settings.definers, settings.bytesMax, settings.regionsMax);
@@ -275,6 +278,7 @@ final class HostServer {
               queue,
               regions,
               journal,
+              domain -> new Registrations(domain, loop, keepsSpares),
               hello,
               incarnation,
               request.id(),

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Costs;
@@ -55,7 +56,11 @@ public final class VerbsMachine implements RunningMachine {
       IntFunction<PeerAuthentication> authentication = settings.authentication();
       for (int memory = settings.hosts.size() + 1; memory <= settings.memories; memory++) {
         MemoryHost host =
-            MemoryHost.of(memory, settings.processes, new InetSocketAddress(settings.address, 0))
+            settings
+                .eachHost
+                .apply(
+                    MemoryHost.of(
+                        memory, settings.processes, new InetSocketAddress(settings.address, 0)))
                 .authentication(authentication.apply(settings.processes + memory))
                 .start();
         hosts.add(host);
@@ -222,6 +227,9 @@ public final class VerbsMachine implements RunningMachine {
     private @Nullable IntFunction<PeerAuthentication> authentication;
     private @Nullable EarlierRuns earlierRuns;
     private List<ProcessSet> used;
+
+    /** Completes the settings of each host that the machine starts. */
+    UnaryOperator<MemoryHost.Settings> eachHost = UnaryOperator.identity();
 
     private Settings(int processes, int memories, InetAddress address) {
       if (processes < 1 || memories < 0) {

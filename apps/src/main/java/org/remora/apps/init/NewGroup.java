@@ -223,6 +223,8 @@ record NewGroup(
     text.append("directory: ").append(scalar(data.equals("none") ? "./none" : data)).append('\n');
     if (isOverRdma()) {
       text.append("transport: rdma # each 'listen' is on an RDMA card; clients use TCP\n");
+      text.append(
+          "rdma:\n  answer-from: disk # or ram: faster, but a crash of most members loses data\n");
     }
     if (hasKey()) {
       text.append("key-file: " + KEY + "\n");

@@ -50,6 +50,7 @@ class ByzantineCommands {
 
       // Memory 1 returns empty, and replica 1 with its store. Then the log needs both.
       ended.acquire(2);
+      Files.delete(directory.resolve("data/member-1/memory"));
       members.submit(() -> remora("memory", "--number", "1"));
       members.submit(() -> remora("replica", "--number", "1"));
       remora("client", "--patience=100", "status", "--wait-ready");

@@ -15,7 +15,7 @@ import org.remora.verbs.nic.QueuePair;
 import org.remora.verbs.nic.Wakeup;
 
 /** A connection through the RDMA card, with both ends in this JVM. */
-final class Pair implements AutoCloseable {
+public final class Pair implements AutoCloseable {
   /** One end of the connection. */
   static final class End {
     final ProtectionDomain domain;
@@ -96,7 +96,7 @@ final class Pair implements AutoCloseable {
   }
 
   /** The address of the card that the tests use. */
-  static String address() {
+  public static String address() {
     return System.getProperty("remora.rdma.address", "10.77.0.1");
   }
 

@@ -72,6 +72,13 @@ final class PlayedCard {
    * @param provider what it plays, as {@code provider.c} describes it
    */
   Ran run(String provider, List<String> program) throws IOException, InterruptedException {
+    Process process = start(provider, program);
+    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    return new Ran(process.waitFor(), said);
+  }
+
+  /** As {@link #run}, without waiting. */
+  Process start(String provider, List<String> program) throws IOException {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -80,6 +87,7 @@ final class PlayedCard {
                 "-XX:+UseSerialGC",
                 "-XX:-UsePerfData",
                 "-Xmx512m",
+                "-XX:MaxDirectMemorySize=4g",
                 "-Djqwik.database=" + directory.resolve("jqwik"),
                 "-Dremora.soft-roce.rounds=100",
                 "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
@@ -89,9 +97,7 @@ final class PlayedCard {
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
     builder.environment().put("LD_LIBRARY_PATH", directory.toString());
     builder.environment().put("REMORA_PROVIDER", provider);
-    Process process = builder.start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    return new Ran(process.waitFor(), said);
+    return builder.start();
   }
 
   // In the JVM over the provider only
@@ -124,4 +130,16 @@ final class PlayedCard {
 
   /** How often work requests were handed to the card, one or many at a time. */
   static native long doorbells();
+
+  /** The bytes of all reads so far. */
+  static native long bytesRead();
+
+  /** The bytes of all reads, writes, atomics and messages so far. */
+  static native long bytesMoved();
+
+  /** The bytes of all registrations so far that were made with remote rights. */
+  static native long bytesRegistered();
+
+  /** The number of registrations above 4 MiB that have no remote rights now. */
+  static native long spares();
 }

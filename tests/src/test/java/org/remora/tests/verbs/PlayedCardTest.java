@@ -13,6 +13,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Integration;
+import org.remora.verbs.StoredConformance;
+import org.remora.verbs.StoredMemoryTest;
 
 /**
  * Tests the RDMA backend on emulated cards that behave differently from Soft-RoCE. It runs the
@@ -70,6 +72,25 @@ class PlayedCardTest {
   @Test
   void writesAreCheapAndEveryErrorIsSurvivedOrReported() throws Exception {
     PlayedCard.Ran ran = tests("keys=1 reads=1 resets=0", CardCosts.class, CardFaults.class);
+    assertThat(ran.code()).as(ran.said()).isZero();
+  }
+
+  @Test
+  void bytesMovedFollowBytesAppended() throws Exception {
+    PlayedCard.Ran ran = tests("keys=1", GroupCosts.class);
+    assertThat(ran.code()).as(ran.said()).isZero();
+    ran.said().lines().filter(line -> line.contains(" log: ")).forEach(System.out::println);
+  }
+
+  @Test
+  void aRestartOfAHostUndoesNoResult() throws Exception {
+    PlayedCard.Ran ran = tests("keys=1 reads=1", StoredMemoryTest.class);
+    assertThat(ran.code()).as(ran.said()).isZero();
+  }
+
+  @Test
+  void memoriesWithDisksConform() throws Exception {
+    PlayedCard.Ran ran = tests(E810, StoredConformance.class);
     assertThat(ran.code()).as(ran.said()).isZero();
   }
 

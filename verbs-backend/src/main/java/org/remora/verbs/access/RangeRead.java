@@ -215,7 +215,8 @@ public final class RangeRead {
   }
 
   private boolean isOld(ByteBuffer bytes, int at) {
-    return (bigEndian(bytes, at) >>> Integer.SIZE) >= Long.BYTES
+    return least != 0
+        && (bigEndian(bytes, at) >>> Integer.SIZE) >= Long.BYTES
         && Long.compareUnsigned(bigEndian(bytes, at + Frame.HEADER_BYTES), least) < 0;
   }
 

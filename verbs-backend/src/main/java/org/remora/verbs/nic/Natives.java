@@ -87,7 +87,7 @@ final class Natives {
 
   static native void invalidateWindow(long qp, int key, long wrId) throws IOException;
 
-  static native void changeMrAccess(long mr, int access) throws IOException;
+  static native long changeMrAccess(long mr, int access) throws IOException;
 
   static native int eventChannelFd(long channel) throws IOException;
 

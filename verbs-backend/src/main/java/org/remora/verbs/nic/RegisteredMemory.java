@@ -15,8 +15,8 @@ public final class RegisteredMemory extends Handle {
   private final ByteBuffer buffer;
 
   private final long address;
-  private final int localKey;
-  private final int remoteKey;
+  private int localKey;
+  private int remoteKey;
 
   private RegisteredMemory(
       Nic nic, ByteBuffer buffer, long pointer, long address, int localKey, int remoteKey) {
@@ -87,7 +87,9 @@ public final class RegisteredMemory extends Handle {
 
   /** Changes the access rights, without a new key where the card supports that. */
   public void changeAccess(int access) throws IOException {
-    Natives.changeMrAccess(pointer(), access);
+    long keys = Natives.changeMrAccess(pointer(), access);
+    localKey = (int) keys;
+    remoteKey = (int) (keys >>> Integer.SIZE);
   }
 
   @Override

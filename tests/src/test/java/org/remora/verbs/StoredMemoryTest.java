@@ -1,0 +1,396 @@
+package org.remora.verbs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+import static org.remora.memory.Outcome.ACK;
+import static org.remora.memory.Outcome.NAK;
+
+import java.io.IOException;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.remora.memory.Frame;
+import org.remora.memory.LegalChange;
+import org.remora.memory.Memory;
+import org.remora.memory.Outcome;
+import org.remora.memory.Permission;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Region;
+import org.remora.memory.Run;
+import org.remora.memory.Value;
+import org.remora.memory.disk.MemoryStore;
+import org.remora.socket.Durability;
+import org.remora.tests.RunningTestMachine;
+import org.remora.tests.support.SoftRoce;
+import org.remora.tests.verbs.Pair;
+import org.remora.verbs.channel.PeerAuthentication;
+
+/**
+ * Tests each rule of {@link HostJournal} and {@link Results}. A power cut puts back the journal as
+ * it was when it was last forced. Processes 1 and 2 are real, and process 3 is a {@link RawPeer}.
+ */
+@SoftRoce
+public class StoredMemoryTest {
+  private static final Region OPEN =
+      Region.of(1, "open", 600, 4_096, Permission.open(3), LegalChange.NEVER);
+  private static final Region WORDS =
+      Region.ofWords(2, "words", 2, Permission.open(3), LegalChange.NEVER);
+  private static final Region OWNED =
+      Region.of(
+          3,
+          "owned",
+          2,
+          4_096,
+          Permission.soleWriter(1, 3),
+          new LegalChange.SoleWriterForOneself(3));
+  private static final Region FENCED = Region.fenced(4, "fenced", 3, 1, 1, 64);
+  private static final Value RED = Value.of("red ".repeat(600));
+  private static final Value BLUE = Value.of("blue");
+
+  @TempDir private Path directory;
+  private MemoryHost host;
+  private VerbsMachine machine;
+  private volatile byte[] forced;
+  private volatile boolean diskFails;
+
+  @AfterEach
+  void stop() {
+    machine.close();
+    host.close();
+  }
+
+  @Test
+  void aPowerCutUndoesNoWriteSwapPermissionOrWish() throws Exception {
+    start(settings -> settings);
+    long incarnation = host.incarnation();
+    assertThat(write(1, OPEN, 7, RED)).isEqualTo(ACK);
+    cutPower();
+    assertThat(read(OPEN, 7)).isEqualTo(RED);
+
+    this.<Long>at(
+            1,
+            (memory, done) ->
+                memory.compareAndSwap(WORDS, 1, 0, 42, (outcome, word) -> done.accept(word)))
+        .get();
+    cutPower();
+    assertThat(read(WORDS, 1)).isEqualTo(Value.ofWord(42));
+
+    acquire(2);
+    cutPower();
+    assertThat(write(1, OWNED, 0, RED)).isEqualTo(NAK);
+    assertThat(write(2, OWNED, 0, RED)).isEqualTo(ACK);
+
+    assertThat(wish(1, 5)).isZero();
+    cutPower();
+    assertThat(wish(2, 9)).isEqualTo(5);
+    assertThat(host.incarnation()).isEqualTo(incarnation);
+  }
+
+  @Test
+  void aPowerCutUndoesNoValueThatWasRead() throws Exception {
+    start(settings -> settings.polledLocallyBy(1));
+    // More registers than one request can name.
+    int count = HostMessages.STORED_MAX + 10;
+    try (RawPeer silent = raw(true)) {
+      for (int register = 0; register <= count; register++) {
+        put(silent, register, Frame.encode(BLUE));
+      }
+    }
+    assertThat(range(2, 0, OPEN, 0, count)).containsOnly(BLUE);
+    assertThat(range(1, 1, OPEN, count, 1)).containsOnly(BLUE);
+    cutPower();
+    assertThat(range(2, 0, OPEN, 0, count + 1)).containsOnly(BLUE);
+  }
+
+  @Test
+  void aRegisterThatIsTornWhenItIsStoredDoesNotGoBack() throws Exception {
+    start(settings -> settings);
+    write(1, OPEN, 0, Value.of("first"));
+    try (RawPeer writer = raw(true)) {
+      put(writer, 0, Frame.encode(BLUE));
+      put(writer, 0, Frame.encode(RED).slice(0, 1_024));
+      writer.send(store(OPEN.id(), 0));
+      assertThat(writer.receive()).containsExactly(HostMessages.STORED);
+    }
+    cutPower();
+    cutPower(); // The first start has written the journal anew.
+    assertThat(read(OPEN, 0).isBottom()).isTrue();
+  }
+
+  @Test
+  void aReplacedRunStaysReplaced() throws Exception {
+    start(settings -> settings);
+    raw(true).close();
+    cutPower();
+    try (RawPeer earlier = RawPeer.connect(host.address(), 3, 1, new Run(5, 1))) {
+      earlier.send(RawPeer.message(Handshake.PROVE, Value.EMPTY));
+      assertThat(earlier.receive()[0]).isEqualTo(Handshake.REPLACED);
+    }
+  }
+
+  @Test
+  void aFailingDiskAcknowledgesNothing() throws Exception {
+    start(settings -> settings);
+    write(1, OPEN, 0, BLUE);
+    int before = machine.verbs(1).failedConnections();
+    diskFails = true;
+    CompletableFuture<Outcome> written =
+        at(1, (memory, done) -> memory.write(OPEN, 0, RED, done::accept));
+    await(() -> written.isDone() || machine.verbs(1).failedConnections() > before);
+    diskFails = false;
+    assertThat(written.get()).isEqualTo(Outcome.UNKNOWN);
+    assertThat(write(1, OPEN, 0, RED)).isEqualTo(ACK);
+  }
+
+  @Test
+  void fromRamAnOrderlyStopKeepsEverythingAndACrashNothing() throws Exception {
+    start(MemoryHost.Settings::answersFromRam);
+    long incarnation = host.incarnation();
+    acquire(2);
+    write(2, OWNED, 1, RED);
+    stop();
+    start(MemoryHost.Settings::answersFromRam);
+    assertThat(host.incarnation()).isEqualTo(incarnation);
+    assertThat(read(OWNED, 1)).isEqualTo(RED);
+    assertThat(write(1, OWNED, 1, BLUE)).isEqualTo(NAK);
+
+    long messages = requests().messages();
+    write(1, OPEN, 1, BLUE);
+    assertThat(requests().messages()).isEqualTo(messages);
+    cutPower();
+    assertThat(host.incarnation()).isNotEqualTo(incarnation);
+    assertThat(read(OWNED, 1).isBottom()).isTrue();
+    assertThat(directory.resolve("memory.outdated")).exists();
+  }
+
+  @Test
+  void theWritesOfAnEarlierReleaseAreNeverLostUnnoticed() throws Exception {
+    start(MemoryHost.Settings::admitsEarlierReleases);
+    long incarnation = host.incarnation();
+    byte[] whileConnected;
+    try (RawPeer earlier = raw(false)) {
+      put(earlier, 3, Frame.encode(RED));
+      whileConnected = forced;
+    }
+    raw(true).close(); // its upgrade
+    cutPower();
+    assertThat(host.incarnation()).isEqualTo(incarnation);
+    assertThat(read(OPEN, 3)).isEqualTo(RED);
+
+    restartFrom(whileConnected);
+    assertThat(host.incarnation()).isNotEqualTo(incarnation);
+    assertThatIOException().as("not admitted by default").isThrownBy(() -> raw(false));
+  }
+
+  @Test
+  void onlyATrustedProcessRetiresAnIncarnation() throws Exception {
+    start(settings -> settings);
+    long incarnation = host.incarnation();
+    write(1, OPEN, 0, RED);
+    machine.process(1).execute(() -> machine.process(1).memory(1).retire(FENCED));
+    acquire(1);
+    assertThat(host.incarnation()).isEqualTo(incarnation);
+
+    machine.process(1).execute(() -> machine.process(1).memory(1).retire(OWNED));
+    await(() -> host.incarnation() != incarnation);
+    long renewed = host.incarnation();
+    stop();
+    start(settings -> settings);
+    assertThat(host.incarnation()).isEqualTo(renewed);
+    assertThat(read(OPEN, 0)).isEqualTo(RED);
+  }
+
+  /** Without a store, the log's check for lost writes could only take a torn register for one. */
+  @Test
+  void onlyAMemoryWithAStoreNeedsACheckAfterANewConnection() throws Exception {
+    start(settings -> settings);
+    write(1, OPEN, 0, RED);
+    long withStore = machine.process(1).memory(1).connection();
+    try (VerbsMachine plain = VerbsMachine.of(1, 1, host.address().getAddress()).build()) {
+      plain.define(1, OPEN);
+      assertThat(plain.process(1).memory(1).connection()).isEqualTo(1).isLessThan(withStore);
+    }
+  }
+
+  @Test
+  void aMalformedRequestEndsOnlyItsConnection() throws Exception {
+    start(settings -> settings);
+    ByteBuffer tooMany =
+        ByteBuffer.allocate(1 + 8 * (HostMessages.STORED_MAX + 1)).put(HostMessages.STORE);
+    while (tooMany.hasRemaining()) {
+      tooMany.putInt(OPEN.id()).putInt(0);
+    }
+    for (byte[] request :
+        List.of(
+            store(9, 0),
+            store(1, -1),
+            store(1, 600),
+            Arrays.copyOf(store(1, 0), 7),
+            tooMany.array())) {
+      try (RawPeer sender = raw(true)) {
+        sender.send(request);
+        sender.awaitDropped();
+      }
+    }
+    assertThat(write(1, OPEN, 0, RED)).isEqualTo(ACK);
+  }
+
+  @Test
+  void aLocalPollNeedsNoCardButThePermission() throws Exception {
+    Region hidden =
+        Region.of(5, "hidden", 1, 4_096, Permission.open(2), (process, from, to) -> true);
+    host =
+        MemoryHost.of(1, 2, new InetSocketAddress(Pair.address(), 0))
+            .authentication(PeerAuthentication.none())
+            .regions(List.of(hidden))
+            .polledLocallyBy(1)
+            .start();
+    connect();
+    write(1, hidden, 0, RED);
+    assertThat(range(1, 1, hidden, 0, 1)).containsExactly(RED);
+    assertThat(requests().reads()).isZero();
+
+    Permission second = new Permission(ProcessSet.none(), ProcessSet.none(), ProcessSet.of(2));
+    this.<Outcome>at(2, (memory, done) -> memory.changePermission(hidden, second, done::accept))
+        .get();
+    assertThat(range(1, 1, hidden, 0, 1)).as("refused").isEmpty();
+  }
+
+  private Path file() {
+    return directory.resolve("memory");
+  }
+
+  private void start(UnaryOperator<MemoryHost.Settings> more) throws IOException {
+    MemoryStore journal = new Durability(file(), Durability.Policy.EACH).open(1, false, null);
+    forced = Files.readAllBytes(file());
+    InvocationHandler disk =
+        (proxy, method, arguments) -> {
+          if (method.getName().equals("force")) {
+            if (diskFails) {
+              throw new IOException("the disk fails");
+            }
+            forced = Files.readAllBytes(file());
+          }
+          return method.invoke(journal, arguments);
+        };
+    var store =
+        (MemoryStore)
+            Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {MemoryStore.class}, disk);
+    host =
+        more.apply(MemoryHost.of(1, 3, new InetSocketAddress(Pair.address(), 0)))
+            .authentication(PeerAuthentication.none())
+            .regions(List.of(OPEN, WORDS, OWNED, FENCED))
+            .store(store)
+            .start();
+    connect();
+  }
+
+  private void connect() throws IOException {
+    machine =
+        VerbsMachine.of(2, List.of(host.address()), host.address().getAddress())
+            .authentication(member -> PeerAuthentication.none())
+            .build();
+    for (int process = 1; process <= 2; process++) {
+      machine.verbs(process).awaitMemories(System.nanoTime() + TimeUnit.MINUTES.toNanos(1));
+    }
+  }
+
+  private void cutPower() throws IOException {
+    restartFrom(forced);
+  }
+
+  private void restartFrom(byte[] journal) throws IOException {
+    stop();
+    Files.write(file(), journal);
+    start(settings -> settings);
+  }
+
+  private void await(BooleanSupplier condition) {
+    new RunningTestMachine(machine, false, 0).await("the host", condition);
+  }
+
+  private RawPeer raw(boolean reports) throws IOException {
+    RawPeer peer = RawPeer.connect(host.address(), 3, 1);
+    try {
+      peer.reports = reports;
+      peer.prove(PeerAuthentication.none());
+      peer.open();
+      return peer;
+    } catch (IOException e) {
+      peer.close();
+      throw e;
+    }
+  }
+
+  private static void put(RawPeer peer, int register, Value bytes) throws IOException {
+    Geometry open = peer.told(OPEN.id());
+    assertThat(peer.write(open.at(register), open.key(), bytes.toBytes())).isZero();
+  }
+
+  private static byte[] store(int region, int register) {
+    return ByteBuffer.allocate(9).put(HostMessages.STORE).putInt(region).putInt(register).array();
+  }
+
+  private <T> CompletableFuture<T> at(int process, BiConsumer<Memory, Consumer<T>> operation) {
+    CompletableFuture<T> ended = new CompletableFuture<>();
+    machine
+        .process(process)
+        .execute(() -> operation.accept(machine.process(process).memory(1), ended::complete));
+    return ended;
+  }
+
+  private WorkRequests requests() throws Exception {
+    return this.<WorkRequests>at(1, (memory, done) -> done.accept(machine.workRequests(1))).get();
+  }
+
+  private Outcome write(int process, Region region, int register, Value value) throws Exception {
+    return this.<Outcome>at(
+            process, (memory, done) -> memory.write(region, register, value, done::accept))
+        .get();
+  }
+
+  private Value read(Region region, int register) throws Exception {
+    return range(2, 0, region, register, 1).get(0);
+  }
+
+  private List<Value> range(int process, long least, Region region, int first, int count)
+      throws Exception {
+    return this.<List<Value>>at(
+            process,
+            (memory, done) ->
+                memory.readRangeFrom(
+                    least, region, first, count, (outcome, values) -> done.accept(values)))
+        .get();
+  }
+
+  private void acquire(int process) throws Exception {
+    Permission sole = Permission.soleWriter(process, 3);
+    assertThat(
+            this.<Outcome>at(
+                    process, (memory, done) -> memory.changePermission(OWNED, sole, done::accept))
+                .get())
+        .isEqualTo(ACK);
+  }
+
+  private long wish(int process, long epoch) throws Exception {
+    return this.<Long>at(
+            process,
+            (memory, done) -> memory.wish(FENCED, epoch, (outcome, now) -> done.accept(now)))
+        .get();
+  }
+}
