@@ -18,6 +18,7 @@ import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.socket.journal.Journal;
 import org.remora.socket.wire.Wire;
 import org.remora.tests.support.Integration;
 
@@ -29,6 +30,7 @@ final class DamagedJournalTest {
       Region.of(0, "slots", 64, 1_024, Permission.open(3), LegalChange.NEVER);
   private static final int WRITES = 12;
   private static final int SECTOR = 512;
+  private static final Value LETTERS = Value.of("x".repeat(1_000));
 
   // Positions in the header of a journal.
   private static final int BOOT_AT = 24;
@@ -96,9 +98,90 @@ final class DamagedJournalTest {
     }
   }
 
+  /** Writes the journal anew, and forces it after each group of values. */
+  private void rewrite(List<List<Value>> groups, boolean idles) throws Exception {
+    Files.delete(file);
+    Journal journal =
+        Journal.open(
+            new Durability(file, Durability.Policy.EACH),
+            1,
+            (type, id, at, value) -> {},
+            copy -> {});
+    incarnation = journal.incarnation();
+    journal.put(Journal.DEFINE, 0, 0, Wire.encode(SLOTS));
+    for (List<Value> group : groups) {
+      for (Value value : group) {
+        journal.reserve(value.length());
+        journal.put(Journal.WRITE, 0, 0, value);
+      }
+      journal.settle();
+    }
+    if (idles) {
+      journal.inspect();
+    }
+    journal.close();
+    intact = Files.readAllBytes(file);
+  }
+
+  /** The header is not forced, so it may still note the end of an empty file. */
+  private void assertEachLostSectorIsDamage(int before) throws IOException {
+    for (int from = 0; from < before; from += SECTOR) {
+      byte[] lost = afterPowerFailure();
+      ByteBuffer.wrap(lost).putLong(END_AT, RECORDS_AT);
+      Arrays.fill(lost, Math.max(RECORDS_AT, from), from + SECTOR, (byte) 0);
+      assertThat(check(lost).damage()).as("sector at %d", from).isPresent();
+    }
+  }
+
+  @Test
+  void aLostSectorOfForcedRecordsIsDamage() throws Exception {
+    assertEachLostSectorIsDamage(3 * SECTOR);
+    rewrite(List.of(List.of(LETTERS, LETTERS)), true);
+    assertEachLostSectorIsDamage(3 * SECTOR);
+  }
+
+  @Test
+  void aLostSectorOfAFileThatWasWrittenAnewIsDamage() throws IOException {
+    Files.write(file, afterPowerFailure());
+    host().start().close();
+    intact = Files.readAllBytes(file);
+    assertEachLostSectorIsDamage(3 * SECTOR);
+  }
+
+  @Test
+  void garbageInAForcedValueWithZerosIsDamage() throws Exception {
+    rewrite(List.of(List.of(Value.of(new byte[200_000])), List.of(LETTERS)), false);
+    byte[] damaged = afterPowerFailure();
+    Arrays.fill(damaged, 1_000, 1_010, (byte) 7);
+    assertThat(check(damaged).damage()).isPresent();
+  }
+
+  /** No force mark follows the last write, nor any write of an earlier release. */
+  @Test
+  void aFlippedBitInTheLastValueIsDamageAlsoIfThatHasZeros() throws Exception {
+    rewrite(List.of(List.of(Value.of(new byte[3 * SECTOR]))), false);
+    for (int at = RECORDS_AT; at < intact.length; at++) {
+      byte[] flipped = afterPowerFailure();
+      flipped[at] ^= (byte) (1 << (at % 8));
+      assertThat(check(flipped).damage()).as("byte %d", at).isPresent();
+    }
+  }
+
+  @Test
+  void anUnwrittenSectorWithOneBitIsATornTail() throws Exception {
+    byte[] value = new byte[3 * SECTOR];
+    value[SECTOR] = 1;
+    rewrite(List.of(List.of(Value.of(value))), false);
+    byte[] torn = afterPowerFailure();
+    Arrays.fill(torn, SECTOR, 2 * SECTOR, (byte) 0);
+    assertThat(check(torn).damage()).isEmpty();
+    assertThat(check(torn).isTorn()).isTrue();
+  }
+
   /** The sectors of unforced records reach the disk in any order. */
   @Test
-  void anUnwrittenSectorIsATornTailOnlyAfterAPowerFailure() throws IOException {
+  void anUnwrittenSectorIsATornTailOnlyAfterAPowerFailure() throws Exception {
+    rewrite(List.of(List.of(Value.of("forced")), List.of(LETTERS, LETTERS, LETTERS)), false);
     for (int from = SECTOR; from < intact.length; from += SECTOR) {
       byte[] torn = afterPowerFailure();
       Arrays.fill(torn, from, from + SECTOR, (byte) 0);

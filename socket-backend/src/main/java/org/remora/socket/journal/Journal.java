@@ -248,7 +248,8 @@ public final class Journal {
       if (reader.isClean() || !rules.writesAnew()) {
         JournalFile continued = null;
         try {
-          continued = new JournalFile(channel, file, key, reader.format(), end);
+          continued =
+              new JournalFile(channel, file, key, reader.format(), reader.incarnation(), end);
           continued.grow(0);
           continued.mark(false, journal.isEach());
           journal.current = continued;
@@ -259,7 +260,7 @@ public final class Journal {
           }
           throw JournalLock.explained("cannot write", file, e);
         }
-        journal.forced = end;
+        journal.forcedUpTo(end);
         return journal;
       }
     }
@@ -408,9 +409,16 @@ public final class Journal {
         // the page is not on the disk.
         requireIntact();
         if (current() == mine) {
-          forced = end;
+          forcedUpTo(end);
         }
       }
+    }
+  }
+
+  private void forcedUpTo(long end) {
+    forced = end;
+    if (isEach()) { // Other journals are not read after a power failure.
+      current().forcedUpTo(end);
     }
   }
 
@@ -457,6 +465,7 @@ public final class Journal {
               number,
               file);
         }
+        current().appendForceMark(); // An idle memory has no next record to carry it.
       } catch (IOException | RuntimeException e) {
         fail(String.valueOf(e.getMessage()), null);
         if (throttle.isDue("")) {
@@ -563,6 +572,11 @@ public final class Journal {
         more = next.copySome();
       }
       next.file.grow(0);
+      if (isEach()) {
+        // This mark may precede the force, because the file gets the journal's name only after it.
+        next.file.forcedUpTo(next.file.position());
+        next.file.appendForceMark();
+      }
       next.file.forceNew();
       Former former = new Former(current, isInPlace() && LargeFiles.hasOneName(file));
       Files.move(

@@ -9,6 +9,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
 import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.files.OperatingSystem;
 
@@ -55,6 +56,13 @@ import org.remora.memory.files.OperatingSystem;
  * <p>Format 4 adds three types of record for memories behind RDMA cards: {@link Journal#ERASE},
  * {@link Journal#INCOMPLETE} and {@link Journal#COMPLETE}.
  *
+ * <p>A journal that forces each write also has <em>force marks</em>. A mark says up to which
+ * position the file was on the disk before the mark was written. It shares its write with the next
+ * record. It is a RUN record of process −1 and register 1, with that position (8) and the
+ * incarnation (8). Clients do not know the incarnation, so their values cannot pass for marks.
+ * Earlier releases take a mark for the run of a process that never connects. They copy it to their
+ * next file with register 0, and such a copy is ignored.
+ *
  * <p>Callers must hold the journal's lock, except to force the file.
  */
 public final class JournalFile {
@@ -77,6 +85,9 @@ public final class JournalFile {
   static final int SEAL_AT = 56;
   static final int PREFIX_BYTES = 8;
   static final int RECORD_BYTES = PREFIX_BYTES + 9;
+  static final int MARK_PROCESS = -1;
+  static final int MARK_REGISTER = 1;
+  static final int MARK_BYTES = RECORD_BYTES + 2 * Long.BYTES;
   private static final int ROOM_BYTES = 1 << 20;
   private static final int BUFFER_BYTES = 256 << 10;
 
@@ -102,7 +113,11 @@ public final class JournalFile {
   /** Used by one forcing thread at a time. */
   private final ByteBuffer reread = ByteBuffer.allocateDirect(BUFFER_BYTES);
 
+  private final long incarnation;
   private int format;
+
+  /** The position for the next force mark; 0 if none is due. */
+  private long unmarked;
 
   /** The position of the next record. */
   private volatile long position;
@@ -117,7 +132,9 @@ public final class JournalFile {
   private final AtomicInteger forces = new AtomicInteger();
 
   /** Continues a file that has a header, after its last complete record. */
-  JournalFile(FileChannel channel, Path path, Object key, int format, long end) throws IOException {
+  JournalFile(FileChannel channel, Path path, Object key, int format, long incarnation, long end)
+      throws IOException {
+    this.incarnation = incarnation;
     this.channel = channel;
     this.key = key;
     this.format = format;
@@ -137,7 +154,7 @@ public final class JournalFile {
     BootId.current().putInto(made);
     made.putInt(0).putInt(forced ? 1 : 0).putInt(SEAL_AT, seal(number, incarnation));
     write(channel, made.clear(), 0);
-    return new JournalFile(channel, path, key, FORMAT_MIN, HEADER_BYTES);
+    return new JournalFile(channel, path, key, FORMAT_MIN, incarnation, HEADER_BYTES);
   }
 
   /** The checksum of the fields of the header that never change. */
@@ -160,7 +177,7 @@ public final class JournalFile {
 
   /** Whether a record with {@code bytes} bytes of content fits into the room. */
   boolean fits(int bytes) {
-    return room - position >= (long) RECORD_BYTES + bytes;
+    return room - position >= (long) MARK_BYTES + RECORD_BYTES + bytes;
   }
 
   /**
@@ -171,7 +188,7 @@ public final class JournalFile {
    *     writing the zeros
    */
   boolean grow(int bytes) throws IOException {
-    long end = position + Math.max(ROOM_BYTES, (long) RECORD_BYTES + bytes);
+    long end = position + Math.max(ROOM_BYTES, (long) MARK_BYTES + RECORD_BYTES + bytes);
     while (room < end) {
       room += channel.write(ZEROS.slice(0, (int) Math.min(ZEROS.capacity(), end - room)), room);
     }
@@ -190,20 +207,56 @@ public final class JournalFile {
 
   /** Adds a record. Only if room was made for it is a full disk no cause of failure. */
   public void append(int type, int region, int register, Value value) throws IOException {
-    long at = position;
+    int bytes = MARK_BYTES + recordBytes(value);
+    ByteBuffer records = bytes <= BUFFER_BYTES ? encoded.clear() : ByteBuffer.allocate(bytes);
+    encodeForceMark(records);
+    encode(records, type, region, register, value);
+    add(records.flip());
+  }
+
+  /** Makes a force mark due: no power failure can tear the records before this position. */
+  void forcedUpTo(long end) {
+    unmarked = end > HEADER_BYTES ? end : 0;
+  }
+
+  /** Adds the force mark that is due, if there is room, without waiting for the next record. */
+  void appendForceMark() throws IOException {
+    if (unmarked != 0 && fits(0)) {
+      encodeForceMark(encoded.clear());
+      add(encoded.flip());
+    }
+  }
+
+  private void encodeForceMark(ByteBuffer records) throws IOException {
+    if (unmarked != 0) {
+      Value mark = new ValueWriter(2 * Long.BYTES).putLong(unmarked).putLong(incarnation).toValue();
+      encode(records, Journal.RUN, MARK_PROCESS, MARK_REGISTER, mark);
+      unmarked = 0;
+    }
+  }
+
+  /** Puts a record into the buffer for the next {@link #add}, and raises the format if needed. */
+  private void encode(ByteBuffer records, int type, int region, int register, Value value)
+      throws IOException {
+    int start = records.position();
+    long at = position + start;
     if (formatOf(type) > format) {
       format = formatOf(type);
       write(channel, ByteBuffer.allocate(Integer.BYTES).putInt(0, format), FORMAT_AT);
       reformattedAt = at;
     }
-    int bytes = recordBytes(value);
-    ByteBuffer record = bytes <= BUFFER_BYTES ? encoded.clear() : ByteBuffer.allocate(bytes);
-    record.putInt(bytes - PREFIX_BYTES).putInt(0).put((byte) type).putInt(region).putInt(register);
-    value.putInto(record);
-    record.putInt(Integer.BYTES, checksum(at, record.slice(PREFIX_BYTES, bytes - PREFIX_BYTES)));
-    write(channel, record.flip(), at);
-    room = Math.max(room, at + bytes);
-    noteEnd(at + bytes);
+    int length = recordBytes(value) - PREFIX_BYTES;
+    records.putInt(length).putInt(0).put((byte) type).putInt(region).putInt(register);
+    value.putInto(records);
+    records.putInt(
+        start + Integer.BYTES, checksum(at, records.slice(start + PREFIX_BYTES, length)));
+  }
+
+  private void add(ByteBuffer records) throws IOException {
+    long end = position + records.remaining();
+    write(channel, records, position);
+    room = Math.max(room, end);
+    noteEnd(end);
   }
 
   private void noteEnd(long end) throws IOException {

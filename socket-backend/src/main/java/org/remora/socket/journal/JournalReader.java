@@ -1,6 +1,7 @@
 package org.remora.socket.journal;
 
 import static org.remora.socket.journal.JournalFile.HEADER_BYTES;
+import static org.remora.socket.journal.JournalFile.MARK_BYTES;
 import static org.remora.socket.journal.JournalFile.PREFIX_BYTES;
 import static org.remora.socket.journal.JournalFile.RECORD_BYTES;
 
@@ -21,12 +22,19 @@ import org.remora.memory.Value;
  *   <li>If only the host has ended, a torn tail lies at or after the end offset of the header.
  *   <li>If the system went down, that offset may be ahead of the records on the disk, or behind
  *       them. But free room holds zeros, and a disk writes a sector as a whole. So a torn record
- *       has only zeros in its checksum, or in some sector. A flipped bit does not look like that.
+ *       has only zeros in its checksum, or in some sector. A value may have such zeros too. So the
+ *       record is damaged all the same if a later force mark covers it, or if one flipped bit
+ *       explains its checksum.
  * </ul>
  */
 public final class JournalReader {
   /** The smallest unit that a disk writes. */
   private static final int SECTOR_BYTES = 512;
+
+  private static final int SEARCH_BYTES = 64 << 10;
+
+  /** The polynomial of CRC32C, with its bits reversed. */
+  private static final int POLYNOMIAL = 0x82f63b78;
 
   private final FileChannel channel;
   private final Path file;
@@ -129,11 +137,13 @@ public final class JournalReader {
     long at = HEADER_BYTES;
     for (ByteBuffer record = record(at); record != null; record = record(at)) {
       int length = record.capacity();
-      contents.recovered(
-          record.get(0), record.getInt(1), record.getInt(5), Value.copyOf(record, 9, length - 9));
+      if (!isMark(record)) {
+        contents.recovered(
+            record.get(0), record.getInt(1), record.getInt(5), Value.copyOf(record, 9, length - 9));
+      }
       at += PREFIX_BYTES + length;
     }
-    if (wentDown() ? !isOutdated() && !isUnwritten(at) : at < notedEnd()) {
+    if (wentDown() ? !isOutdated() && !mayBeTorn(at) : at < notedEnd()) {
       throw new DamagedJournalException(file, at);
     }
     return at;
@@ -162,7 +172,67 @@ public final class JournalReader {
     return JournalFile.checksum(at, record) == checksum ? record.clear() : null;
   }
 
-  /** Whether a part of the record at a position has never reached the disk. */
+  private static boolean isMark(ByteBuffer record) {
+    return record.get(0) == Journal.RUN && record.getInt(1) == JournalFile.MARK_PROCESS;
+  }
+
+  /** Whether a power failure explains that no intact record is at a position. */
+  private boolean mayBeTorn(long at) throws IOException {
+    return isUnwritten(at) && !wasForced(at) && !hasFlippedBit(at);
+  }
+
+  /** Whether a force mark covers a position. Lengths may be damaged, so each offset is tried. */
+  private boolean wasForced(long at) throws IOException {
+    int length = MARK_BYTES - PREFIX_BYTES;
+    for (long from = at; from < size; from += SEARCH_BYTES) {
+      ByteBuffer piece = read(from, SEARCH_BYTES + MARK_BYTES);
+      for (int i = 0; i < SEARCH_BYTES; i++) {
+        if (piece.getInt(i) == length
+            && piece.getLong(i + RECORD_BYTES) > at
+            && piece.getLong(i + RECORD_BYTES + Long.BYTES) == incarnation()) {
+          ByteBuffer record = record(from + i);
+          if (record != null && isMark(record) && record.getInt(5) == JournalFile.MARK_REGISTER) {
+            return true;
+          }
+        }
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Whether a record is intact but for one bit in a sector that was written. This serves where no
+   * mark does: for the last forced records, and for files of earlier releases.
+   */
+  private boolean hasFlippedBit(long at) throws IOException {
+    ByteBuffer prefix = read(at, PREFIX_BYTES);
+    int length = prefix.getInt(0);
+    long content = at + PREFIX_BYTES;
+    if (length < RECORD_BYTES - PREFIX_BYTES || length > size - content) {
+      return false;
+    }
+    int difference = prefix.getInt(4) ^ JournalFile.checksum(at, read(content, length));
+    if (Integer.bitCount(difference) == 1) {
+      return isWritten(at, content - 1 - Integer.numberOfTrailingZeros(difference) / Byte.SIZE);
+    }
+    // A CRC is linear: the effect of a flipped bit depends only on its distance from the end.
+    int effect = 1;
+    for (long bit = (long) length * Byte.SIZE - 1; bit >= 0; bit--) {
+      effect = (effect >>> 1) ^ ((effect & 1) * POLYNOMIAL);
+      if (effect == difference) {
+        return isWritten(at, content + bit / Byte.SIZE);
+      }
+    }
+    return false;
+  }
+
+  /** Whether the sector of a position has more than zeros from the beginning of a record on. */
+  private boolean isWritten(long record, long position) throws IOException {
+    long sector = position - position % SECTOR_BYTES;
+    return !isZero(Math.max(record, sector), sector + SECTOR_BYTES);
+  }
+
+  /** Whether a part of the record at a position looks as if it had never reached the disk. */
   private boolean isUnwritten(long at) throws IOException {
     ByteBuffer prefix = read(at, PREFIX_BYTES);
     int length = prefix.getInt(0);

@@ -135,7 +135,11 @@ final class JournalFaultsTest {
           case 2 -> {
             journal.close();
             losePower();
-            journal = open(file);
+            try {
+              journal = open(file);
+            } catch (DamagedJournalException e) {
+              return "in step " + step + " a power failure lost forced records: " + e.finding();
+            }
           }
           case 3 -> {
             if (!leavesAlone()) {
