@@ -173,7 +173,11 @@ public interface Archive extends AutoCloseable {
   /** Gives up the contents, and stores nothing more: the next run finds an empty archive. */
   void forget();
 
-  /** Waits until everything is written, unless that fails, and closes the archive. Thread-safe. */
+  /**
+   * Waits until everything is written and all jobs have ended, and closes the archive with its
+   * {@linkplain #stage staged parts}. If writing fails, {@link #trouble} says so. A snapshot that
+   * only repeats stored records may be left out. Thread-safe, but not for a job.
+   */
   @Override
   void close();
 }

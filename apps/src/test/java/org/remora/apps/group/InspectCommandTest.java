@@ -169,7 +169,6 @@ class InspectCommandTest {
       }
       // A running replica appends an empty entry whenever a check of its health is late.
       long last = inspected.log().summary().get(60, SECONDS).applied();
-      awaitArchiveJobs();
       Ran ran = inspect("data/member-1");
       assertThat(ran.code()).isZero();
       assertThat(ran.out())
@@ -178,15 +177,6 @@ class InspectCommandTest {
                   + last
                   + "\\b.*");
       Files.deleteIfExists(store.resolve("closed")); // as after a crash
-    }
-  }
-
-  /** A job that hashes a checkpoint can outlive its member, and creates a file in the store. */
-  private static void awaitArchiveJobs() throws InterruptedException {
-    for (Thread thread : Thread.getAllStackTraces().keySet()) {
-      if (thread.getName().equals("remora-archive-jobs")) {
-        thread.join(SECONDS.toMillis(30));
-      }
     }
   }
 

@@ -135,6 +135,26 @@ class DisksTest {
   }
 
   @Test
+  void aStoppedReplicaLetsItsDiskCompleteAFetchedState() {
+    DiskScene scene = new DiskScene(DiskScene.LOG, ByzantineLogRules.KEPT, List.of());
+    LateDisk disk = scene.disks.get(3);
+    scene.loss = (from, to, message) -> to == 3;
+    fill(scene, 1, 30);
+    disk.trouble = "too slow";
+    scene.loss = (from, to, message) -> false;
+    fill(scene, 1, 2);
+    scene.runUntil(() -> scene.journals.get(3).applied.size() >= 30);
+    scene.runUntil(scene.replicas.get(3).asLog().close()::isDone);
+    scene.pass(20);
+    long before = disk.kept();
+
+    disk.trouble = "";
+    scene.pass(20);
+    assertThat(disk.kept()).isGreaterThan(before);
+    assertThat(disk.staged).as("the states that the archive frees itself").isOne();
+  }
+
+  @Test
   void aReplicaThatHashesSlowlyMakesTheSameCheckpointsAndFreesOldStates() {
     ByzantineLog log = DiskScene.LOG.withCheckpoints(8, 16).withCheckpointBytes(300);
     DiskScene scene = new DiskScene(log, ByzantineLogRules.KEPT, List.of());

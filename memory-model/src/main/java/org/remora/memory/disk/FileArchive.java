@@ -6,11 +6,13 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -55,6 +57,11 @@ public final class FileArchive implements Archive {
   private final ThreadPoolExecutor jobs =
       new ThreadPoolExecutor(
           0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), FileArchive::jobThread);
+
+  /** The staged files that may be open. Its lock also guards changes of {@link #closed}. */
+  private final List<StagedFile> staged = new ArrayList<>();
+
+  private volatile boolean closed;
 
   /** The contents at the start. */
   private final StoreCheck check;
@@ -305,7 +312,15 @@ public final class FileArchive implements Archive {
   /** Keeps the parts in a temporary file, so that they take no memory. */
   @Override
   public Staging stage() {
-    return new StagedFile(directory);
+    synchronized (staged) {
+      if (closed) {
+        return Staging.inMemory(); // The directory may belong to the next run by now.
+      }
+      staged.removeIf(StagedFile::isClosed);
+      StagedFile file = new StagedFile(directory);
+      staged.add(file);
+      return file;
+    }
   }
 
   @Override
@@ -346,7 +361,10 @@ public final class FileArchive implements Archive {
   @Override
   public String trouble() {
     String ofRecords = records.trouble();
-    return ofRecords.isEmpty() ? snapshots.trouble() : ofRecords;
+    String trouble = ofRecords.isEmpty() ? snapshots.trouble() : ofRecords;
+    return trouble.isEmpty() && closed && records.hasGap()
+        ? directory + " was closed without the records after " + kept()
+        : trouble;
   }
 
   @Override
@@ -371,6 +389,13 @@ public final class FileArchive implements Archive {
     jobs.setKeepAliveTime(1, TimeUnit.NANOSECONDS); // A replica that stops may still add jobs.
     snapshots.close();
     records.close();
+    // Jobs run in order, so this waits for all of them. An interrupt does not end the wait.
+    CompletableFuture.runAsync(() -> {}, jobs).join();
+    synchronized (staged) {
+      closed = true;
+      staged.forEach(StagedFile::close);
+      staged.clear();
+    }
     spares.refuse();
     try {
       lock.close();

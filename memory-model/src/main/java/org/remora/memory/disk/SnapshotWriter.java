@@ -32,6 +32,7 @@ final class SnapshotWriter {
   private @Nullable Job next;
   private boolean busy;
   private boolean closing;
+  private boolean abandons;
   private long failedAt;
   private boolean failed;
 
@@ -67,7 +68,7 @@ final class SnapshotWriter {
   }
 
   private synchronized boolean isObsolete() {
-    return next != null || closing;
+    return next != null || abandons;
   }
 
   private void run() {
@@ -106,9 +107,9 @@ final class SnapshotWriter {
         wait();
       }
     } catch (InterruptedException e) {
-      closing = true;
+      forget();
     }
-    Job job = closing ? null : next;
+    Job job = abandons ? null : next;
     next = null;
     busy = job != null;
     return job;
@@ -209,13 +210,21 @@ final class SnapshotWriter {
 
   /** Abandons the current snapshot, and writes no more. */
   synchronized void forget() {
+    abandons = true;
     closing = true;
     notifyAll();
   }
 
-  /** Abandons the current snapshot, and ends the thread. */
+  /**
+   * Ends the thread. A snapshot that closes a gap is completed first: without it, its state and all
+   * later records would be lost. Any other snapshot only repeats the records, and is abandoned.
+   */
   void close() {
-    forget();
+    synchronized (this) {
+      abandons |= !records.hasGap();
+      closing = true;
+      notifyAll();
+    }
     Threads.awaitEnd(thread, Long.MAX_VALUE);
   }
 }

@@ -43,6 +43,7 @@ final class StagedFile implements Archive.Staging {
   private int taken;
 
   private boolean failed;
+  private volatile boolean closed;
   private long spilled;
   private final Archive.Staging inMemory = Archive.Staging.inMemory();
 
@@ -134,7 +135,11 @@ final class StagedFile implements Archive.Staging {
 
     @Override
     public boolean hasNext() {
-      return taken < starts.size() || rest.hasNext();
+      boolean hasNext = taken < starts.size() || rest.hasNext();
+      if (closed) { // The parts so far must not pass for the whole state.
+        throw unreadable(new IOException("the file is closed"));
+      }
+      return hasNext;
     }
 
     @Override
@@ -157,8 +162,13 @@ final class StagedFile implements Archive.Staging {
     }
   }
 
+  boolean isClosed() {
+    return closed;
+  }
+
   @Override
   public synchronized void close() {
+    closed = true;
     starts.clear();
     inMemory.close();
     if (file != null) {

@@ -108,17 +108,6 @@ class LogArchiveTest {
     return future.get(SECONDS_MAX, TimeUnit.SECONDS);
   }
 
-  /** Waits until a store has all entries. Closing it would abandon an unfinished snapshot. */
-  private void awaitStored(int self) throws Exception {
-    get(replicas[self].read(Value.EMPTY));
-    long applied = get(replicas[self].status()).applied();
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_MAX);
-    while (archives[self].kept() < applied) {
-      assertThat(deadline - System.nanoTime()).as("time left for store %d", self).isPositive();
-      TimeUnit.MILLISECONDS.sleep(1);
-    }
-  }
-
   private void append(int count, int... at) throws Exception {
     List<CompletableFuture<Value>> appended = new ArrayList<>();
     for (int i = 1; i <= count; i++) {
@@ -189,7 +178,6 @@ class LogArchiveTest {
     start(3); // it needs a snapshot
     assertThat(get(replicas[3].read(Value.EMPTY)).word()).isEqualTo(sum);
     append(5, 3);
-    awaitStored(3);
     for (int i = 1; i <= 3; i++) {
       end(i);
     }
@@ -212,9 +200,6 @@ class LogArchiveTest {
         assertThat(get(replicas[i].read(Value.EMPTY)).word()).isEqualTo(sum);
       }
       append(100, 1, 2, 3);
-      for (int i = 1; i <= 3; i++) {
-        awaitStored(i);
-      }
       for (int i = 1; i <= 3; i++) {
         end(i);
         hosts[i].close();

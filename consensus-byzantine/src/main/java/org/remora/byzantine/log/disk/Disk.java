@@ -354,7 +354,9 @@ public final class Disk {
       archive.offload(state::close); // Freeing a large file takes long.
     }
     Snapshot written = writing;
-    if (written != null && closesWriting && (taken >= writingNumber || status.isStopped())) {
+    // The archive completes a snapshot that closes a gap even after a stop, and frees its state.
+    boolean isNeeded = taken < writingNumber && (!status.isStopped() || kept < gapEnd);
+    if (written != null && closesWriting && !isNeeded) {
       writing = null;
       archive.offload(written::close);
     }
