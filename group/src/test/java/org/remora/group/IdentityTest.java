@@ -338,12 +338,12 @@ class IdentityTest {
     }
     move("a/member-3/replica", "lost");
     move("b/member-3/replica", "a/member-3/replica");
-    long last = StoreCheck.of(folder.resolve("a/member-3/replica")).last();
     List<Member> all = startAll(file);
-    // No further entries: replica 3 could lag, and get a snapshot in place of its history.
-    while (status(all.get(0)).applied() < last) {
-      add(all.get(0), 1);
-    }
+    await(
+        () -> {
+          add(all.get(0), 1);
+          return all.get(2).failure().isPresent();
+        });
 
     assertThat(refusal(all.get(2))).contains("its history differs", "from entry");
     assertThat(count(all.get(0))).isEqualTo(count(all.get(1)));

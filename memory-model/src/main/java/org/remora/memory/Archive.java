@@ -98,6 +98,16 @@ public interface Archive extends AutoCloseable {
   void snapshot(long number, Iterator<Value> parts);
 
   /**
+   * Keeps the present contents for an operator when the next snapshot replaces them. No run reads
+   * them again. An archive may limit how many such copies it has. By default nothing is kept.
+   *
+   * @return where the contents will be, as text for users; empty if they are not kept
+   */
+  default String keepReplaced() {
+    return "";
+  }
+
+  /**
    * Room for the parts of a snapshot that arrives from another process, until all are there. They
    * are not part of this archive's contents: {@link #recover} never finds them.
    */

@@ -334,6 +334,11 @@ final class LogCore
   }
 
   @Override
+  public boolean admitsSnapshot(int from, Value history) {
+    return comparison.admitsSnapshot(from, history);
+  }
+
+  @Override
   public void installed(long index) {
     leadership.stand();
     requests.appends().restored(state.sessions());

@@ -387,6 +387,14 @@ public enum LogMutation {
         public boolean hidesTransitionalTerms() {
           return false;
         }
+      }),
+  /** A fetched snapshot deletes a history that may differ from its sender's. */
+  INSTALL_UNCOMPARED(
+      new LogRules() {
+        @Override
+        public boolean comparesBeforeInstalling() {
+          return false;
+        }
       });
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state

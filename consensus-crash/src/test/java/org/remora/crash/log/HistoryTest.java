@@ -32,6 +32,7 @@ class HistoryTest {
       LogSettings.of(1)
           .withRing(16, 4)
           .withEntryBytes(64)
+          .withTransfer(2_048, 1_024)
           .withTiming(
               new LogSettings.Timing(
                   4 * DELAY,
@@ -70,8 +71,19 @@ class HistoryTest {
   }
 
   /** A disk that writes at once, and asks for no snapshot. */
-  private static SlowArchive disk() {
-    return new SlowArchive(bound -> bound == 4 ? 1 : 0);
+  private static final class Disk extends SlowArchive {
+    /** The last entries of the histories that it was asked to keep. */
+    final List<Long> keptAside = new ArrayList<>();
+
+    Disk() {
+      super(bound -> bound == 4 ? 1 : 0);
+    }
+
+    @Override
+    public String keepReplaced() {
+      keptAside.add(kept());
+      return "aside";
+    }
   }
 
   /** Three replicas under leader 1. Some restart at {@link #RESTART}, from {@link #disks}. */
@@ -99,6 +111,10 @@ class HistoryTest {
       return this;
     }
 
+    List<Long> keptAside(int p) {
+      return ((Disk) stored(p)).keptAside;
+    }
+
     private void join(int p) {
       states.put(p, new Total());
       ReplicaListener listener =
@@ -110,7 +126,7 @@ class HistoryTest {
           };
       var omega = ScriptedOmega.start(world.process(p), 1, List.of());
       Configuration all = ReplicatedLog.everybody(3, 3);
-      Archive disk = disks.computeIfAbsent(p, unused -> disk());
+      Archive disk = disks.computeIfAbsent(p, unused -> new Disk());
       replicas.put(
           p,
           mutation == null
@@ -127,7 +143,7 @@ class HistoryTest {
     }
 
     SlowArchive stored(int p) {
-      return disks.getOrDefault(p, disk());
+      return disks.getOrDefault(p, new Disk());
     }
 
     <T> T await(CompletableFuture<T> future) {
@@ -159,7 +175,7 @@ class HistoryTest {
 
   /** A copy of a disk, with changed records. */
   private static SlowArchive copy(SlowArchive original, BiFunction<Long, Value, Value> change) {
-    SlowArchive copy = disk();
+    SlowArchive copy = new Disk();
     original.recover(
         new Archive.Recovery() {
           @Override
@@ -246,6 +262,55 @@ class HistoryTest {
 
     assertThat(group.await(group.replica(3).read(Value.EMPTY)).word()).isNotEqualTo(COMMANDS);
     assertThat(group.status(1).agreedUpTo().get(2)).as("the leader's view").isLessThan(9);
+  }
+
+  /** Replica 3 misses so many entries that it needs a snapshot. The others keep 128 hashes. */
+  private static Group afterAbsence(int missed, boolean differs, @Nullable LogMutation mutation) {
+    Group group = new Group(1, mutation, 3).start().append(COMMANDS, 1);
+    group.await(group.replica(3).close());
+    group.disks.put(3, changedAt(9, differs ? 1_000 : 1, group.stored(3)));
+    return group.append(missed, 1).restart();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {60, 400})
+  void noSnapshotReplacesAHistoryThatDiffers(int missed) {
+    Group group = afterAbsence(missed, true, null);
+
+    assertThat(group.ended).containsOnlyKeys(3);
+    assertThat(group.ended.get(3)).contains("history differs");
+    assertThat(group.stored(3).kept()).isLessThan(missed);
+    assertThat(group.state(3).total).isEqualTo(COMMANDS - 1 + 1_000);
+
+    Group broken = afterAbsence(missed, true, LogMutation.INSTALL_UNCOMPARED);
+    assertThat(broken.state(3).total).isEqualTo(COMMANDS + missed);
+    assertThat(broken.keptAside(3)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {60, 400})
+  void aReplicaThatIsOnlyBehindCatchesUpAndKeepsNothing(int missed) {
+    Group group = afterAbsence(missed, false, null);
+
+    assertThat(group.ended).isEmpty();
+    assertThat(group.state(3).total).isEqualTo(COMMANDS + missed);
+    assertThat(group.keptAside(3)).isEmpty();
+  }
+
+  @Test
+  void aHistoryThatCannotBeComparedIsKeptAside() {
+    Group group = new Group(1, null, 3).start().append(COMMANDS, 1);
+    SlowArchive older = changedAt(9, 1_000, group.stored(3));
+    long last = older.kept();
+    for (int round = 0; round < 5; round++) {
+      group.append(40, 1);
+    }
+    group.disks.put(3, older);
+    group.restart();
+
+    assertThat(group.ended).isEmpty();
+    assertThat(group.state(3).total).isEqualTo(COMMANDS + 200);
+    assertThat(group.keptAside(3)).containsExactly(last);
   }
 
   private static Group afterForeignStore(SlowArchive foreign, @Nullable LogMutation mutation) {

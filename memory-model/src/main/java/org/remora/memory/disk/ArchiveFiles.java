@@ -53,6 +53,7 @@ import org.remora.memory.files.DirectorySync;
  *   forgotten         empty; if it exists, all other files count as deleted
  *   forgotten.*       the files that were forgotten first; never read
  *   skipped.*         records after a gap, in the only copy of a state; never read
+ *   skipped.uncompared-N.*  see {@link UncomparedFiles}
  *   barred            text; if it exists, the archive does not open, for that reason
  *   identity          a line of text that names the log; see {@link IdentityFile}
  *   lock              empty

@@ -96,6 +96,7 @@ public final class FileArchive implements Archive {
     last = check.last();
     whole = check.isWhole();
     distrustsDisk = forces && !whole && last > 0;
+    new UncomparedFiles(directory).complete(check.snapshot());
     deleteUseless(isOnlyCopy);
     // The note does not hold for this run, which may crash before it has written all its records.
     Files.deleteIfExists(directory.resolve(ArchiveFiles.CLOSED));
@@ -307,6 +308,16 @@ public final class FileArchive implements Archive {
     recordBytes = 0;
     distrustsDisk = false;
     snapshots.write(number, Objects.requireNonNull(parts));
+  }
+
+  /** Keeps at most two copies: the newest, and the first of this run or else the one before. */
+  @Override
+  public String keepReplaced() {
+    if (last == 0) {
+      return "";
+    }
+    snapshots.keepUpTo(last);
+    return UncomparedFiles.names(directory);
   }
 
   /** Keeps the parts in a temporary file, so that they take no memory. */

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Iterator;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
@@ -35,6 +36,9 @@ final class SnapshotWriter {
   private boolean abandons;
   private long failedAt;
   private boolean failed;
+
+  /** The last record of a history that is to be kept, and has no marker yet; 0 for none. */
+  private final AtomicLong unmarked = new AtomicLong();
 
   private volatile long lastBytes;
   private volatile String trouble = "";
@@ -67,6 +71,19 @@ final class SnapshotWriter {
     notifyAll();
   }
 
+  /** Makes later snapshots rename the files up to a record, in place of deleting them. */
+  void keepUpTo(long last) {
+    unmarked.set(last);
+  }
+
+  private void mark() throws IOException {
+    long last = unmarked.get();
+    if (last != 0) {
+      new UncomparedFiles(directory).mark(last);
+      unmarked.compareAndSet(last, 0);
+    }
+  }
+
   private synchronized boolean isObsolete() {
     return next != null || abandons;
   }
@@ -78,6 +95,7 @@ final class SnapshotWriter {
       boolean done = false;
       String why = "";
       try {
+        mark(); // First: once the snapshot has its name, a start deletes older unmarked ones.
         done = write(unfinished, job);
         if (done) {
           Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
@@ -182,14 +200,15 @@ final class SnapshotWriter {
 
   /** Deletes the files that the snapshot of everything up to {@code number} replaces. */
   private void deleteBefore(long number) throws IOException {
+    UncomparedFiles uncompared = new UncomparedFiles(directory);
     for (long older : ArchiveFiles.numbers(directory, ArchiveFiles.Kind.SNAPSHOT)) {
-      if (older < number) {
+      if (older < number && !uncompared.keep(ArchiveFiles.Kind.SNAPSHOT, older)) {
         delete(ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, older));
       }
     }
     for (long first : ArchiveFiles.numbers(directory, ArchiveFiles.Kind.RECORDS)) {
       // Each snapshot begins a new file of records, so it includes all records of earlier files.
-      if (first <= number) {
+      if (first <= number && !uncompared.keep(ArchiveFiles.Kind.RECORDS, first)) {
         Path file = ArchiveFiles.file(directory, ArchiveFiles.Kind.RECORDS, first);
         try {
           spares.offer(file);

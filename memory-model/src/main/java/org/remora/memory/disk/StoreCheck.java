@@ -11,6 +11,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.disk.ArchiveFiles.Kind;
@@ -64,7 +65,11 @@ public final class StoreCheck {
   StoreCheck(Path directory) throws IOException {
     this.directory = directory;
     barred = ArchiveFiles.barred(directory).orElse(null);
-    keptAside = DamagedFiles.notes(directory);
+    keptAside =
+        Stream.concat(
+                DamagedFiles.notes(directory).stream(),
+                new UncomparedFiles(directory).notes().stream())
+            .toList();
     if (ArchiveFiles.isForgotten(directory)) {
       closedAfter = -1;
       return;
@@ -252,7 +257,10 @@ public final class StoreCheck {
     return Optional.ofNullable(barred);
   }
 
-  /** A line for each earlier start that has moved damaged files aside, while they are there. */
+  /**
+   * A line for each set of damaged or {@linkplain Archive#keepReplaced replaced} files that is
+   * kept.
+   */
   public List<String> keptAside() {
     return keptAside;
   }

@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
@@ -92,6 +95,86 @@ class FetchedStateTest {
     close(archive, Thread.State.WAITING, gate);
 
     assertThat(wasLocked).isCompletedWithValue(true);
+  }
+
+  /** Stores a fetched state and the record after it, and waits until both are written. */
+  private static void fetch(Archive archive, long number) {
+    Semaphore grown = new Semaphore(0);
+    archive.onKept(grown::release);
+    archive.snapshot(number, List.of(Value.of("state-" + number)).iterator());
+    archive.append(number + 1, Value.of("after-" + number));
+    while (archive.kept() <= number) {
+      grown.acquireUninterruptibly();
+    }
+  }
+
+  /** The contents of the files that are kept aside after another start. */
+  private String keptAside() throws IOException {
+    try (FileArchive again = open()) {
+      assertThat(again.damage()).isEmpty();
+    }
+    StringBuilder all = new StringBuilder();
+    try (var files = Files.newDirectoryStream(folder, "skipped.uncompared-*")) {
+      for (Path file : files) {
+        all.append(Files.readString(file, StandardCharsets.ISO_8859_1));
+      }
+    }
+    return all.toString();
+  }
+
+  @Test
+  void aReplacedHistoryIsKeptWithItsUnwrittenRecords() throws IOException {
+    try (FileArchive archive = open()) {
+      assertThat(archive.keepReplaced()).isEmpty();
+      fetch(archive, 10);
+      archive.append(12, Value.of("queued"));
+      assertThat(archive.keepReplaced()).endsWith("skipped.uncompared-*");
+      fetch(archive, 20);
+      fetch(archive, 30);
+    }
+    assertThat(keptAside()).contains("state-10", "after-10", "queued").doesNotContain("state-20");
+    assertThat(StoreCheck.of(folder).keptAside()).hasSize(1);
+    assertThat(StoreCheck.of(folder).last()).isEqualTo(31);
+  }
+
+  @Test
+  void twoHistoriesAreKeptAtMost() throws IOException {
+    try (FileArchive archive = open()) {
+      for (int number = 10; number <= 50; number += 10) {
+        archive.keepReplaced();
+        fetch(archive, number);
+      }
+    }
+    assertThat(keptAside()).contains("state-10", "state-40").doesNotContain("state-20", "state-30");
+    try (FileArchive archive = open()) {
+      archive.keepReplaced();
+      fetch(archive, 60);
+    }
+    assertThat(keptAside()).contains("state-40", "state-50").doesNotContain("state-10");
+  }
+
+  @Test
+  void aStartCompletesTheRenamingAfterACrash() throws IOException {
+    try (FileArchive archive = open()) {
+      fetch(archive, 10);
+      archive.keepReplaced();
+      fetch(archive, 20);
+    }
+    for (String name : List.of("snapshot-0000000000000000010", "records-0000000000000000011")) {
+      Files.move(folder.resolve("skipped.uncompared-1." + name), folder.resolve(name));
+    }
+    assertThat(keptAside()).contains("state-10", "after-10");
+  }
+
+  @Test
+  void aHistoryStaysInUseIfItsReplacementFails() throws IOException {
+    try (FileArchive archive = open()) {
+      fetch(archive, 10);
+      archive.keepReplaced();
+      archive.snapshot(20, noState());
+    }
+    assertThat(keptAside()).doesNotContain("state-10", "after-10");
+    assertThat(StoreCheck.of(folder).last()).isEqualTo(11);
   }
 
   @Test

@@ -30,6 +30,9 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
     /** Looks for the leader if none is known. To be called regularly. */
     void seekLeader();
 
+    /** Whether a replica's snapshot with this encoded history may replace the state now. */
+    boolean admitsSnapshot(int from, Value history);
+
     /** Another replica's snapshot of all entries up to this index was installed. */
     void installed(long index);
   }
@@ -168,6 +171,10 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
     String foreign = parts == null ? "" : state.otherLog(decoded);
     if (!foreign.isEmpty()) {
       transfer.noSnapshot("the snapshot of entry " + index + " " + foreign);
+      return false;
+    }
+    if (!owner.admitsSnapshot(transfer.peer(), parts == null ? Value.EMPTY : decoded.state())) {
+      transfer.noSnapshot("its history differs from that of another replica, and is not replaced");
       return false;
     }
     boolean installed = state.install(index, decoded, parts);

@@ -114,6 +114,11 @@ final class Transfer {
     return active;
   }
 
+  /** The replica that is asked now. */
+  int peer() {
+    return peer;
+  }
+
   /** Begins to fetch missing entries, unless that is under way. */
   void begin(int preferred) {
     if (!active) {

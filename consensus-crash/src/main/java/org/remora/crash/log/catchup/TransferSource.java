@@ -130,7 +130,7 @@ final class TransferSource {
       // If nothing of the last snapshot has arrived, it was perhaps lost, and is sent again.
       boolean usable = sent != null && sent.isAtBeginning() && sent.index + 1 >= cache.first();
       if (sent == null || !usable) {
-        sent = beginTransfer(from);
+        sent = beginTransfer(from, fetch.next() - 1);
       }
       if (sent != null) {
         answer(from, sent, 0);
@@ -151,7 +151,7 @@ final class TransferSource {
    * Begins to send the present state to a replica; returns null, and refuses, if that fails, or has
    * failed a short time ago.
    */
-  private @Nullable SnapshotSender beginTransfer(int to) {
+  private @Nullable SnapshotSender beginTransfer(int to, long itsLast) {
     long now = core.process().clock().now();
     senders.remove(to);
     if (refusal.holds(now)) {
@@ -164,7 +164,7 @@ final class TransferSource {
     }
     lastNumber--;
     try {
-      Iterator<Value> parts = state.parts();
+      Iterator<Value> parts = state.partsFor(itsLast);
       SnapshotSender begun =
           new SnapshotSender(lastNumber, core.decided(), parts, core.settings().chunkBytes(), now);
       senders.put(to, begun);

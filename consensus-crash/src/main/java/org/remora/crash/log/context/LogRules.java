@@ -328,6 +328,14 @@ public class LogRules {
   }
 
   /**
+   * Whether a fetched snapshot deletes only a history that was found equal to its sender's. Any
+   * other history may hold acknowledged commands that all other members have lost.
+   */
+  public boolean comparesBeforeInstalling() {
+    return comparesHistories();
+  }
+
+  /**
    * Whether all replicas are asked before the log goes on after the loss of a majority of the
    * memories. A replica that is not asked may have answered a command that no other one knows.
    */

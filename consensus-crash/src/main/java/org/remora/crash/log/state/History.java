@@ -2,7 +2,10 @@ package org.remora.crash.log.state;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.format.Command;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.Value;
@@ -31,6 +34,15 @@ public final class History {
 
   /** The last entry of the snapshot that this history began with; 0 for none. */
   private long restoredAt;
+
+  /** Older hashes for each replica that has fallen behind; see {@link #retainFor}. */
+  private final Map<Integer, Retained> retained = new TreeMap<>();
+
+  /** The hashes after consecutive entries, around the one that a replica has reported last. */
+  private record Retained(long reported, long first, List<Long> hashes) {}
+
+  /** The hash after an entry. */
+  record Point(long index, long hash) {}
 
   /** The history before the first entry. It keeps more hashes than a ring of this size. */
   History(int ring) {
@@ -107,6 +119,38 @@ public final class History {
     return found;
   }
 
+  /** Whether {@link #retainFor} is due: each time that a quarter of the hashes was replaced. */
+  boolean isTimeToRetain() {
+    return (last & (hashes.length / 4 - 1)) == 0;
+  }
+
+  /**
+   * Copies the hashes around a replica's last reported entry before they are replaced. Its store
+   * usually ends near that entry, and can then be compared however long the replica stays away.
+   */
+  void retainFor(int replica, long reported) {
+    Retained before = retained.get(replica);
+    if (complete
+        && reported >= first()
+        && last - reported >= hashes.length / 2
+        && (before == null || before.reported != reported)) {
+      retained.put(replica, new Retained(reported, first(), from(first())));
+    }
+  }
+
+  /** The hash after any entry; null if it is not known. */
+  @Nullable Point find(long index) {
+    if (complete && index >= first() && index <= last) {
+      return new Point(index, at(index));
+    }
+    for (Retained older : retained.values()) {
+      if (index >= older.first && index - older.first < older.hashes.size()) {
+        return new Point(index, older.hashes.get((int) (index - older.first)));
+      }
+    }
+    return null;
+  }
+
   /** Completes this history from another replica's hash after a kept entry. */
   void complete(long theirLog, long index, long hash) {
     long missing = hash - at(index);
@@ -127,6 +171,32 @@ public final class History {
     return (complete ? writer.putLong(at(last)) : writer).toValue();
   }
 
+  /**
+   * As {@link #encode}, for a replica that has the entries up to {@code index}. That index and its
+   * hash follow if the hash is known. Earlier releases ignore them.
+   */
+  Value encodeFor(long index) {
+    Point point = log == 0 || index == 0 ? null : find(index);
+    return point == null
+        ? encode()
+        : new ValueWriter().putBytes(encode()).putLong(index).putLong(point.hash).toValue();
+  }
+
+  /** The earlier hash in the bytes of {@link #encodeFor}; null if they have none. */
+  static @Nullable Point pointIn(Value encoded) {
+    if (encoded.length() < 4 * Long.BYTES) {
+      return null;
+    }
+    ValueReader reader = new ValueReader(encoded.slice(2 * Long.BYTES, 2 * Long.BYTES));
+    return new Point(reader.takeLong(), reader.takeLong());
+  }
+
+  /** Whether the snapshot with these bytes is known to continue all of this history. */
+  boolean leadsTo(Value encoded) {
+    Point theirs = pointIn(encoded);
+    return last == 0 || (theirs != null && theirs.equals(find(last)));
+  }
+
   /** The identity in the bytes of {@link #encode}; 0 in those of an earlier release. */
   public static long logIn(Value encoded) {
     return encoded.length() < Long.BYTES ? 0 : new ValueReader(encoded).takeLong();
@@ -139,6 +209,7 @@ public final class History {
     first = index;
     last = index;
     restoredAt = index;
+    retained.clear();
     hashes[position(index)] = complete ? encoded.slice(Long.BYTES, Long.BYTES).word() : 0;
   }
 }

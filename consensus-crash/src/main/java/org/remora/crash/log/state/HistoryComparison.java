@@ -10,6 +10,7 @@ import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Membership;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
 
 /**
  * Compares this replica's {@link History} with those of the others. Correct replicas of one log
@@ -24,6 +25,10 @@ import org.remora.memory.ProcessSet;
  * stop if most replicas differ from this one
  * after a wait for the answers, also stop if those that differ outnumber those that agree,
  *   or are as many and include the leader
+ * on a fetched snapshot, with its sender's hash after this replica's last entry if known:
+ *   if the hashes are equal: install it
+ *   if they differ, or the wait for the answers is not over: do not
+ *   else install it, and keep the replaced files for the operator
  * </pre>
  *
  * <p>So one wrong replica does not stop two that agree, even if it leads. A replica does not take
@@ -120,7 +125,38 @@ public final class HistoryComparison {
         }
       }
     }
+    if (history.isTimeToRetain()) {
+      for (Peer peer : peers) {
+        if (peer.last != null) {
+          history.retainFor(peer.number, peer.last.last());
+        }
+      }
+    }
     later();
+  }
+
+  /**
+   * Whether another replica's snapshot may replace this history now.
+   *
+   * @param theirs the history in that snapshot; empty if it has none
+   */
+  public boolean admitsSnapshot(int from, Value theirs) {
+    if (!isOn() || !core.rules().comparesBeforeInstalling() || history.leadsTo(theirs)) {
+      return true;
+    }
+    History.Point point = History.pointIn(theirs);
+    History.Point own = point == null ? null : history.find(point.index());
+    if (own != null && !own.equals(point)) {
+      differs(peers.get(from - 1), own.index(), false);
+      return false;
+    }
+    // The wait is bounded, because a replica that differs may have stopped for good.
+    if (count(peer -> peer.differs != NEVER) > 0 && disputed < PERIODS_TO_ANSWER) {
+      return false;
+    }
+    // A verdict on the replaced history would bar a store that no longer has it.
+    peers.forEach(peer -> peer.differs = NEVER);
+    return true;
   }
 
   /** Stops this replica if most members of its group belong to other logs. */

@@ -338,6 +338,11 @@ public final class ReplicatedState implements StateKeeper.Owner {
     return new StateKeeper.Parts(frame(), capture());
   }
 
+  /** As {@link #parts}, for a replica that has the entries up to {@code index}. */
+  public Iterator<Value> partsFor(long index) {
+    return new StateKeeper.Parts(frame(history.encodeFor(index)), capture());
+  }
+
   /**
    * The state machine's snapshot for a replica of an earlier release, in parts. Throws what the
    * user's code throws.
@@ -368,11 +373,17 @@ public final class ReplicatedState implements StateKeeper.Owner {
         : machine.restore(index, parts))) {
       return false;
     }
-    replace(index, snapshot, parts == null ? Value.EMPTY : snapshot.state());
+    Value ofHistory = parts == null ? Value.EMPTY : snapshot.state();
+    long replaced = decided;
+    boolean isIncluded = history.leadsTo(ofHistory);
+    replace(index, snapshot, ofHistory);
     if (core.isClosed()) {
       // This replica cannot follow the log to its present region. If it kept the snapshot, its next
       // run would go on in the region that the log has left.
       return false;
+    }
+    if (!isIncluded && core.rules().comparesBeforeInstalling()) {
+      keeper.keepUncompared(replaced);
     }
     keeper.restored(index);
     return true;

@@ -146,6 +146,21 @@ public final class StateKeeper {
     lookLater();
   }
 
+  /** Keeps the stored entries up to {@code last} when the next snapshot replaces them. */
+  void keepUncompared(long last) {
+    String place = archive.keepReplaced();
+    if (!place.isEmpty()) {
+      LOG.warn(
+          "replica {} has fetched a state, and could not confirm that it includes its own entries"
+              + " up to {}. Their files are kept as {}. Delete those, unless members have gone back"
+              + " to older copies of their stores: then they may hold commands that the others have"
+              + " lost",
+          core.process().self(),
+          last,
+          place);
+    }
+  }
+
   /** A snapshot of another replica was installed, with all entries up to this one. */
   void restored(long index) {
     if (isFirstRun) {
