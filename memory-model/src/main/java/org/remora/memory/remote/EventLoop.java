@@ -407,7 +407,10 @@ public final class EventLoop implements Clock {
       for (int rounds = 0; worked && rounds < CALLER_ROUNDS_MAX && !stopped; rounds++) {
         worked = waiter.poll();
         worked |= round();
-        worked |= timers.runDue();
+        // The timers run last, so that the rounds of one operation read the clock only once.
+        if (!worked || rounds == CALLER_ROUNDS_MAX - 1) {
+          worked |= timers.runDue();
+        }
         waiter.flush();
       }
     } catch (Throwable bug) { // reported to the process, not thrown at the caller
