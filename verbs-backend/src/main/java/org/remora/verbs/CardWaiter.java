@@ -63,7 +63,7 @@ final class CardWaiter implements Waiter {
   private final Service service;
   private final ConnectionWatch events;
   private final CompletionQueue queue;
-  private final long spinNanos;
+  private final SpinBudget budget;
   private final Wakeup wakeup;
   private final int[] fds;
   private final AtomicReference<State> state = new AtomicReference<>(State.AWAKE);
@@ -86,7 +86,7 @@ final class CardWaiter implements Waiter {
       throws IOException {
     this.service = service;
     this.queue = queue;
-    this.spinNanos = spinNanos;
+    budget = new SpinBudget(spinNanos, SpinBudget.FEW_PROCESSORS);
     wakeup = Wakeup.open();
     try {
       events = ConnectionWatch.start(name + "-events", connections);
@@ -117,7 +117,13 @@ final class CardWaiter implements Waiter {
 
   @Override
   public long spinNanos() {
-    return spinNanos;
+    return budget.nanos();
+  }
+
+  @Override
+  public void pause() {
+    budget.spins();
+    Thread.onSpinWait();
   }
 
   @Override
@@ -139,6 +145,7 @@ final class CardWaiter implements Waiter {
 
   @Override
   public boolean poll() throws IOException {
+    budget.works();
     // The loop may skip look() while it has tasks. Steady submissions must not starve the card.
     boolean worked = ++rounds % LINK_ROUNDS == 0 && pollLinks();
     if (!pollCard()) {
@@ -169,6 +176,7 @@ final class CardWaiter implements Waiter {
     if (nanosMax == 0) {
       return;
     }
+    budget.sleeps();
     long nanos = Math.min(nanosMax, SLEEP_NANOS_MAX);
     LinkPoller poller = links;
     if (poller != null) {

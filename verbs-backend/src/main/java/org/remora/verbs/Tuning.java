@@ -18,13 +18,12 @@ public final class Tuning {
   private static final long RESEND_UNIT = 4_096;
 
   /**
-   * Resends after 67 ms, and uses the system's traffic class. Spins for 50 µs, or for 10 µs on at
+   * Resends after 67 ms, and uses the system's traffic class. Spins for 50 µs, or for 15 µs on at
    * most four processors, where a spinning thread often delays the thread that it waits for.
    */
   public static final Tuning DEFAULT =
       new Tuning(
-          Runtime.getRuntime().availableProcessors() > 4 ? 50_000 : 10_000,
-          new PathOptions(14, OptionalInt.empty()));
+          SpinBudget.FEW_PROCESSORS ? 15_000 : 50_000, new PathOptions(14, OptionalInt.empty()));
 
   private final long spinNanos;
   private final PathOptions path;
@@ -36,7 +35,8 @@ public final class Tuning {
 
   /**
    * Sets how long an event loop polls the card after its last work, before it sleeps. A time above
-   * the period of the heartbeats keeps one processor busy for each loop.
+   * the period of the heartbeats keeps one processor busy for each loop. On at most four
+   * processors, a loop skips most spins while they rarely find work.
    *
    * @throws IllegalArgumentException unless it is between 0 and one second
    */
