@@ -93,6 +93,11 @@ class RollingUpgradeTest {
     CoordinationUpgrade.run(directory, Path.of(recorded().split(File.pathSeparator, 2)[0]));
   }
 
+  @Test
+  void fromCommit45a2114b(@TempDir Path built) throws Exception {
+    upgrade(EarlierRelease.build("45a2114b", built), List.of(1, -1, 2, -2, 3, -3));
+  }
+
   /** The log is named while its memories cannot record that yet. */
   @Test
   @Nightly

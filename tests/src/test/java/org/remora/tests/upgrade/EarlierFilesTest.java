@@ -3,12 +3,11 @@ package org.remora.tests.upgrade;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.upgrade.GroupDirectory.remora;
 import static org.remora.tests.upgrade.JournalledMemory.FENCED;
 import static org.remora.tests.upgrade.JournalledMemory.SLOTS;
 import static org.remora.tests.upgrade.JournalledMemory.WORDS;
 
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -20,7 +19,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.remora.apps.Main;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicatedLog;
@@ -151,11 +149,5 @@ class EarlierFilesTest {
     String next = directory.resolve("next.json").toString();
     remora("plan", "grow", seeded, "--add=new", "--output=" + next);
     remora("plan", "verify", next);
-  }
-
-  private static void remora(String... arguments) {
-    StringWriter printed = new StringWriter();
-    PrintWriter out = new PrintWriter(printed);
-    assertThat(Main.run(out, out, arguments)).as("%s", printed).isZero();
   }
 }

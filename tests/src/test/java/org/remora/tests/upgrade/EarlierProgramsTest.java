@@ -32,6 +32,7 @@ import org.remora.tests.upgrade.Jvms.Jvm;
 class EarlierProgramsTest {
   private static final String OF_01 = "programs-0.1";
   private static final String OF_7143F597 = "programs-7143f597";
+  private static final String OF_45A2114B = "programs-45a2114b";
 
   @TempDir private Path directory;
   private Jvms jvms;
@@ -59,7 +60,7 @@ class EarlierProgramsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {OF_01, OF_7143F597})
+  @ValueSource(strings = {OF_01, OF_7143F597, OF_45A2114B})
   void theSourcesCompile(String programs) throws Exception {
     List<String> arguments = new ArrayList<>(List.of("-proc:none", "-d", directory.toString()));
     arguments.addAll(List.of("-cp", System.getProperty("java.class.path")));
@@ -150,6 +151,12 @@ class EarlierProgramsTest {
     }
     program.writeLine("");
     assertThat(program.awaitExit(0)).isEqualTo("UP");
+  }
+
+  /** {@link EarlierServicesTest} runs the other programs of that commit, on their files. */
+  @Test
+  void checkATypedServiceWithTheTestingKit() throws Exception {
+    assertThat(run(OF_45A2114B, "ShopTrials")).isEqualTo("1 orders [tea] [1, 0] [1]");
   }
 
   @Test

@@ -185,7 +185,7 @@ final class Recorder {
     return client;
   }
 
-  private static void change(ZooClient client, String top) throws Exception {
+  static void change(ZooClient client, String top) throws Exception {
     client.create(top, "größer", 0);
     client.create(top + "/ephemeral", "mine", 1);
     client.call(ZooClient.CREATE, top + "/private", "secret", List.of(1, 31, "auth", ""), 0);
