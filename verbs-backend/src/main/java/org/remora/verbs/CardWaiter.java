@@ -5,6 +5,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.Waiter;
+import org.remora.verbs.access.SpinBudget;
 import org.remora.verbs.channel.LinkPoller;
 import org.remora.verbs.nic.CompletionQueue;
 import org.remora.verbs.nic.ConnectionEvent;

@@ -3,6 +3,7 @@ package org.remora.verbs;
 import java.util.Objects;
 import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
+import org.remora.verbs.access.SpinBudget;
 import org.remora.verbs.nic.PathOptions;
 
 /**

@@ -3,6 +3,7 @@ package org.remora.verbs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.remora.verbs.access.SpinBudget;
 
 class SpinBudgetTest {
   /** Counts the spins in 1,000 waits. Work comes in time for every second one, or never. */

@@ -19,6 +19,7 @@ import java.util.concurrent.TimeUnit;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.FinalWrites;
 import org.remora.memory.files.LockFile;
 
 /**
@@ -398,7 +399,7 @@ public final class FileArchive implements Archive {
   @Override
   public void close() {
     jobs.setKeepAliveTime(1, TimeUnit.NANOSECONDS); // A replica that stops may still add jobs.
-    snapshots.close();
+    FinalWrites.run(snapshots::close);
     records.close();
     // Jobs run in order, so this waits for all of them. An interrupt does not end the wait.
     CompletableFuture.runAsync(() -> {}, jobs).join();

@@ -1,6 +1,6 @@
 /**
- * The parts of an access to a region that know nothing of the protocol between process and host:
- * the transfers of a read, buffers, and registrations. Internal.
+ * The parts of an access to a card that know nothing of the protocol between process and host: the
+ * transfers of a read, buffers, registrations, and spinning. Internal.
  */
 @NullMarked
 package org.remora.verbs.access;

@@ -1,13 +1,13 @@
-package org.remora.verbs;
+package org.remora.verbs.access;
 
 /**
  * Decides how long an event loop spins before it sleeps. On a small machine, a spinning loop often
  * occupies the processor that the awaited thread needs. There the loop stops spinning while fewer
  * than a third of its spins find work, and only tries again now and then. Not thread-safe.
  */
-final class SpinBudget {
+public final class SpinBudget {
   /** Whether this machine has too few processors for all busy threads of a member. */
-  static final boolean FEW_PROCESSORS = Runtime.getRuntime().availableProcessors() <= 4;
+  public static final boolean FEW_PROCESSORS = Runtime.getRuntime().availableProcessors() <= 4;
 
   private static final int MISSES_MAX = 4;
 
@@ -23,23 +23,24 @@ final class SpinBudget {
 
   private int sleepsToTrial;
 
-  SpinBudget(long nanos, boolean adapts) {
+  /** A budget of so many nanoseconds, which is fixed unless it {@code adapts}. */
+  public SpinBudget(long nanos, boolean adapts) {
     this.nanos = nanos;
     this.adapts = adapts;
   }
 
   /** The time for the next spin. */
-  long nanos() {
+  public long nanos() {
     return sleepsToTrial > 0 ? 0 : nanos;
   }
 
   /** Called when the loop has found no work, and polls again. */
-  void spins() {
+  public void spins() {
     spinning = adapts;
   }
 
   /** Called when the loop has work. */
-  void works() {
+  public void works() {
     if (spinning) {
       spinning = false;
       misses = Math.max(0, misses - 2);
@@ -47,7 +48,7 @@ final class SpinBudget {
   }
 
   /** Called before the loop sleeps. */
-  void sleeps() {
+  public void sleeps() {
     if (spinning) {
       spinning = false;
       misses = Math.min(MISSES_MAX, misses + 1);
