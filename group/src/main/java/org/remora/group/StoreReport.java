@@ -35,7 +35,7 @@ import org.remora.socket.JournalCheck;
  * @param problems lines for users: each damage, or the reason why the store is barred or was not
  *     checked
  * @param notes lines for users about what is no damage, such as a torn tail
- * @param keptAside lines for users about damaged files that earlier starts have moved aside
+ * @param keptAside lines for users about damaged or uncompared files that were moved aside
  */
 public record StoreReport(
     Path path,

@@ -63,7 +63,8 @@ final class StoreFiles {
   static Path flipBit(Path store, SplittableRandom random) throws IOException {
     List<Path> read = new ArrayList<>();
     for (Path file : files(store)) {
-      if (Files.size(file) > 0 && !file.toString().endsWith(".part")) {
+      String name = String.valueOf(file.getFileName());
+      if (Files.size(file) > 0 && !name.endsWith(".part") && !name.startsWith("skipped.")) {
         read.add(file);
       }
     }
