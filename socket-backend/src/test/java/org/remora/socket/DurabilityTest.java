@@ -14,6 +14,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -27,6 +28,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.socket.journal.Journal;
+import org.remora.socket.journal.JournalFile;
 import org.remora.socket.wire.Wire;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Seeds;
@@ -159,15 +161,25 @@ final class DurabilityTest {
     byte[] killed = Files.readAllBytes(directory.resolve("killed"));
     assertThat(killed.length).isGreaterThan(whole.length);
     SplittableRandom random = new SplittableRandom(Seeds.SEED);
-    int recordBytes = 17 + 8;
+    // The positions of all records, and of the writes. Force marks lie between the writes.
+    TreeSet<Integer> records = new TreeSet<>();
+    TreeSet<Integer> written = new TreeSet<>();
+    int end = JournalFile.HEADER_BYTES;
+    while (written.size() < writes) {
+      records.add(end);
+      if (whole[end + 8] == Journal.WRITE) {
+        written.add(end);
+      }
+      end += 8 + ByteBuffer.wrap(whole).getInt(end);
+    }
     for (int round = 0; round < 16; round++) {
       byte[] torn = killed.clone();
-      int records = whole.length - writes * recordBytes;
-      int at = random.nextInt(records, whole.length);
-      int survivors = (at - records) / recordBytes;
+      int at = random.nextInt(written.first(), end);
+      int record = records.headSet(at, true).last();
+      int survivors = written.headSet(record).size();
       if (round % 2 == 0) {
         java.util.Arrays.fill(torn, at, torn.length, (byte) 0);
-        if (torn[at - 1] == killed[at - 1] && isZero(killed, at, records, recordBytes)) {
+        if (torn[at - 1] == killed[at - 1] && isZero(killed, at, record)) {
           continue; // what was cut off was zeros anyway
         }
       } else {
@@ -177,10 +189,10 @@ final class DurabilityTest {
       Files.write(copy, torn);
       assertThatThrownBy(() -> host(copy, Durability.Policy.EACH))
           .isInstanceOf(IOException.class)
-          .hasMessageContaining("is damaged at byte " + (records + survivors * recordBytes));
+          .hasMessageContaining("is damaged at byte " + record);
       assertThat(Files.readAllBytes(copy)).isEqualTo(torn);
       // As if that record was the last, and the host was killed before it was whole.
-      ByteBuffer.wrap(torn).putLong(48, records + (long) survivors * recordBytes);
+      ByteBuffer.wrap(torn).putLong(48, record);
       Files.write(copy, torn);
       try (MemoryHost host = host(copy, Durability.Policy.EACH)) {
         for (int register = 0; register < 4; register++) {
@@ -196,8 +208,8 @@ final class DurabilityTest {
     }
   }
 
-  private static boolean isZero(byte[] bytes, int from, int records, int recordBytes) {
-    int end = from + recordBytes - (from - records) % recordBytes;
+  private static boolean isZero(byte[] bytes, int from, int record) {
+    int end = record + 8 + ByteBuffer.wrap(bytes).getInt(record);
     for (int i = from; i < end; i++) {
       if (bytes[i] != 0) {
         return false;
