@@ -74,7 +74,17 @@ class CardPolling {
   void aPollThatFindsNothingMakesNoSystemCall() throws Exception {
     VerbsNode first = start(1, 2);
     exchange(first, start(2, 2));
-    assertNoSystemCall(1_000, () -> first.poll(0));
+    assertNoSystemCall(
+        1,
+        () -> {
+          // Until this thread has run a task, its polls may return without a look at the card.
+          do {
+            first.execute(() -> {});
+          } while (!first.poll(0));
+          for (int i = 0; i < 1_000; i++) {
+            first.poll(0);
+          }
+        });
   }
 
   @Test
