@@ -564,7 +564,8 @@ public final class HeartbeatOmega implements Omega {
 
   private void saw(int where, int other, long beat) {
     long before = counters[where][other];
-    if (beat == before || other == process.self()) {
+    // A memory behind a card restarts without the heartbeats. That is no restart of a process.
+    if (beat == 0 || beat == before || other == process.self()) {
       return;
     }
     counters[where][other] = beat;

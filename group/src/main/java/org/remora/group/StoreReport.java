@@ -219,7 +219,7 @@ public record StoreReport(
     if (check.isOutdated()) {
       notes.add(
           "the memory would start empty: its writes were not forced to the disk, and the system"
-              + " has been restarted since");
+              + " has been restarted since; or it crashed while it answered from RAM");
     }
     return new StoreReport(
         file,

@@ -57,6 +57,19 @@ class GroupTest {
   }
 
   @Test
+  void isDurableOverRdmaUnlessItAnswersFromRam() throws IOException {
+    String rdma = FILE + "transport: rdma\n";
+    assertThat(read(rdma).journalOf(2)).isEqualTo(folder.resolve("data/member-2/memory"));
+    assertThat(read(rdma).lossAtRestart(1)).isEmpty();
+    assertThat(read(rdma + "rdma: {answer-from: RAM}").lossAtRestart(1).orElseThrow())
+        .contains("can lose the last acknowledged commands");
+    assertThatThrownBy(() -> read(rdma + "rdma: {answer-from: tape}"))
+        .hasMessageContaining("answer-from: must be disk or ram, not tape");
+    assertThatThrownBy(() -> read(rdma + "rdma: {traffic-class: 256}"))
+        .hasMessageContaining("traffic-class: must be a number from 0 to 255");
+  }
+
+  @Test
   void noDirectoryIsNoMistake() throws IOException {
     GroupFile group = read(FILE + "directory: none\n");
     assertThat(group.journalOf(1)).isNull();

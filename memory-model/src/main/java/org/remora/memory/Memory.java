@@ -77,7 +77,7 @@ public interface Memory {
    * of the new connection. A host can restart from an older copy of its contents only between two
    * connections, so a caller that checks for this has to check only then. Always 0 on backends
    * whose memories never restart with contents, and never 0 on the others. It need not change if
-   * the host keeps nothing on disk.
+   * the host has not restarted.
    */
   default long connection() {
     return 0;

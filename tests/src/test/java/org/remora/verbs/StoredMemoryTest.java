@@ -7,6 +7,7 @@ import static org.remora.memory.Outcome.NAK;
 
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -66,9 +67,11 @@ public class StoredMemoryTest {
   private VerbsMachine machine;
   private volatile byte[] forced;
   private volatile boolean diskFails;
+  private volatile CompletableFuture<Boolean> diskReturns = CompletableFuture.completedFuture(true);
 
   @AfterEach
   void stop() {
+    diskReturns.complete(true);
     machine.close();
     host.close();
   }
@@ -146,14 +149,18 @@ public class StoredMemoryTest {
   void aFailingDiskAcknowledgesNothing() throws Exception {
     start(settings -> settings);
     write(1, OPEN, 0, BLUE);
+    assertThat(writeWhileTheDiskFails()).isEqualTo(Outcome.UNKNOWN);
+    assertThat(write(1, OPEN, 0, RED)).isEqualTo(ACK);
+  }
+
+  private Outcome writeWhileTheDiskFails() throws Exception {
     int before = machine.verbs(1).failedConnections();
     diskFails = true;
     CompletableFuture<Outcome> written =
         at(1, (memory, done) -> memory.write(OPEN, 0, RED, done::accept));
     await(() -> written.isDone() || machine.verbs(1).failedConnections() > before);
     diskFails = false;
-    assertThat(written.get()).isEqualTo(Outcome.UNKNOWN);
-    assertThat(write(1, OPEN, 0, RED)).isEqualTo(ACK);
+    return written.get();
   }
 
   @Test
@@ -214,16 +221,52 @@ public class StoredMemoryTest {
     assertThat(read(OPEN, 0)).isEqualTo(RED);
   }
 
-  /** Without a store, the log's check for lost writes could only take a torn register for one. */
+  /** Without a restart, the log's check for lost writes could only take a torn register for one. */
   @Test
-  void onlyAMemoryWithAStoreNeedsACheckAfterANewConnection() throws Exception {
+  void onlyARestartOfTheHostCallsForACheck() throws Exception {
     start(settings -> settings);
     write(1, OPEN, 0, RED);
-    long withStore = machine.process(1).memory(1).connection();
-    try (VerbsMachine plain = VerbsMachine.of(1, 1, host.address().getAddress()).build()) {
-      plain.define(1, OPEN);
-      assertThat(plain.process(1).memory(1).connection()).isEqualTo(1).isLessThan(withStore);
-    }
+    long first = machine.process(1).memory(1).connection();
+    writeWhileTheDiskFails();
+    assertThat(machine.process(1).memory(1).connection()).isEqualTo(first);
+
+    host.close();
+    host =
+        MemoryHost.of(1, 3, host.address())
+            .authentication(PeerAuthentication.none())
+            .store(journal())
+            .start();
+    write(1, OPEN, 0, RED);
+    assertThat(machine.process(1).memory(1).connection()).isNotEqualTo(first);
+  }
+
+  @Test
+  void aProcessKeepsAskingAHostWhoseDiskHangs() throws Exception {
+    start(settings -> settings);
+    write(1, OPEN, 0, BLUE);
+    long before = requests().messages();
+    diskReturns = new CompletableFuture<>();
+    CompletableFuture<Outcome> written =
+        at(1, (memory, done) -> memory.write(OPEN, 0, RED, done::accept));
+    await(() -> requests().messages() > before + 1);
+    assertThat(written).isNotDone();
+    diskReturns.complete(true);
+    assertThat(written.get()).isEqualTo(ACK);
+  }
+
+  @Test
+  void aStopThatCannotSaveSaysSo() throws Exception {
+    start(MemoryHost.Settings::answersFromRam);
+    long incarnation = host.incarnation();
+    write(1, OPEN, 0, RED);
+    Path obstacle = Files.createDirectories(directory.resolve("memory.new/obstacle"));
+    stop();
+    assertThat(host.failure().orElseThrow())
+        .hasMessageContaining("memory 1 could not save its contents");
+    Files.delete(obstacle);
+    Files.delete(obstacle.getParent());
+    start(MemoryHost.Settings::answersFromRam);
+    assertThat(host.incarnation()).isNotEqualTo(incarnation);
   }
 
   @Test
@@ -270,22 +313,31 @@ public class StoredMemoryTest {
     assertThat(range(1, 1, hidden, 0, 1)).as("refused").isEmpty();
   }
 
+  private MemoryStore journal() throws IOException {
+    return new Durability(file(), Durability.Policy.EACH).open(1, false, null);
+  }
+
   private Path file() {
     return directory.resolve("memory");
   }
 
   private void start(UnaryOperator<MemoryHost.Settings> more) throws IOException {
-    MemoryStore journal = new Durability(file(), Durability.Policy.EACH).open(1, false, null);
+    MemoryStore journal = journal();
     forced = Files.readAllBytes(file());
     InvocationHandler disk =
         (proxy, method, arguments) -> {
           if (method.getName().equals("force")) {
+            diskReturns.join();
             if (diskFails) {
               throw new IOException("the disk fails");
             }
             forced = Files.readAllBytes(file());
           }
-          return method.invoke(journal, arguments);
+          try {
+            return method.invoke(journal, arguments);
+          } catch (InvocationTargetException e) {
+            throw e.getCause();
+          }
         };
     var store =
         (MemoryStore)
@@ -354,8 +406,8 @@ public class StoredMemoryTest {
     return ended;
   }
 
-  private WorkRequests requests() throws Exception {
-    return this.<WorkRequests>at(1, (memory, done) -> done.accept(machine.workRequests(1))).get();
+  private WorkRequests requests() {
+    return this.<WorkRequests>at(1, (memory, done) -> done.accept(machine.workRequests(1))).join();
   }
 
   private Outcome write(int process, Region region, int register, Value value) throws Exception {

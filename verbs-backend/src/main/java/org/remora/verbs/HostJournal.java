@@ -3,12 +3,15 @@ package org.remora.verbs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
+import java.util.HashSet;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
 import org.remora.memory.disk.MemoryStore;
 import org.remora.memory.files.FinalWrites;
+import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.LogThrottle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,6 +34,9 @@ import org.slf4j.LoggerFactory;
  * leave ⊥ in any case. Its last copy must not stay: that may be older than the value of the result.
  * A process learns of every other change by a message, even of a refusal by the card.
  *
+ * <p>The processor sees the write by then, because the card has acknowledged it before it delivers
+ * STORE, and keeps the order of its writes to RAM. Remora requires that order of every card.
+ *
  * <p>Processes name no registers if the host answers from RAM, or if they run an earlier release.
  * The store is marked as incomplete before such a process gets a key. When the last of them has
  * lost its queue pairs, all registers are copied, and the mark is removed.
@@ -38,12 +44,18 @@ import org.slf4j.LoggerFactory;
 final class HostJournal {
   private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
 
+  /** Identifies this start of the host. The contents can go back only between two starts. */
+  final long start = Authentication.unique();
+
   private final int number;
   private final @Nullable MemoryStore store;
   private final boolean fromRam;
   private final boolean admitsEarlier;
   private final HostedRegions regions;
   private final LogThrottle throttle = new LogThrottle();
+
+  /** Why {@link #close} could not save the contents; else null. Read by any thread. */
+  volatile @Nullable IOException unsaved;
 
   /** The connected processes that name no registers. */
   private final BitSet unreported = new BitSet();
@@ -140,13 +152,16 @@ final class HostJournal {
    * @throws IllegalArgumentException if the message is malformed
    */
   void copy(ByteBuffer in) throws IOException {
+    // Each register once, so that a short message cannot cause more work than its region holds.
+    Set<Long> copied = new HashSet<>();
     for (int named = 1; in.hasRemaining(); named++) {
       HostedRegions.Hosted hosted = regions.get(in.getInt());
       if (hosted == null || named > HostMessages.STORED_MAX) {
         throw new IllegalArgumentException("the request to store registers is invalid");
       }
       int register = Objects.checkIndex(in.getInt(), hosted.region.registers());
-      if (!marked) { // else all registers are copied before the mark is removed
+      // While the store is marked, all registers are copied before the mark is removed.
+      if (!marked && copied.add(((long) hosted.region.id() << Integer.SIZE) | register)) {
         record(to -> to.setValue(hosted.region.id(), register, hosted.value(register)));
       }
     }
@@ -210,15 +225,17 @@ final class HostJournal {
   }
 
   private void save(MemoryStore to) {
-    try (to) {
-      unreported.clear();
-      to.inspect();
-      settle(to);
-    } catch (IOException e) {
-      LOG.error(
-          "memory {} could not save its contents, and will start empty: {}",
-          number,
-          e.getMessage());
+    try {
+      to.closeWith(
+          (region, register) -> Objects.requireNonNull(regions.get(region)).value(register));
+    } catch (IOException | OutOfMemoryError e) {
+      String what =
+          "memory "
+              + number
+              + " could not save its contents, and will start empty: "
+              + e.getMessage();
+      LOG.error(what);
+      unsaved = new IOException(what, e);
     }
   }
 }

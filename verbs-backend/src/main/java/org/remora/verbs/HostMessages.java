@@ -3,11 +3,13 @@ package org.remora.verbs;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.memory.remote.RegionCodec;
+import org.remora.verbs.access.LocalRegions;
 
 /**
  * The messages between a process and a memory's host. Messages are needed only to connect, to
@@ -24,7 +26,7 @@ import org.remora.memory.remote.RegionCodec;
  *   OPEN    queue pair, sequence,         OPENED  queue pair, sequence, echoed sequence,
  *           whether it knows STORE                the host card's limit on reads in flight,
  *                                                 whether the host supports KEYS and WISH,
- *                                                 its storage, the token of LocalRegions
+ *                                                 its storage and start, the token of LocalRegions
  *   ASK     ticket, region                TELL    ticket, geometry
  *   KEYS    ticket, region, epoch         TELL
  *   WISH    ticket, region, epoch         CHANGED
@@ -124,6 +126,26 @@ final class HostMessages {
   /** Reads whether the host supports fences from OPENED, which an earlier release does not send. */
   static boolean takeHasFences(ByteBuffer in) {
     return in.hasRemaining() && in.get() != 0;
+  }
+
+  /**
+   * The last fields of OPENED.
+   *
+   * @param start identifies this start of the host; 0 from an earlier release
+   * @param shown null unless the host is in this JVM, and lets the process poll without the card
+   */
+  record Storage(byte kind, long start, @Nullable LocalRegions shown) {
+    static final Storage NONE = new Storage(STORES_NOTHING, 0, null);
+
+    boolean isEach() {
+      return kind == STORES_EACH;
+    }
+  }
+
+  static Storage takeStorage(ByteBuffer in) {
+    return in.hasRemaining()
+        ? new Storage(in.get(), in.getLong(), LocalRegions.find(in.getLong()))
+        : Storage.NONE;
   }
 
   static void putGeometry(ByteBuffer out, Geometry geometry) {

@@ -211,7 +211,7 @@ final class HostPeer implements AutoCloseable {
     tellWhatChanged();
     out.clear();
     out.put(HostMessages.OPENED).putInt(pair.number()).putInt(own).putInt(sequence);
-    out.putInt(card.readsMax()).put((byte) 1).put(journal.storage());
+    out.putInt(card.readsMax()).put((byte) 1).put(journal.storage()).putLong(journal.start);
     send(out.putLong(shown == null ? 0 : shown.token()).flip());
   }
 

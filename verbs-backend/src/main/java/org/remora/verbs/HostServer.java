@@ -189,7 +189,7 @@ final class HostServer {
   }
 
   @Nullable Throwable failure() {
-    return failure;
+    return failure != null ? failure : journal.unsaved;
   }
 
   HostCounts counts() {

@@ -18,6 +18,7 @@ import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.disk.IncarnationFile;
 import org.remora.memory.disk.MemoryStore;
+import org.remora.memory.files.FinalWrites;
 import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.slf4j.Logger;
@@ -288,7 +289,11 @@ public final class MemoryHost implements Host {
         throw e;
       }
       server.start();
-      return new MemoryHost(server, store != null);
+      MemoryHost host = new MemoryHost(server, store != null);
+      if (store != null) {
+        FinalWrites.add(host);
+      }
+      return host;
     }
   }
 
@@ -313,7 +318,7 @@ public final class MemoryHost implements Host {
 
   /**
    * The reason why the host has stopped as if crashed, for example because its card has failed.
-   * Empty while it runs, and after {@link #close}.
+   * Empty while it runs, and after {@link #close} unless that could not save the contents.
    */
   @Override
   public Optional<Throwable> failure() {
@@ -378,6 +383,7 @@ public final class MemoryHost implements Host {
       }
       LOG.info("memory {} is still writing to its disk", server.number);
     }
+    FinalWrites.remove(this);
   }
 
   /**

@@ -17,7 +17,6 @@ import org.remora.memory.Value;
 import org.remora.memory.remote.Operation;
 import org.remora.memory.remote.RemoteConnection;
 import org.remora.memory.remote.RemoteMemory;
-import org.remora.verbs.access.LocalRegions;
 import org.remora.verbs.access.OperationBuffers;
 import org.remora.verbs.access.WorkId;
 import org.remora.verbs.nic.Access;
@@ -98,10 +97,7 @@ final class VerbsConnection implements RemoteConnection {
    */
   private final ArrayDeque<VerbsOperation> local = new ArrayDeque<>();
 
-  /** Null unless the host is in this JVM, and lets this process poll without the card. */
-  private @Nullable LocalRegions shown;
-
-  private byte storage = HostMessages.STORES_NOTHING;
+  private HostMessages.Storage storage = HostMessages.Storage.NONE;
 
   /**
    * The refused operation and those with unknown fate. They are settled when the queue pair is
@@ -159,13 +155,12 @@ final class VerbsConnection implements RemoteConnection {
 
   @Override
   public boolean isDurable() {
-    return isOpen() && storage != HostMessages.STORES_NOTHING;
+    return isOpen() && storage.kind() != HostMessages.STORES_NOTHING;
   }
 
-  /** A check for lost writes could only mistake a torn register for one. */
   @Override
-  public boolean losesContents() {
-    return storage == HostMessages.STORES_NOTHING;
+  public long hostStart() {
+    return storage.start() == 0 ? way.incarnation() : storage.start();
   }
 
   @Override
@@ -185,7 +180,7 @@ final class VerbsConnection implements RemoteConnection {
         send(out.clear().put(HostMessages.RETIRE).putInt(region).putLong(way.incarnation()).flip());
       }
     }
-    if (operation.isEmpty() || (shown != null && posted.isPoll())) {
+    if (operation.isEmpty() || (storage.shown() != null && posted.isPoll())) {
       if (local.isEmpty()) {
         transport.execute(this::endLocal);
       }
@@ -205,8 +200,8 @@ final class VerbsConnection implements RemoteConnection {
         return;
       } else if (each.isEmpty()) {
         ended(each, Outcome.NAK);
-      } else if (each.readFrom(Objects.requireNonNull(shown), regions)) {
-        results.add(each, storage == HostMessages.STORES_EACH);
+      } else if (each.readFrom(Objects.requireNonNull(storage.shown()), regions)) {
+        results.add(each, storage.isEach());
       } else {
         each.begin();
         submit(each);
@@ -299,6 +294,15 @@ final class VerbsConnection implements RemoteConnection {
     }
   }
 
+  /**
+   * Called regularly. A card notices that a host's machine is gone only while it has work for it.
+   */
+  void keepAlive() {
+    if (isOpen() && storage.isEach() && way.mailbox().isIdle() && client.awaited() != null) {
+      send(out.clear().put(HostMessages.ASK).putInt(0).putInt(-1).flip());
+    }
+  }
+
   // Completions
 
   /**
@@ -349,7 +353,7 @@ final class VerbsConnection implements RemoteConnection {
       waiting.add(operation);
       return;
     }
-    results.add(operation, storage == HostMessages.STORES_EACH);
+    results.add(operation, storage.isEach());
   }
 
   private void ended(VerbsOperation operation, Outcome outcome) {
@@ -569,10 +573,7 @@ final class VerbsConnection implements RemoteConnection {
       }
       int reads = HostMessages.takeReads(in);
       hasFences = HostMessages.takeHasFences(in);
-      if (in.hasRemaining() && !established) {
-        storage = in.get();
-        shown = LocalRegions.find(in.getLong());
-      }
+      storage = established ? storage : HostMessages.takeStorage(in);
       way.data()
           .restart(way.id(), Access.NONE, pairNumber, hostSequence, sequence, way.timeout(), reads);
       open = true;

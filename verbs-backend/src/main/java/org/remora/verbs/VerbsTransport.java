@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
@@ -157,6 +158,7 @@ final class VerbsTransport implements Transport {
   @Override
   public void begun(Run run) {
     process.begun(run);
+    keepAlive();
   }
 
   @Override
@@ -255,6 +257,11 @@ final class VerbsTransport implements Transport {
         connection.flush();
       }
     }
+  }
+
+  private void keepAlive() {
+    List.copyOf(byId.values()).forEach(VerbsConnection::keepAlive);
+    var unused = clock().after(TimeUnit.SECONDS.toNanos(1), this::keepAlive);
   }
 
   private void nameLog() {

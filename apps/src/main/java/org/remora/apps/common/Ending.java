@@ -51,11 +51,7 @@ public final class Ending implements AutoCloseable {
   private void tellAndWait() {
     told.countDown();
     try {
-      long seconds = 0;
-      while (seconds < CLOSE_SECONDS_MAX && !ended.await(1, TimeUnit.SECONDS)) {
-        seconds += FinalWrites.areRunning() ? 0 : 1;
-      }
-      if (ended.getCount() > 0) {
+      if (!awaitClose() && !(FinalWrites.closeHosts() && awaitClose())) {
         System.err.println(
             command
                 + ": exiting by force, because the shutdown did not finish within "
@@ -66,6 +62,14 @@ public final class Ending implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private boolean awaitClose() throws InterruptedException {
+    long seconds = 0;
+    while (seconds < CLOSE_SECONDS_MAX && !ended.await(1, TimeUnit.SECONDS)) {
+      seconds += FinalWrites.areRunning() ? 0 : 1;
+    }
+    return ended.getCount() == 0;
   }
 
   private void readInput() {

@@ -147,7 +147,7 @@ class GroupFileTest {
             + " unix:PATH, not tcp:127.0.0.1:7101",
         "rdma    | x                  | x                  | :4: listen: transport rdma needs"
             + " tcp:HOST:PORT",
-        "rdma    | bytes-max: 1000000 | store: memory-2    | :5: store: not supported with"
+        "rdma    | bytes-max: 1000000 | connections-max: 9 | :5: connections-max: not supported with"
             + " transport rdma",
         "rdma    | key-file: group.key | tls: {}           | :1: tls: protects only the clients"
             + " with transport rdma; add 'key-file'",

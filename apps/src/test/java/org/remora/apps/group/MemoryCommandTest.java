@@ -213,7 +213,8 @@ final class MemoryCommandTest {
           {"memory --number 1 --transport verbs --listen 127.0.0.1:0", "--processes is needed"},
           {"memory --number 1 --transport verbs --processes 2 --listen here", "HOST:PORT"},
           {
-            "memory --transport verbs --store x", "--store cannot be combined with --transport rdma"
+            "memory --transport verbs --connections-max 9",
+            "--connections-max cannot be combined with --transport rdma"
           },
           // No RDMA card has that address, or there is none at all.
           {

@@ -105,10 +105,17 @@ public final class Starts {
     if (file.memories().size() > 2) {
       settings.replacesDamagedJournal(); // The others are a majority, and take the memory up again.
     }
+    Path record = besideMemory(file, given, group.firstStartFile(number));
+    Path fromCard = file.beside(group.firstStartFile(number));
+    // A journal without a record beside it comes from a card; see Rdma.startFile.
+    if (given.has("store")
+        && Files.exists(given.path("store"))
+        && !Files.exists(record)
+        && Files.exists(fromCard)) {
+      record = fromCard;
+    }
     try {
-      return settings
-          .firstStartFile(besideMemory(file, given, group.firstStartFile(number)))
-          .start();
+      return settings.firstStartFile(record).start();
     } catch (RegionConflictException e) {
       throw ofAnotherLog(group, number, given, e);
     }

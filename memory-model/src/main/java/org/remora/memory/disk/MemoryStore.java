@@ -2,6 +2,7 @@ package org.remora.memory.disk;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.function.BiFunction;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
@@ -77,6 +78,15 @@ public interface MemoryStore extends AutoCloseable {
 
   /** Checks the store, and tries to repair it after a failure. To be called regularly. */
   void inspect();
+
+  /**
+   * Replaces all registers in one step, marks the store as complete, and closes it. It needs no
+   * room in the heap for them.
+   *
+   * @param contents gives the value for a region and a register
+   * @throws IOException if that has failed. The store is closed all the same
+   */
+  void closeWith(BiFunction<Integer, Integer, Value> contents) throws IOException;
 
   /** Forces all changes, and releases the store. A failure is logged. */
   @Override

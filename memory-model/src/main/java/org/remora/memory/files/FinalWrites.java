@@ -1,6 +1,10 @@
 package org.remora.memory.files;
 
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.remora.memory.Host;
 
 /**
  * Counts the work in this JVM that saves data during an orderly stop. Its duration grows with the
@@ -9,7 +13,29 @@ import java.util.concurrent.atomic.AtomicInteger;
 public final class FinalWrites {
   private static final AtomicInteger RUNNING = new AtomicInteger();
 
+  private static final Set<Host> UNSAVED = ConcurrentHashMap.newKeySet();
+
   private FinalWrites() {}
+
+  /** Notes a host that may save its contents only when it is closed. */
+  public static void add(Host host) {
+    UNSAVED.add(host);
+  }
+
+  /** Forgets a host that is closed. */
+  public static void remove(Host host) {
+    UNSAVED.remove(host);
+  }
+
+  /**
+   * Begins to close those hosts, each on a thread. For a stop that hangs elsewhere; false if there
+   * are none.
+   */
+  public static boolean closeHosts() {
+    List<Host> hosts = List.copyOf(UNSAVED);
+    hosts.forEach(host -> new Thread(host::close, "remora-save-" + host.number()).start());
+    return !hosts.isEmpty();
+  }
 
   /** Runs such work on the calling thread. */
   public static void run(Runnable work) {

@@ -17,9 +17,9 @@ public interface RemoteConnection {
     return false;
   }
 
-  /** Whether this incarnation is known to end with its host, so that it can never go back. */
-  default boolean losesContents() {
-    return false;
+  /** A number that differs for each start of the host; 0 if it is unknown. */
+  default long hostStart() {
+    return 0;
   }
 
   /** Whether {@link #post} may be called. */

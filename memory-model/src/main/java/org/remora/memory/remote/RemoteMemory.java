@@ -77,6 +77,7 @@ public final class RemoteMemory implements Memory {
 
   private long establishedAt;
   private long connectionNumber = 1;
+  private long hostStart;
 
   /** Whether that connection has ended soon. */
   private boolean brief;
@@ -127,6 +128,7 @@ public final class RemoteMemory implements Memory {
 
   @Override
   public void retire(Region region) {
+    hostStart = 0; // If this request is lost, the next connection is checked again.
     Completion none = outcome -> {};
     Operation operation =
         isDurable() ? add(Operation.Kind.WRITE, region, none, Value.ofWord(incarnation)) : null;
@@ -576,7 +578,10 @@ public final class RemoteMemory implements Memory {
   public void opened(RemoteConnection opened, long proven) {
     incarnation = proven;
     established = opened;
-    connectionNumber += opened.losesContents() ? 0 : 1;
+    // The same start of a host has lost nothing. A check could only take a torn register for a
+    // loss.
+    connectionNumber += hostStart != 0 && hostStart == opened.hostStart() ? 0 : 1;
+    hostStart = opened.hostStart();
     establishedAt = transport.clock().now();
     // A host may drop each connection for what it is sent. So the wait grows while connections end
     // soon.

@@ -12,6 +12,7 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.LegalChange;
 import org.remora.memory.MalformedValueException;
@@ -102,6 +103,9 @@ public final class HostMemory {
 
   /** Whether the journal may lack acknowledged writes. Guarded by the journal's lock. */
   private boolean incomplete;
+
+  /** The values for a new journal file, by region and register. Guarded by the journal's lock. */
+  private BiFunction<Integer, Integer, Value> source = table::peek;
 
   /** Creates an empty memory, whose registers must each fit into a frame. */
   public HostMemory(int regionsMax, long bytesMax, int frameBytesMax) {
@@ -196,6 +200,24 @@ public final class HostMemory {
     }
   }
 
+  /** Ends this memory with a complete journal, which has these values in place of the table's. */
+  void closeWith(BiFunction<Integer, Integer, Value> contents) throws IOException {
+    Journal kept = Objects.requireNonNull(journal);
+    try {
+      synchronized (kept) {
+        for (Region region : regions()) {
+          Objects.requireNonNull(written.get(region.id()))
+              .set(0, region.holdsHeartbeats() ? 0 : region.registers());
+        }
+        source = contents;
+        incomplete = false;
+        kept.replace();
+      }
+    } finally {
+      kept.close();
+    }
+  }
+
   /** Copies the contents into a new journal file: the registers in steps, all else at once. */
   private final class Copy implements Journal.Snapshot, Journal.Rest {
     private int next;
@@ -231,8 +253,10 @@ public final class HostMemory {
         int register = region.getValue().nextSetBit(next);
         next = register + 1;
         if (register >= 0) {
-          copy.append(
-              Journal.WRITE, region.getKey(), register, table.peek(region.getKey(), register));
+          Value value = source.apply(region.getKey(), register);
+          if (!value.isBottom()) {
+            copy.append(Journal.WRITE, region.getKey(), register, value);
+          }
           return true;
         }
         uncopied.pollFirstEntry();

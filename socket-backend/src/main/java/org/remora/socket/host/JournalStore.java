@@ -3,6 +3,7 @@ package org.remora.socket.host;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
@@ -131,6 +132,11 @@ public final class JournalStore implements MemoryStore {
   @Override
   public void inspect() {
     memory.inspect();
+  }
+
+  @Override
+  public void closeWith(BiFunction<Integer, Integer, Value> contents) throws IOException {
+    memory.closeWith(contents);
   }
 
   @Override

@@ -540,7 +540,7 @@ public final class Journal {
   }
 
   /** Writes all present contents into a new file at once. That repairs every failure. */
-  private synchronized void replace() throws IOException {
+  public synchronized void replace() throws IOException {
     compactor.abandon();
     isInPlace();
     install(beginReplacement()).release();
