@@ -46,6 +46,9 @@ public final class CardProbe {
   /** The number of checks of {@link #run}. */
   public static final int CHECKS = 5;
 
+  /** The {@link Check#property} that an emulated processor may break by copying byte by byte. */
+  public static final String WHOLE_WORDS = "reads and writes of an 8-byte word are atomic";
+
   private static final int PROCESSES = 3;
 
   /** Pairs of writes, or writes, in flight at once. */
@@ -78,16 +81,6 @@ public final class CardProbe {
   private static final Region SWAPPED =
       Region.ofWords(2, "swapped", 2, Permission.open(PROCESSES), LegalChange.NEVER);
 
-  /** One process writes at a time. */
-  private static final Region OWNED =
-      Region.of(
-          3,
-          "owned",
-          1,
-          LARGE_BYTES,
-          Permission.soleWriter(1, PROCESSES),
-          new LegalChange.SoleWriterForOneself(PROCESSES));
-
   /**
    * The result of one check.
    *
@@ -103,15 +96,40 @@ public final class CardProbe {
     }
   }
 
+  /**
+   * The result of {@link #revoke}.
+   *
+   * @param check whether a write took effect after its revocation
+   * @param medianMicros the time from a request for the permission to its acknowledgement
+   */
+  public record Revoked(Check check, double medianMicros) {}
+
   private final VerbsMachine machine;
+  private final Region owned;
   private final long nanos;
 
   /** Counts what the processes do, which shows whether the host answers. */
   private final AtomicLong steps = new AtomicLong();
 
-  private CardProbe(VerbsMachine machine, long nanos) {
+  private CardProbe(VerbsMachine machine, long nanos, int regionBytes) throws IOException {
     this.machine = machine;
     this.nanos = nanos;
+    owned = owned(regionBytes);
+    long connected = System.nanoTime() + CONNECT_NANOS_MAX;
+    for (int process = 1; process <= PROCESSES; process++) {
+      machine.verbs(process).awaitMemories(connected);
+    }
+  }
+
+  /** A region of about this size, in which one process writes at a time. */
+  private static Region owned(int bytes) {
+    return Region.of(
+        3,
+        "owned",
+        Math.max(1, bytes / LARGE_BYTES),
+        LARGE_BYTES,
+        Permission.soleWriter(1, PROCESSES),
+        new LegalChange.SoleWriterForOneself(PROCESSES));
   }
 
   /**
@@ -121,8 +139,22 @@ public final class CardProbe {
    * @throws IOException if there is no card, or the address is taken
    */
   public static MemoryHost serve(InetSocketAddress at) throws IOException {
+    return serve(at, LARGE_BYTES);
+  }
+
+  /**
+   * Hosts the memory for {@link #revoke}, with a region of about this size.
+   *
+   * @throws IOException if there is no card, or the address is taken
+   */
+  public static MemoryHost serve(InetSocketAddress at, int regionBytes) throws IOException {
     MemoryHost host = MemoryHost.of(1, PROCESSES, at).authentication(member(PROCESSES + 1)).start();
-    List.of(PLAIN, SWAPPED, OWNED).forEach(host::define);
+    try {
+      List.of(PLAIN, SWAPPED, owned(regionBytes)).forEach(host::define);
+    } catch (RuntimeException e) {
+      host.close();
+      throw e;
+    }
     return host;
   }
 
@@ -146,26 +178,41 @@ public final class CardProbe {
       InetSocketAddress host, InetAddress card, long nanosEach, Consumer<Check> done)
       throws IOException {
     List<Check> checks = new ArrayList<>();
-    try (VerbsMachine machine =
-        VerbsMachine.of(PROCESSES, List.of(host), card).authentication(CardProbe::member).build()) {
-      long deadline = System.nanoTime() + CONNECT_NANOS_MAX;
-      for (int process = 1; process <= PROCESSES; process++) {
-        machine.verbs(process).awaitMemories(deadline);
-      }
-      CardProbe probe = new CardProbe(machine, nanosEach);
+    try (VerbsMachine machine = machine(host, card)) {
+      CardProbe probe = new CardProbe(machine, nanosEach, LARGE_BYTES);
       for (Step step :
           List.<Step>of(
               probe::order,
               probe::visibility,
               probe::wholeWords,
               probe::swaps,
-              probe::revocation)) {
+              () -> probe.revocation().check())) {
         Check check = step.run();
         checks.add(check);
         done.accept(check);
       }
     }
     return List.copyOf(checks);
+  }
+
+  /**
+   * Runs only the last check of {@link #run}, on a larger region. The time of a revocation may grow
+   * with the region.
+   *
+   * @param regionBytes the size that the host gave to {@link #serve(InetSocketAddress, int)}
+   * @throws IOException if the host is not reached, or stops answering
+   */
+  public static Revoked revoke(
+      InetSocketAddress host, InetAddress card, int regionBytes, long nanos) throws IOException {
+    try (VerbsMachine machine = machine(host, card)) {
+      return new CardProbe(machine, nanos, regionBytes).revocation();
+    }
+  }
+
+  private static VerbsMachine machine(InetSocketAddress host, InetAddress card) throws IOException {
+    return VerbsMachine.of(PROCESSES, List.of(host), card)
+        .authentication(CardProbe::member)
+        .build();
   }
 
   @FunctionalInterface
@@ -305,7 +352,7 @@ public final class CardProbe {
                       });
             }));
     await(all);
-    return seen("reads and writes of an 8-byte word are atomic", words, violations, "");
+    return seen(WHOLE_WORDS, words, violations, "");
   }
 
   private void pattern(int process, Region region, int register, Runnable next) {
@@ -375,7 +422,7 @@ public final class CardProbe {
    * Process 1 writes until process 2 has taken the permission. From then on the register must not
    * change, and nothing that process 1 submits later may be acknowledged.
    */
-  private Check revocation() throws IOException {
+  private Revoked revocation() throws IOException {
     AtomicLong rounds = new AtomicLong();
     AtomicLong violations = new AtomicLong();
     AtomicLong refused = new AtomicLong();
@@ -400,27 +447,29 @@ public final class CardProbe {
           () ->
               memory(2)
                   .changePermission(
-                      OWNED,
+                      owned,
                       Permission.soleWriter(2, PROCESSES),
                       outcome -> {
                         revoked.set(outcome == Outcome.ACK);
                         took[(int) rounds.get() & (took.length - 1)] = System.nanoTime() - start;
-                        memory(2).read(OWNED, 0, (also, value) -> atOnce.complete(value));
+                        memory(2).read(owned, 0, (also, value) -> atOnce.complete(value));
                       }));
       Value then = get(atOnce);
       await(writers);
       if (revoked.get()) {
         rounds.incrementAndGet();
-        violations.addAndGet(then.equals(read(2, OWNED, 0)) ? 0 : 1);
+        violations.addAndGet(then.equals(read(2, owned, 0)) ? 0 : 1);
       }
     }
-    return seen(
-        "a write has no effect once the write permission is revoked",
-        rounds,
-        violations,
-        refused
-            + " writes were refused, as they should be; revoking the permission takes "
-            + median(took));
+    Check check =
+        seen(
+            "a write has no effect once the write permission is revoked",
+            rounds,
+            violations,
+            refused
+                + " writes were refused, as they should be; revoking the permission takes "
+                + median(took));
+    return new Revoked(check, medianMicros(took));
   }
 
   /** Writes again and again, until a write is not acknowledged. */
@@ -436,7 +485,7 @@ public final class CardProbe {
     Arrays.fill(bytes, (byte) acknowledged.get());
     memory(1)
         .write(
-            OWNED,
+            owned,
             0,
             Value.of(bytes),
             outcome -> {
@@ -462,7 +511,7 @@ public final class CardProbe {
         () ->
             memory(writer)
                 .changePermission(
-                    OWNED, Permission.soleWriter(writer, PROCESSES), changed::complete));
+                    owned, Permission.soleWriter(writer, PROCESSES), changed::complete));
     get(changed);
   }
 
@@ -569,10 +618,13 @@ public final class CardProbe {
     throw new IOException("the host has stopped answering");
   }
 
-  private static String median(long[] nanos) {
+  private static double medianMicros(long[] nanos) {
     long[] sorted = Arrays.stream(nanos).filter(each -> each > 0).sorted().toArray();
-    return sorted.length == 0
-        ? "unknown"
-        : String.format(Locale.ROOT, "%.1f µs (median)", sorted[sorted.length / 2] / 1e3);
+    return sorted.length == 0 ? 0 : sorted[sorted.length / 2] / 1e3;
+  }
+
+  private static String median(long[] nanos) {
+    double micros = medianMicros(nanos);
+    return micros == 0 ? "unknown" : String.format(Locale.ROOT, "%.1f µs (median)", micros);
   }
 }
