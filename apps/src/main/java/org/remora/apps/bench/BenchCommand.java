@@ -2,6 +2,7 @@ package org.remora.apps.bench;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import org.remora.apps.common.AddressConverter;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ConstantConverter;
 import org.remora.apps.common.ExitCode;
@@ -17,6 +19,8 @@ import org.remora.apps.common.LiarConverter;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Terminal;
 import org.remora.apps.common.Version;
+import org.remora.apps.devices.BareWrite;
+import org.remora.apps.devices.LocalCard;
 import org.remora.bench.Contender;
 import org.remora.bench.Load;
 import org.remora.bench.Peer;
@@ -56,6 +60,7 @@ import picocli.CommandLine.Spec;
       "Examples:",
       "  remora bench log --seconds 2",
       "  remora bench log --durable --against all",
+      "  remora bench log --over rdma,tcp --byzantine",
       "  remora bench failover"
     })
 public final class BenchCommand implements Callable<Integer> {
@@ -89,10 +94,20 @@ public final class BenchCommand implements Callable<Integer> {
       paramLabel = "WAY",
       description =
           "For 'bench log': where Remora's memories run. With 'local', they run in the replicas'"
-              + " JVM. With 'unix' or 'tcp', they run in their own JVMs behind sockets (default"
+              + " JVM. With 'unix' or 'tcp', they run in their own JVMs behind sockets. With"
+              + " 'rdma', they run in the replicas' JVM behind an RDMA card (default"
               + " local,unix,tcp; with --durable, tcp).",
       converter = WayConverter.class)
   private List<LogSubjects.Way> over = List.of();
+
+  @Option(
+      names = "--address",
+      paramLabel = "ADDRESS",
+      description =
+          "For --over rdma: the IPv4 address of the card (default: that of the first active RoCE"
+              + " port). To measure between machines, use 'remora qualify'.",
+      converter = AddressConverter.class)
+  private @Nullable InetAddress address;
 
   @Option(
       names = "--durable",
@@ -126,7 +141,7 @@ public final class BenchCommand implements Callable<Integer> {
               + " Remora's Byzantine log (three replicas), Hybster (three) and PBFT (four). Hybster"
               + " is measured twice: once with its trusted counters in the replicas' JVM, and once"
               + " with each counter in a separate JVM. Each log is measured with every transport"
-              + " given in --over. With --durable, only Remora's is measured.")
+              + " given in --over. With --durable, and over rdma, only Remora's is measured.")
   private boolean byzantine;
 
   @Option(
@@ -258,6 +273,9 @@ public final class BenchCommand implements Callable<Integer> {
       return failover();
     }
     List<Contender> contenders = durable ? withDisks() : withoutDisks();
+    if (over.contains(LogSubjects.Way.RDMA)) {
+      contenders.addAll(overRdma());
+    }
     Path built = peersDirectory();
     peers(built).forEach(peer -> contenders.add(peer.contender(built, durable)));
     BenchResult result = new BenchResult(contenders, measure(contenders));
@@ -274,8 +292,25 @@ public final class BenchCommand implements Callable<Integer> {
     return result.isComplete() ? ExitCode.HOLDS : ExitCode.FAILS;
   }
 
+  private List<Contender> overRdma() {
+    InetAddress card = LocalCard.require(address);
+    List<Contender> contenders =
+        new ArrayList<>(
+            List.of(BareWrite.floor(card), LogSubjects.overRdma(card, false, stateMib)));
+    if (byzantine) {
+      contenders.add(LogSubjects.overRdma(card, true, 0));
+    }
+    return contenders;
+  }
+
+  /** The transports of {@code --over}, or else the standard ones, that need no card. */
+  private List<LogSubjects.Way> withoutCard(LogSubjects.Way... standard) {
+    return (over.isEmpty() ? List.of(standard) : over)
+        .stream().filter(way -> way != LogSubjects.Way.RDMA).toList();
+  }
+
   private List<Contender> withoutDisks() {
-    List<LogSubjects.Way> ways = over.isEmpty() ? List.of(LogSubjects.Way.values()) : over;
+    List<LogSubjects.Way> ways = withoutCard(LogSubjects.Way.values());
     List<Contender> contenders = new ArrayList<>(Contender.floors());
     ways.forEach(way -> contenders.add(LogSubjects.over(way)));
     for (LogSubjects.Way way : ways) {
@@ -289,7 +324,7 @@ public final class BenchCommand implements Callable<Integer> {
 
   private List<Contender> withDisks() {
     List<Contender> contenders = new ArrayList<>(List.of(Contender.durableFloor()));
-    for (LogSubjects.Way way : over.isEmpty() ? List.of(LogSubjects.Way.TCP) : over) {
+    for (LogSubjects.Way way : withoutCard(LogSubjects.Way.TCP)) {
       contenders.add(LogSubjects.durable(way, stateMib));
       if (byzantine) {
         contenders.add(ByzantineSubject.durable(way));
@@ -299,7 +334,7 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   /** The directory for durable logs. On a file system in RAM, forcing would cost nothing. */
-  private Path disk() throws IOException {
+  public static Path disk(@Nullable Path directory) throws IOException {
     Path disk = directory == null ? Path.of(System.getProperty("java.io.tmpdir", ".")) : directory;
     if (!Files.isDirectory(disk) || !Files.isWritable(disk)) {
       throw new BadInputException("--directory: " + disk + " is not a writable directory");
@@ -342,6 +377,17 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   private void check() {
+    boolean rdma = over.contains(LogSubjects.Way.RDMA);
+    if (address != null && !rdma) {
+      throw new BadInputException("--address needs --over rdma");
+    }
+    if (rdma && benchmark == Benchmark.FAILOVER) {
+      throw new BadInputException(
+          "--over rdma is for 'bench log'; 'remora qualify' measures a failover over RDMA");
+    }
+    if (rdma && !liars.isEmpty()) {
+      throw new BadInputException("--over rdma cannot be combined with --liar");
+    }
     if ((directory != null || stateMib != 0) && !durable) {
       throw new BadInputException("--directory and --state-mib need --durable");
     }
@@ -353,7 +399,8 @@ public final class BenchCommand implements Callable<Integer> {
             || over.contains(LogSubjects.Way.LOCAL)
             || !liars.isEmpty())) {
       throw new BadInputException(
-          "--durable is for 'bench log' over tcp or unix, and cannot be combined with --liar");
+          "--durable is for 'bench log' over tcp or unix or rdma, and"
+              + " cannot be combined with --liar");
     }
     if (kills < 1 || kills > KILLS_MAX || misses < 1 || misses > MISSES_MAX) {
       throw new BadInputException(
@@ -380,7 +427,7 @@ public final class BenchCommand implements Callable<Integer> {
    */
   private List<List<Run>> measure(List<Contender> contenders)
       throws IOException, InterruptedException {
-    Load load = new Load(outstanding, bytes, warmUp, seconds, durable ? disk() : null);
+    Load load = new Load(outstanding, bytes, warmUp, seconds, durable ? disk(directory) : null);
     List<List<Run>> runs = new ArrayList<>();
     contenders.forEach(contender -> runs.add(new ArrayList<>()));
     for (int round = 1; round <= rounds; round++) {

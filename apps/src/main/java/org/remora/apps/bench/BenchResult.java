@@ -164,7 +164,7 @@ final class BenchResult {
       text.append(
           String.format(
               Locale.ROOT,
-              "%d outstanding, %d bytes: latency in µs%n" + "%-20s %9s %17s %9s%s %11s %9s  %s%n",
+              "%d outstanding, %d bytes: latency in µs%n" + "%-22s %9s %17s %9s%s %11s %9s  %s%n",
               load.outstanding(),
               load.bytes(),
               "",
@@ -180,7 +180,7 @@ final class BenchResult {
           text.append(
               String.format(
                   Locale.ROOT,
-                  "%-20s %9.1f %17s %9.1f%s %11.0f %9d  %s%n",
+                  "%-22s %9.1f %17s %9.1f%s %11.0f %9d  %s%n",
                   row.contender.name(),
                   row.median.p50(),
                   String.format(Locale.ROOT, "%.1f..%.1f", row.p50Min, row.p50Max),

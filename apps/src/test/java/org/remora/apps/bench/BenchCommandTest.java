@@ -71,7 +71,10 @@ class BenchCommandTest {
       value = {
         "bench lag | unknown benchmark lag; known: log, failover",
         "bench log --bytes 7 | --bytes must be in 8..32768",
-        "bench log --over air | unknown transport air; known: local, unix, tcp",
+        "bench log --over air | unknown transport air; known: local, unix, tcp, rdma",
+        "bench log --address 127.0.0.1 | --address needs --over rdma",
+        "bench log --over rdma --liar silent | cannot be combined with --liar",
+        "bench failover --over rdma | measures a failover over RDMA",
         "bench failover --kills 0 | --kills must be in 1..10000, --misses in 1..1000",
         "bench failover --heartbeat-micros 1 | --heartbeat-micros must be in 100..1000000",
         "bench log --durable --over local | --durable is for 'bench log' over tcp or unix",

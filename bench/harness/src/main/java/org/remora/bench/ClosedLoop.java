@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * whenever an outstanding command completes. Latency is measured from just before the submission to
  * the call of {@link Subject.Done}.
  */
-final class ClosedLoop {
-  /** If a command takes longer than this, the subject has stalled. */
+public final class ClosedLoop {
+  /** By default, a subject has stalled if it completes no command for this long. */
   private static final long STALL_SECONDS = 20;
 
   private static final long LATENCY_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
@@ -23,6 +23,7 @@ final class ClosedLoop {
   private final Subject subject;
   private final int outstanding;
   private final int bytes;
+  private final long stallSeconds;
   private final Recorder latencies = new Recorder(LATENCY_NANOS_MAX, 3);
   private final AtomicLong done = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
@@ -35,6 +36,12 @@ final class ClosedLoop {
   private long submitted;
 
   ClosedLoop(Subject subject, int outstanding, int bytes) {
+    this(subject, outstanding, bytes, STALL_SECONDS);
+  }
+
+  /** A client that gives up if the subject completes no command for {@code stallSeconds}. */
+  public ClosedLoop(Subject subject, int outstanding, int bytes, long stallSeconds) {
+    this.stallSeconds = stallSeconds;
     this.subject = subject;
     this.outstanding = outstanding;
     this.bytes = bytes;
@@ -45,9 +52,24 @@ final class ClosedLoop {
   }
 
   /**
+   * Warms up for half of {@code nanos}, then measures for all of them, and at least one command.
+   *
+   * @throws IllegalStateException if a command fails, or the subject stalls
+   */
+  public Measurement measure(long nanos) throws Exception {
+    Usage none = Usage.of(null);
+    run(nanos / 2, none);
+    Measurement measured = run(nanos, none);
+    if (failure() != null) {
+      throw new IllegalStateException("a command failed: " + failure(), failure());
+    }
+    return measured;
+  }
+
+  /**
    * Runs the loop for {@code nanos} nanoseconds.
    *
-   * @throws IllegalStateException if a command is not done within {@value #STALL_SECONDS} seconds
+   * @throws IllegalStateException if the subject stalls
    */
   Measurement run(long nanos, Usage usage) throws Exception {
     long before = usage.diskBytes();
@@ -70,7 +92,7 @@ final class ClosedLoop {
   }
 
   /** The number of commands that succeeded. */
-  long done() {
+  public long done() {
     return done.get() - failed.get();
   }
 
@@ -81,15 +103,17 @@ final class ClosedLoop {
 
   private void await(long end) throws Exception {
     Semaphore free = new Semaphore(outstanding);
-    while (System.nanoTime() - end < 0) {
-      acquire(free, 1);
+    do {
+      acquire(free);
       submit(free::release);
+    } while (System.nanoTime() - end < 0);
+    for (int i = 0; i < outstanding; i++) {
+      acquire(free);
     }
-    acquire(free, outstanding);
   }
 
   private void poll(long end) throws Exception {
-    long stalled = end + TimeUnit.SECONDS.toNanos(STALL_SECONDS);
+    submit(() -> {});
     while (System.nanoTime() - end < 0) {
       if (submitted - done.get() < outstanding) {
         submit(() -> {});
@@ -97,16 +121,19 @@ final class ClosedLoop {
         subject.poll();
       }
     }
-    while (done.get() < submitted) {
-      subject.poll();
-      if (System.nanoTime() - stalled > 0) {
-        throw stall();
+    for (long seen = done.get(); seen < submitted; seen = done.get()) {
+      long stalled = System.nanoTime() + TimeUnit.SECONDS.toNanos(stallSeconds);
+      while (done.get() == seen) {
+        if (System.nanoTime() - stalled > 0) {
+          throw stall();
+        }
+        subject.poll();
       }
     }
   }
 
-  private void acquire(Semaphore free, int count) throws InterruptedException {
-    if (!free.tryAcquire(count, STALL_SECONDS, TimeUnit.SECONDS)) {
+  private void acquire(Semaphore free) throws InterruptedException {
+    if (!free.tryAcquire(stallSeconds, TimeUnit.SECONDS)) {
       throw stall();
     }
   }
@@ -115,7 +142,7 @@ final class ClosedLoop {
     return new IllegalStateException(
         (submitted - done.get())
             + " commands are still unanswered after "
-            + STALL_SECONDS
+            + stallSeconds
             + " seconds");
   }
 

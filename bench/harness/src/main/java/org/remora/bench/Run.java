@@ -141,7 +141,7 @@ public record Run(List<Measurement> measurements, Optional<String> failure) {
   }
 
   /** Deletes a directory. Processes that are exiting may delete files in it at the same time. */
-  private static void delete(Path directory) throws IOException {
+  public static void delete(Path directory) throws IOException {
     Files.walkFileTree(
         directory,
         new SimpleFileVisitor<>() {

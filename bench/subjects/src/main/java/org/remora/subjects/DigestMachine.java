@@ -14,8 +14,9 @@ import org.remora.memory.ValueWriter;
  *
  * @param ballast parts of the state that never change, and make its snapshots large
  */
-record DigestMachine(Digest digest, List<Value> ballast) implements StateMachine {
-  DigestMachine(Digest digest) {
+public record DigestMachine(Digest digest, List<Value> ballast) implements StateMachine {
+  /** A machine without ballast. */
+  public DigestMachine(Digest digest) {
     this(digest, List.of());
   }
 

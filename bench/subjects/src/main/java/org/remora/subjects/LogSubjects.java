@@ -1,5 +1,6 @@
 package org.remora.subjects;
 
+import java.net.InetAddress;
 import java.util.Map;
 import org.remora.bench.Contender;
 
@@ -14,7 +15,9 @@ public final class LogSubjects {
     /** Unix-domain sockets. */
     UNIX,
     /** TCP on loopback. */
-    TCP
+    TCP,
+    /** An RDMA card of this machine. */
+    RDMA
   }
 
   /** Our log with memories behind this transport. */
@@ -28,6 +31,7 @@ public final class LogSubjects {
               Map.of());
       case UNIX -> socket("Remora, Unix", "unix");
       case TCP -> socket("Remora, TCP", "tcp");
+      case RDMA -> throw new IllegalArgumentException("RDMA needs overRdma");
     };
   }
 
@@ -45,13 +49,30 @@ public final class LogSubjects {
         Contender.ofOwn(
             way == Way.TCP ? "Remora, TCP" : "Remora, Unix",
             "three members with their default settings; latency measured at the leader",
-            DurableLogSubject.class,
+            MembersSubject.class,
             Map.of(
                 SocketLogSubject.TRANSPORT,
                 way == Way.TCP ? "tcp" : "unix",
-                DurableLogSubject.STATE,
+                MembersSubject.STATE,
                 Integer.toString(stateMib)));
     return log.withHeapMib(1024 + stateMib);
+  }
+
+  /** One of our logs through the card at this address; durable if the load has a disk. */
+  public static Contender overRdma(InetAddress card, boolean byzantine, int stateMib) {
+    return Contender.ofOwn(
+            byzantine ? "Remora Byzantine, RDMA" : "Remora, RDMA",
+            "three members on one card; latency measured at the leader",
+            MembersSubject.class,
+            Map.of(
+                MembersSubject.CARD,
+                card.getHostAddress(),
+                MembersSubject.BYZANTINE,
+                Boolean.toString(byzantine),
+                MembersSubject.STATE,
+                Integer.toString(stateMib)))
+        // The heap's size also limits direct memory, in which the three memories take 768 MiB.
+        .withHeapMib(1536 + stateMib);
   }
 
   private static Contender socket(String name, String way) {

@@ -17,35 +17,63 @@ import org.remora.group.GroupBuilder;
 import org.remora.group.Member;
 import org.remora.log.Log;
 import org.remora.memory.Value;
+import org.remora.socket.Endpoint;
 
 /**
- * Runs three members of Remora's crash log for the benchmark, with the settings that a program gets
- * by default: each hosts a memory whose writes are forced, and a replica with a store. They run in
- * this JVM, as the other benchmarked systems do. Commands are submitted at the leader.
+ * Runs three members of one of Remora's logs for the benchmark, with the settings that a program
+ * gets by default: each hosts a memory and a replica, which force their writes if there is a disk.
+ * They run in this JVM, as the other benchmarked systems do. Commands are submitted at the leader.
  */
-public final class DurableLogSubject implements Subject {
+public final class MembersSubject implements Subject {
   /** Option key; the value is the size of the state in MiB. */
   static final String STATE = "state";
 
+  /** Option key; the value is the address of an RDMA card. Without it, the members use sockets. */
+  static final String CARD = "card";
+
+  /** Option key; the value is {@code true} for the Byzantine log. */
+  static final String BYZANTINE = "byzantine";
+
   private static final int MEMBERS = 3;
+  private static final long WAIT_NANOS = 1_000_000;
 
   private final List<Digest> digests = new ArrayList<>();
-  private @Nullable Log leader;
+  private @Nullable Member entry;
+  private boolean polls;
 
   /** Creates the subject. */
-  public DurableLogSubject() {}
+  public MembersSubject() {}
+
+  /**
+   * A subject that submits at a running member, and needs no {@link #start}.
+   *
+   * @param polls whether the submitting thread runs the member's event loop
+   */
+  public static Subject at(Member member, boolean polls) {
+    MembersSubject subject = new MembersSubject();
+    subject.entry = member;
+    subject.polls = polls;
+    return subject;
+  }
 
   @Override
   public void start(Path directory, Map<String, String> options) throws Exception {
     boolean unix = "unix".equals(options.get(SocketLogSubject.TRANSPORT));
     byte[] key = new byte[32];
     new SecureRandom().nextBytes(key);
-    GroupBuilder builder =
-        Group.builder().key(key).directory(Path.of(Objects.requireNonNull(options.get(DISK))));
+    String card = options.get(CARD);
+    String disk = options.get(DISK);
+    GroupBuilder builder = Group.builder().key(key).set("directory", disk == null ? "none" : disk);
     for (int p = 1; p <= MEMBERS; p++) {
       builder.member(
-          MemoryProcess.address(directory, unix, "replica-" + p),
-          MemoryProcess.address(directory, unix, "memory-" + p));
+          on(card, MemoryProcess.address(directory, unix, "replica-" + p)),
+          on(card, MemoryProcess.address(directory, unix, "memory-" + p)));
+    }
+    if (card != null) {
+      builder.set("transport", "rdma");
+    }
+    if (Boolean.parseBoolean(options.get(BYZANTINE))) {
+      TrialKeys.add(builder, MEMBERS, key, directory.resolve("keys"));
     }
     Group group = builder.build();
     // The replicas share these bytes in the heap, but each writes them into its own snapshots.
@@ -67,13 +95,29 @@ public final class DurableLogSubject implements Subject {
     }
     Log first = members.get(0).log();
     first.append(Value.of("awaits a leader")).get(60, TimeUnit.SECONDS);
-    leader = members.get(first.summary().join().leader() - 1).log();
+    entry = members.get(Math.max(1, first.summary().join().leader()) - 1);
+    polls = disk == null;
+  }
+
+  private static Endpoint on(@Nullable String card, Endpoint free) {
+    return card == null ? free : Endpoint.tcp(card, free.port());
+  }
+
+  @Override
+  public boolean isPolled() {
+    return polls;
+  }
+
+  @Override
+  public void poll() {
+    Objects.requireNonNull(entry).node().poll(WAIT_NANOS);
   }
 
   @Override
   public void submit(byte[] command, Done done) {
     var unused =
-        Objects.requireNonNull(leader, "start() has not been called")
+        Objects.requireNonNull(entry, "start() has not been called")
+            .log()
             .append(Value.of(command))
             .whenComplete((result, failure) -> done.done(failure));
   }
