@@ -33,6 +33,7 @@
     <module>services/store</module>
     <module>services/coordination</module>
     <module>services/ordering</module>
+    <module>tests/suites</module>
     <module>apps</module>
     <module>tests</module>
   </modules>

@@ -88,6 +88,16 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
+      <groupId>org.remora</groupId>
+      <artifactId>remora-suites</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <!-- "remora qualify" runs the suites, which need JUnit's assertions but not its engine. -->
+      <groupId>org.junit.jupiter</groupId>
+      <artifactId>junit-jupiter-api</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.knowm.xchart</groupId>
       <artifactId>xchart</artifactId>
     </dependency>

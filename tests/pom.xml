@@ -132,6 +132,13 @@
       <artifactId>remora-apps</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>
+      <exclusions>
+        <!-- The same classes as in src/main. -->
+        <exclusion>
+          <groupId>org.remora</groupId>
+          <artifactId>remora-suites</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>software.amazon.cryptools</groupId>

@@ -86,7 +86,8 @@ class ArchitectureTest {
         "group",
         "admin",
         "store",
-        "coordination"),
+        "coordination",
+        "tests"),
     TESTS(
         "tests",
         "memory",
@@ -100,8 +101,7 @@ class ArchitectureTest {
         "checking",
         "group",
         "admin",
-        "store",
-        "apps");
+        "store");
 
     private final Path sources;
 

@@ -24,8 +24,10 @@ public final class RunningTestMachine implements TestMachine {
   private volatile ProcessSet crashed = ProcessSet.none();
 
   /**
+   * Wraps a machine, which {@link #close} closes.
+   *
    * @param callerRuns whether threads that hand in tasks may run them
-   * @param pauseNanos how long what is in a socket or a card takes at most to be there, as a rule
+   * @param pauseNanos the longest time that data usually spends in a socket or a card
    */
   public RunningTestMachine(RunningMachine machine, boolean callerRuns, long pauseNanos) {
     this.machine = machine;
