@@ -31,6 +31,7 @@ import org.remora.apps.init.UpCommand;
 import org.remora.apps.node.NodeCommand;
 import org.remora.apps.ordering.OrderingCommand;
 import org.remora.apps.plan.PlanCommand;
+import org.remora.apps.qualify.QualifyCommand;
 import org.remora.group.GroupException;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -70,6 +71,7 @@ public final class Main implements Runnable {
           CertificatesCommand.class,
           InspectCommand.class,
           DevicesCommand.class,
+          QualifyCommand.class,
           PlanCommand.class,
           NodeCommand.class,
           AgreeCommand.class,

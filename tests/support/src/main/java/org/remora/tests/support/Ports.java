@@ -48,6 +48,18 @@ public final class Ports {
     throw new IllegalStateException("no free port below " + END);
   }
 
+  /** Reserves {@code count} ports in a row, and returns the first. */
+  public static synchronized int reserve(int count) {
+    int first = reserve();
+    int last = first;
+    while (last - first + 1 < count) {
+      int port = reserve();
+      first = port == last + 1 ? first : port;
+      last = port;
+    }
+    return first;
+  }
+
   private static boolean isFree(int port) throws IOException {
     try (ServerSocket probe = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
       return probe.isBound();
