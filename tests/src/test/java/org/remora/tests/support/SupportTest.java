@@ -20,6 +20,7 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.junit.platform.engine.DiscoverySelector;
 import org.junit.platform.engine.TestDescriptor;
@@ -91,6 +92,23 @@ class SupportTest {
                 ServiceLoader.load(PostDiscoveryFilter.class).forEach(filter -> filter.apply(test)))
         .hasMessageContaining("org.remora.Example")
         .hasMessageContaining("exactly one tier");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "Tiers, 1",
+    "Tiers#one, 1",
+    "Tiers#on, 2",
+    "Tier, 2",
+    "SearchedLongs, 1",
+    "SearchedLongs#generates, 1",
+    "Longs, 2"
+  })
+  void aListOmitsExactlyTheTestsThatItNames(String name, int left) {
+    OmittedTests filter = new OmittedTests(List.of(SupportTest.class.getName() + "$" + name));
+    var both = request().selectors(selectClass(Tiers.class), selectClass(SearchedLongs.class));
+    TestPlan plan = LauncherFactory.create().discover(both.filters(filter).build());
+    assertThat(plan.countTestIdentifiers(test -> test.isTest())).isEqualTo(left);
   }
 
   private static List<Long> generatedBy(Class<?> properties) {

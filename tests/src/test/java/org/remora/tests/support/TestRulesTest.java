@@ -53,7 +53,7 @@ class TestRulesTest {
 
   @Test
   void noFailedTestIsRunAgain() throws IOException {
-    String builds = ".*/(?:pom\\.xml|\\.ci/run|\\.mvn/.*|tests/(?:soft-roce|zookeeper)/[^/]*)";
+    String builds = ".*/(?:pom\\.xml|\\.ci/.*|\\.mvn/.*|tests/(?:soft-roce|zookeeper)/[^/]*)";
     assertThat(findings(builds + "|" + TEST_SOURCES, SECOND_ATTEMPT)).isEmpty();
   }
 
