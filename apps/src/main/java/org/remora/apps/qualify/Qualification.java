@@ -19,6 +19,7 @@ import org.remora.bench.Measurement;
 import org.remora.verbs.CardProbe;
 import org.remora.verbs.MemoryHost;
 import org.remora.verbs.Readiness;
+import org.slf4j.LoggerFactory;
 
 /** The steps of {@code remora qualify}. Every machine runs them, and builds the same report. */
 final class Qualification {
@@ -71,11 +72,7 @@ final class Qualification {
                       .run(
                           () ->
                               site.trial(
-                                  log.equals("byzantine"),
-                                  transport,
-                                  settings.durable(),
-                                  nonce,
-                                  files)));
+                                  log.equals("byzantine"), transport, settings, nonce, files)));
         }
       }
     } catch (Meeting.AbsentException e) {
@@ -153,6 +150,7 @@ final class Qualification {
 
   private void part(String name, String where, Part part) throws IOException, InterruptedException {
     progress.accept(name + ", " + where);
+    LoggerFactory.getLogger(Qualification.class).info("{}, {}", name, where);
     try {
       part.run();
     } catch (StepException e) {

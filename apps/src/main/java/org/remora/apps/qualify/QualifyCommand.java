@@ -6,6 +6,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -112,6 +113,12 @@ public final class QualifyCommand implements Callable<Integer> {
   private int waitSeconds;
 
   @Option(
+      names = "--timeout-millis",
+      paramLabel = "N",
+      description = "The timeout of the Byzantine log, in place of the group's or the default.")
+  private @Nullable Integer timeoutMillis;
+
+  @Option(
       names = "--allow-torn-words",
       description =
           "Reports torn 8-byte words, but does not fail for them. Only for Soft-RoCE on an emulated"
@@ -169,6 +176,10 @@ public final class QualifyCommand implements Callable<Integer> {
   }
 
   private Report qualify(Site site, PrintWriter err) throws IOException, InterruptedException {
+    Map<String, String> tuning = site.tuning();
+    if (timeoutMillis != null) {
+      tuning.put("byzantine.timeout-millis", timeoutMillis.toString());
+    }
     Settings settings =
         new Settings(
             new Version().getVersion()[0],
@@ -177,7 +188,7 @@ public final class QualifyCommand implements Callable<Integer> {
             regionMib,
             durable,
             allowTornWords,
-            site.tuning());
+            tuning);
     Path files;
     try {
       files =
@@ -199,6 +210,9 @@ public final class QualifyCommand implements Callable<Integer> {
     // Written so that NaN fails, too.
     if (!(seconds >= 0.01 && seconds <= 3600)) {
       throw new BadInputException("--seconds must be in 0.01..3600");
+    }
+    if (timeoutMillis != null && (timeoutMillis < 1 || timeoutMillis > 60_000)) {
+      throw new BadInputException("--timeout-millis must be in 1..60000");
     }
     if (waitSeconds < 1) {
       throw new BadInputException("--wait must be at least 1");

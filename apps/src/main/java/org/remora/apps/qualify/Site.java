@@ -180,8 +180,9 @@ final class Site {
    * @param nonce a random text from the meeting, the same on all machines
    * @param directory a new directory for its files
    */
-  Group trial(boolean byzantine, String transport, boolean durable, String nonce, Path directory)
+  Group trial(boolean byzantine, String transport, Settings settings, String nonce, Path directory)
       throws IOException {
+    boolean durable = settings.durable();
     byte[] secret = secret(nonce + " " + byzantine + " " + transport);
     // A Byzantine memory records its first start beside its journal, so it always gets one.
     boolean journals = durable || byzantine;
@@ -199,7 +200,8 @@ final class Site {
     if (transport.equals("rdma")) {
       trial.set("rdma.answer-from", durable ? "disk" : "ram");
     }
-    tuning()
+    settings
+        .tuning()
         .forEach(
             (name, value) -> {
               if (name.startsWith(byzantine ? "byzantine." : "log.")

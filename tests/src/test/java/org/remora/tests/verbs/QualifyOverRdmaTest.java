@@ -33,12 +33,11 @@ class QualifyOverRdmaTest {
     ProcessBuilder tar =
         new ProcessBuilder("tar", "-xzf", archive.toString(), "--strip-components=1");
     assertThat(Processes.start(tar.directory(home.toFile())).waitFor()).isZero();
-    Path group = QualifyTest.init(directory, Pair.address(), "--byzantine");
-    // The emulated machine is slow. Only a Byzantine group's file has the settings of both logs.
+    Path group = QualifyTest.init(directory, Pair.address());
+    // The emulated machine is slow. The group has a key, because TLS handshakes take too long
+    // there.
     Files.writeString(
-        group,
-        Files.readString(group).replace("byzantine:\n", "byzantine:\n  timeout-millis: 5000\n")
-            + "log:\n  heartbeat-micros: 200000\n  entry-bytes: 4096\n");
+        group, Files.readString(group) + "log:\n  heartbeat-micros: 200000\n  entry-bytes: 4096\n");
     List<Process> machines = new ArrayList<>();
     try {
       for (int number = 1; number <= 3; number++) {
@@ -67,12 +66,16 @@ class QualifyOverRdmaTest {
             "--seconds=0.1",
             "--region-mib=1",
             "--wait=300",
+            "--timeout-millis=5000",
             // The emulated processor copies words byte by byte. The report counts the torn ones.
             "--allow-torn-words");
     Map<String, String> environment = command.environment();
     environment.remove("JAVA_TOOL_OPTIONS"); // Its class data archive fits no other class path.
     environment.put("JAVA_HOME", System.getProperty("java.home"));
-    environment.put("REMORA_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx400m");
+    environment.put(
+        "REMORA_JAVA_OPTIONS",
+        "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx400m"
+            + (number == 1 ? " -Dorg.slf4j.simpleLogger.log.org.remora.apps.qualify=info" : ""));
     return Processes.start(command.directory(directory.toFile()));
   }
 }

@@ -161,11 +161,9 @@ class QualifyTest {
   }
 
   /** Returns the file of a new group. */
-  static Path init(Path directory, String cards, String... more) {
+  static Path init(Path directory, String cards) {
     Path folder = directory.resolve("group");
-    List<String> words =
-        new ArrayList<>(List.of("init", folder.toString(), "--transport=rdma", "--cards=" + cards));
-    words.addAll(List.of(more));
+    List<String> words = List.of("init", folder.toString(), "--transport=rdma", "--cards=" + cards);
     StringWriter said = new StringWriter();
     int code = Main.run(new PrintWriter(said), new PrintWriter(said), words.toArray(String[]::new));
     assertThat(code).as(said.toString()).isZero();
