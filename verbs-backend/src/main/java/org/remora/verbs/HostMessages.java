@@ -2,12 +2,14 @@ package org.remora.verbs;
 
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
+import org.remora.memory.remote.Operation;
 import org.remora.memory.remote.RegionCodec;
 import org.remora.verbs.access.LocalRegions;
 
@@ -146,6 +148,25 @@ final class HostMessages {
     return in.hasRemaining()
         ? new Storage(in.get(), in.getLong(), LocalRegions.find(in.getLong()))
         : Storage.NONE;
+  }
+
+  /**
+   * Writes the request for a change, or else the question for the region of an operation.
+   *
+   * @param keyless the region, if its keys are to be asked for
+   */
+  static ByteBuffer putRequest(
+      ByteBuffer out, int ticket, Operation operation, @Nullable Geometry keyless) {
+    int region = Objects.requireNonNull(operation.region).id();
+    if (operation.kind == Operation.Kind.CHANGE_PERMISSION) {
+      Value permission = Objects.requireNonNull(operation.value);
+      return out.put(CHANGE).putInt(ticket).putInt(region).put(permission.asBuffer());
+    } else if (operation.kind == Operation.Kind.WISH) {
+      return out.put(WISH).putInt(ticket).putInt(region).putLong(operation.epoch);
+    }
+    return keyless == null
+        ? out.put(ASK).putInt(ticket).putInt(region)
+        : out.put(KEYS).putInt(ticket).putInt(region).putLong(keyless.epoch());
   }
 
   static void putGeometry(ByteBuffer out, Geometry geometry) {

@@ -35,6 +35,9 @@ final class PostedWork {
   /** The number of their work requests. A read can have several. */
   private int requests;
 
+  private int firstAtTick;
+  private int stillSeconds;
+
   private long writes;
   private long reads;
   private long atomics;
@@ -49,9 +52,23 @@ final class PostedWork {
     this.buffers = buffers;
   }
 
-  /** Whether the queue pair takes no more operations until one completes. */
-  boolean isFull() {
-    return requests >= WayConnection.sendsMax();
+  /**
+   * Whether an operation may be posted now. Otherwise it has to wait for a completion.
+   *
+   * <p>Safety: a write or a swap waits for the reads and swaps in flight. A card may execute it
+   * while it still answers those. If one of them is then refused, all later operations are posted
+   * again, and this one would take effect twice. The card's own fence flag is not used, because
+   * Soft-RoCE can stall on it for good.
+   */
+  boolean admits(VerbsOperation operation) {
+    return requests < WayConnection.sendsMax() && (readsPosted == 0 || operation.isRead());
+  }
+
+  /** Counts a second. Returns for how many the card has had operations, and has completed none. */
+  int tick() {
+    stillSeconds = posted.isEmpty() || first != firstAtTick ? 0 : stillSeconds + 1;
+    firstAtTick = first;
+    return stillSeconds;
   }
 
   /**
@@ -143,21 +160,9 @@ final class PostedWork {
         geometry.writeKey(),
         false,
         bytes <= connection.inlineMax());
-    // A card may execute a write while it still answers an earlier read or swap. If that is then
-    // refused, the write is posted again, and would overwrite what others have written meanwhile.
-    if (readsPosted > 0) {
-      list.fenceLast();
-    }
     writes++;
   }
 
-  /**
-   * Posts a compare-and-swap, which waits for the reads and swaps before it.
-   *
-   * <p>Without that, a card may execute it while it still answers an earlier read. If the read is
-   * then refused, everything posted after it is posted again. A word would be changed twice, and a
-   * successful swap would be reported as failed.
-   */
   private void swap(
       VerbsOperation operation, Geometry geometry, WayConnection connection, int generation)
       throws IOException {
@@ -171,7 +176,6 @@ final class PostedWork {
     connection
         .data()
         .compareAndSwap(
-            readsPosted > 0,
             work,
             buffer.address,
             buffer.localKey,

@@ -40,8 +40,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Operations that were posted after the refused operation are posted again. That is safe,
  * because none of them has changed the memory. A card executes requests in order, except that a
- * request may overtake an earlier read or compare-and-swap. So each write and compare-and-swap is
- * posted with a flag that makes it wait for these ({@link PostedWork}).
+ * request may overtake an earlier read or compare-and-swap. So each write and compare-and-swap
+ * waits for these ({@link PostedWork}).
  *
  * <p>The queue pair also breaks if the host's card does not answer. Then both ends replace it, too,
  * and all operations in flight end with the outcome UNKNOWN. That outcome is reported only after
@@ -253,7 +253,7 @@ final class VerbsConnection implements RemoteConnection {
   }
 
   private void post(VerbsOperation operation, Geometry geometry) {
-    if (!open || work.isFull()) {
+    if (!open || !work.admits(operation)) {
       waiting.add(operation);
       return;
     }
@@ -271,7 +271,9 @@ final class VerbsConnection implements RemoteConnection {
 
   /** Posts what waits here, and then what waits at the client. */
   private void postWaiting() {
-    for (int left = waiting.size(); left > 0 && open && !isOver() && !work.isFull(); left--) {
+    for (int left = waiting.size();
+        left > 0 && open && !isOver() && work.admits(waiting.element());
+        left--) {
       submit(waiting.remove());
     }
     if (!isOver()) {
@@ -294,10 +296,12 @@ final class VerbsConnection implements RemoteConnection {
     }
   }
 
-  /**
-   * Called regularly. A card notices that a host's machine is gone only while it has work for it.
-   */
+  /** Called once a second. */
   void keepAlive() {
+    if (open && work.tick() > way.stillSecondsMax()) {
+      broke(work.removeAll(), CompletionQueue.RETRIES_EXCEEDED);
+    }
+    // A card notices that a host's machine is gone only while it has work for it.
     if (isOpen() && storage.isEach() && way.mailbox().isIdle() && client.awaited() != null) {
       send(out.clear().put(HostMessages.ASK).putInt(0).putInt(-1).flip());
     }
@@ -456,17 +460,8 @@ final class VerbsConnection implements RemoteConnection {
     int ticket = ++tickets == 0 ? ++tickets : tickets;
     requests.put(ticket, operation);
     Geometry known = regions.get(region);
-    out.clear();
-    if (operation.kind == Operation.Kind.CHANGE_PERMISSION) {
-      out.put(HostMessages.CHANGE).putInt(ticket).putInt(region).put(valueOf(operation).asBuffer());
-    } else if (operation.kind == Operation.Kind.WISH) {
-      out.put(HostMessages.WISH).putInt(ticket).putInt(region).putLong(operation.epoch);
-    } else if (known != null && mayAskForKeys(known)) {
-      out.put(HostMessages.KEYS).putInt(ticket).putInt(region).putLong(known.epoch());
-    } else {
-      out.put(HostMessages.ASK).putInt(ticket).putInt(region);
-    }
-    send(out.flip());
+    Geometry keyless = known != null && mayAskForKeys(known) ? known : null;
+    send(HostMessages.putRequest(out.clear(), ticket, operation, keyless).flip());
   }
 
   private void send(ByteBuffer message) {

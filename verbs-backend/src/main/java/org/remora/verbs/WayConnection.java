@@ -5,6 +5,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.Value;
@@ -240,6 +241,14 @@ final class WayConnection {
   /** The resend time for {@link #data()}, as the exponent that {@link QueuePair#restart} takes. */
   int timeout() {
     return timeout;
+  }
+
+  /**
+   * The time without a completion after which a queue pair counts as stuck. The card's retries end
+   * far earlier.
+   */
+  long stillSecondsMax() {
+    return 30 + TimeUnit.NANOSECONDS.toSeconds(32 * (4_096L << timeout));
   }
 
   /** The most one-sided operations that may be posted at once. */
