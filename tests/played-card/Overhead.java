@@ -35,11 +35,11 @@ public final class Overhead implements StateMachine {
     for (Member member : members) {
       member.awaitReady(Duration.ofMinutes(2));
     }
-    median(members.get(0), true, 10);
+    median(members.get(0), true, 25);
     int leader = members.get(0).log().summary().get().leader();
     double polling = median(members.get(leader - 1), true, 3);
     double waiting = median(members.get(leader - 1), false, 3);
-    median(members.get(leader % 3), false, 8);
+    median(members.get(leader % 3), false, 12);
     double follower = median(members.get(leader % 3), false, 3);
     System.out.printf(
         "%s: polling leader %.2f us, leader by get() %.1f us, follower by get() %.1f us%n",

@@ -79,6 +79,7 @@ start() {
       server_options "${files[@]}"
       ;;
     ordering) server_options "$conf/server.options" "$conf/ordering.options" ;;
+    qualify) server_options "$conf/server.options" "$conf/rdma.options" ;;
   esac
   read -r -d '' -a own <<<"${REMORA_JAVA_OPTIONS:-}" || true
   # Without a locale Java garbles non-ASCII characters on the command line.

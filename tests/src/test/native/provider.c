@@ -278,12 +278,17 @@ static void reset(struct qp *pair) {
 
 /* ---- Execution ---- */
 
+/* The results of earlier searches, by number and by key. A card does not search at all. */
+static struct qp *pairs_found[256];
+static struct mr *keys_found[256];
+
 static struct qp *pair_of(uint32_t number) {
-  struct qp *pair = pairs;
+  struct qp **found = &pairs_found[number % 256];
+  struct qp *pair = *found != NULL && (*found)->qp.qp_num == number ? *found : pairs;
   while (pair != NULL && pair->qp.qp_num != number) {
     pair = pair->next;
   }
-  return pair;
+  return *found = pair;
 }
 
 /* The peer, if it answers: it is connected to this queue pair, with the same sequence numbers. */
@@ -296,9 +301,11 @@ static struct qp *answering(const struct qp *pair) {
 }
 
 static bool opens(const struct ibv_pd *pd, uint32_t key, uint64_t address, uint64_t bytes, unsigned int access) {
-  for (struct mr *mr = registrations; mr != NULL; mr = mr->next) {
+  struct mr **found = &keys_found[(key >> 8) % 256];
+  for (struct mr *mr = *found != NULL && (*found)->mr.lkey == key ? *found : registrations; mr != NULL; mr = mr->next) {
     uint64_t from = (uint64_t)(uintptr_t)mr->mr.addr;
     if (mr->mr.lkey == key && mr->mr.pd == pd) {
+      *found = mr;
       return (mr->access & access) == access && address >= from && address + bytes <= from + mr->mr.length;
     }
   }
@@ -818,6 +825,7 @@ int ibv_dereg_mr(struct ibv_mr *mr) {
     keys_free[keys_free_count++] = mr->lkey;
   }
   locked -= (long)mr->length;
+  memset(keys_found, 0, sizeof keys_found);
   free(mr);
   pthread_mutex_unlock(&lock);
   return 0;
@@ -910,6 +918,7 @@ int ibv_destroy_qp(struct ibv_qp *qp) {
   struct qp *pair = *at;
   reset(pair);
   *at = pair->next;
+  memset(pairs_found, 0, sizeof pairs_found);
   /* The kernel forgets events of what is gone. */
   for (struct async *event = asyncs; event != NULL; event = event->next) {
     event->gone |= event->event.element.qp == qp;

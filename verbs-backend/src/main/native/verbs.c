@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <sys/eventfd.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -491,6 +492,18 @@ NAT(jlong, changeMrAccess)(JNIEnv *env, jclass type, jlong mr, jint access) {
   /* Its errors are of its own kind; the reason is in errno. */
   check(env, "ibv_rereg_mr", code == 0 ? 0 : -1);
   return (jlong)((uint64_t)memory->rkey << 32 | memory->lkey);
+}
+
+/* The bytes must be zeros. Their pages are dropped, and return as huge ones. A kernel without those refuses the hint. */
+NAT(void, useHugePages)(JNIEnv *env, jclass type, jlong address, jint bytes) {
+  (void)env;
+  (void)type;
+  const jlong huge = 2 << 20;
+  jlong from = (address + huge - 1) & -huge;
+  jlong length = ((address + bytes) & -huge) - from;
+  if (length > 0 && madvise(pointer(from), (size_t)length, MADV_HUGEPAGE) == 0) {
+    (void)madvise(pointer(from), (size_t)length, MADV_DONTNEED); /* if this fails, the small pages stay */
+  }
 }
 
 /* ---- Waiting ---- */

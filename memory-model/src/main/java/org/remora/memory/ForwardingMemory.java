@@ -54,6 +54,11 @@ public class ForwardingMemory implements Memory {
   }
 
   @Override
+  public boolean isLocal() {
+    return memory.isLocal();
+  }
+
+  @Override
   public void read(Region region, int register, ReadCompletion completion) {
     memory.read(region, register, completion);
   }

@@ -95,6 +95,11 @@ public final class FramedMemory implements Memory {
   }
 
   @Override
+  public boolean isLocal() {
+    return memory.isLocal();
+  }
+
+  @Override
   public @Nullable Memory successor() {
     Memory next = memory.successor();
     return next == null ? null : new FramedMemory(next, attemptsMax);

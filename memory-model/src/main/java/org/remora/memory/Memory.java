@@ -73,6 +73,14 @@ public interface Memory {
   }
 
   /**
+   * Whether {@link #readRangeFrom} needs no network now. A hint for a choice among memories; false
+   * by default.
+   */
+  default boolean isLocal() {
+    return false;
+  }
+
+  /**
    * A number that changes whenever this process has connected to the memory anew, before any answer
    * of the new connection. A host can restart from an older copy of its contents only between two
    * connections, so a caller that checks for this has to check only then. Always 0 on backends

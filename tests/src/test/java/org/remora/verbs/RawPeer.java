@@ -12,7 +12,6 @@ import java.util.concurrent.locks.LockSupport;
 import org.remora.memory.Permission;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
-import org.remora.verbs.access.OperationBuffers;
 import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.Access;
@@ -76,7 +75,7 @@ final class RawPeer implements AutoCloseable {
     data = QueuePair.create(domain, queue, 16, 1, 0);
     mailbox = new Mailbox(domain, control, 1, 0, false);
     mailbox.postAll();
-    local = RegisteredMemory.of(domain, OperationBuffers.aligned(BYTES), Access.LOCAL_WRITE);
+    local = RegisteredMemory.of(domain, RegisteredMemory.allocate(BYTES), Access.LOCAL_WRITE);
     connections.connect(id, control, greeting);
   }
 

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
+import org.remora.memory.Region;
 import org.remora.memory.disk.MemoryStore;
 import org.remora.memory.files.FinalWrites;
 import org.remora.memory.remote.Authentication;
@@ -69,14 +70,17 @@ final class HostJournal {
   private boolean markForced;
 
   /** Fills {@code regions} from the store. */
-  HostJournal(MemoryHost.Settings settings, @Nullable MemoryStore store, HostedRegions regions) {
+  HostJournal(MemoryHost.Settings settings, @Nullable MemoryStore store, HostedRegions regions)
+      throws IOException {
     number = settings.number;
     fromRam = settings.fromRam;
     admitsEarlier = settings.admitsEarlier;
     this.store = store;
     this.regions = regions;
     if (store != null) {
-      store.regions().forEach(region -> regions.restore(region, store));
+      for (Region region : store.regions()) {
+        regions.restore(region, store);
+      }
     }
   }
 

@@ -22,6 +22,7 @@ import org.remora.memory.disk.MemoryStore;
 import org.remora.verbs.access.OperationBuffers;
 import org.remora.verbs.access.RangeRead;
 import org.remora.verbs.nic.Access;
+import org.remora.verbs.nic.RegisteredMemory;
 
 /**
  * Holds the regions of one memory, with their contents and permissions. It also limits the number
@@ -67,11 +68,12 @@ final class HostedRegions {
     /** Whether it came from the store, and the host has not defined it since. */
     private boolean restored;
 
-    private Hosted(Region asGiven, Region framed) {
+    private Hosted(Region asGiven, Region framed) throws IOException {
       this.asGiven = asGiven;
       region = framed;
       permission = framed.initial();
-      bytes = OperationBuffers.aligned((int) Geometry.bytes(framed)).order(ByteOrder.nativeOrder());
+      bytes =
+          RegisteredMemory.allocate((int) Geometry.bytes(framed)).order(ByteOrder.nativeOrder());
     }
 
     /** The present content of a register; ⊥ if it is torn. */
@@ -237,7 +239,7 @@ final class HostedRegions {
    *
    * @throws IllegalArgumentException if it is too large, as that of a host behind sockets can be
    */
-  void restore(Region region, MemoryStore store) {
+  void restore(Region region, MemoryStore store) throws IOException {
     int id = region.id();
     Hosted hosted = new Hosted(region, MemoryHost.framed(region));
     hosted.restored = true;

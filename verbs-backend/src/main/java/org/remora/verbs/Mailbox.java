@@ -3,7 +3,6 @@ package org.remora.verbs;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
-import org.remora.verbs.access.OperationBuffers;
 import org.remora.verbs.access.WorkId;
 import org.remora.verbs.nic.Access;
 import org.remora.verbs.nic.ProtectionDomain;
@@ -55,7 +54,7 @@ final class Mailbox implements AutoCloseable {
     memory =
         RegisteredMemory.of(
             domain,
-            OperationBuffers.aligned(2 * SLOTS * HostMessages.BYTES_MAX),
+            RegisteredMemory.allocate(2 * SLOTS * HostMessages.BYTES_MAX),
             Access.LOCAL_WRITE);
     for (int slot = 0; slot < SLOTS; slot++) {
       receives[slot] =

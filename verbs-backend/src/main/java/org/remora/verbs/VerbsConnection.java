@@ -159,6 +159,11 @@ final class VerbsConnection implements RemoteConnection {
   }
 
   @Override
+  public boolean isLocal() {
+    return storage.shown() != null;
+  }
+
+  @Override
   public long hostStart() {
     return storage.start() == 0 ? way.incarnation() : storage.start();
   }
@@ -180,7 +185,7 @@ final class VerbsConnection implements RemoteConnection {
         send(out.clear().put(HostMessages.RETIRE).putInt(region).putLong(way.incarnation()).flip());
       }
     }
-    if (operation.isEmpty() || (storage.shown() != null && posted.isPoll())) {
+    if (operation.isEmpty() || (isLocal() && posted.isPoll())) {
       if (local.isEmpty()) {
         transport.execute(this::endLocal);
       }
@@ -335,7 +340,6 @@ final class VerbsConnection implements RemoteConnection {
 
   private void succeeded(VerbsOperation operation) {
     OperationBuffers.Buffer buffer = Objects.requireNonNull(operation.buffer);
-
     boolean all = true;
     if (operation.isRead()) {
       all = operation.read.take(buffer.bytes);

@@ -17,6 +17,11 @@ public interface RemoteConnection {
     return false;
   }
 
+  /** See {@link org.remora.memory.Memory#isLocal}. */
+  default boolean isLocal() {
+    return false;
+  }
+
   /** A number that differs for each start of the host; 0 if it is unknown. */
   default long hostStart() {
     return 0;

@@ -144,6 +144,11 @@ public final class RemoteMemory implements Memory {
     return now != null && now.isDurable();
   }
 
+  @Override
+  public boolean isLocal() {
+    return connection != null && connection.isLocal();
+  }
+
   /**
    * Whether this client is for that incarnation. If it was for any, it is for this one from now on.
    */

@@ -122,7 +122,8 @@ public final class OperationBuffers implements AutoCloseable {
   private void grow(int sizeClass, ArrayDeque<Buffer> stack) throws IOException {
     int size = SMALLEST << sizeClass;
     int slabBytes = Math.max(SLAB_BYTES, size);
-    RegisteredMemory slab = RegisteredMemory.of(domain, aligned(slabBytes), Access.LOCAL_WRITE);
+    RegisteredMemory slab =
+        RegisteredMemory.of(domain, RegisteredMemory.allocate(slabBytes), Access.LOCAL_WRITE);
     slabs.add(slab);
     for (int at = slabBytes - size; at >= 0; at -= size) {
       ByteBuffer view = slab.buffer().slice(at, size).order(ByteOrder.nativeOrder());
@@ -137,11 +138,6 @@ public final class OperationBuffers implements AutoCloseable {
     }
     int size = Math.max(SMALLEST, bytes);
     return 32 - Integer.numberOfLeadingZeros(size - 1) - 6;
-  }
-
-  /** A direct buffer that starts at a cache line. */
-  public static ByteBuffer aligned(int bytes) {
-    return ByteBuffer.allocateDirect(bytes + 128).alignedSlice(64).slice(0, bytes);
   }
 
   @Override

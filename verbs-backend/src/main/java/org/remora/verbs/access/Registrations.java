@@ -61,7 +61,7 @@ public final class Registrations implements AutoCloseable {
   public static boolean allowsSpares(Card card) {
     try (ProtectionDomain trial = ProtectionDomain.of(card);
         RegisteredMemory memory =
-            RegisteredMemory.of(trial, OperationBuffers.aligned(Long.BYTES), Access.LOCAL_WRITE)) {
+            RegisteredMemory.of(trial, RegisteredMemory.allocate(Long.BYTES), Access.LOCAL_WRITE)) {
       memory.changeAccess(Access.LOCAL_WRITE | Access.REMOTE_WRITE);
       return Device.lockableBytes() < 0;
     } catch (IOException e) {

@@ -87,6 +87,8 @@ final class Natives {
 
   static native void invalidateWindow(long qp, int key, long wrId) throws IOException;
 
+  static native void useHugePages(long address, int bytes);
+
   static native long changeMrAccess(long mr, int access) throws IOException;
 
   static native int eventChannelFd(long channel) throws IOException;

@@ -65,6 +65,19 @@ public final class RegisteredMemory extends Handle {
     return new RegisteredMemory(nic, buffer, pointer, address, keys.getInt(0), keys.getInt(4));
   }
 
+  /**
+   * Allocates zeros to register, aligned to a cache line. They lie in huge pages where the kernel
+   * allows that, so that the card and the processor need fewer address translations.
+   *
+   * @throws IOException if the native libraries are missing
+   */
+  public static ByteBuffer allocate(int bytes) throws IOException {
+    Nic.open();
+    ByteBuffer zeros = ByteBuffer.allocateDirect(bytes + 128).alignedSlice(64).slice(0, bytes);
+    Natives.useHugePages(Natives.address(zeros), bytes);
+    return zeros;
+  }
+
   /** The registered buffer. */
   public ByteBuffer buffer() {
     return buffer;

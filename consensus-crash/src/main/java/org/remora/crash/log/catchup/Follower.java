@@ -58,6 +58,9 @@ final class Follower {
 
   private static final int FEW = 4;
 
+  /** A local memory that was left is tried again after so many timeouts. */
+  private static final int RETURN_SILENCES = 20;
+
   /**
    * The most entries of one read, and about the most bytes, going by the size of the entries read
    * last.
@@ -148,9 +151,23 @@ final class Follower {
     owner.continueChanges();
     owner.seekLeader();
     learned = 0;
+    preferLocalMemory();
     read();
     timer = core.after(interval, this::tick);
     interval = Math.min(2 * interval, timing.pollNanosMax());
+  }
+
+  /** Returns to the memory in this JVM, some time after it was silent or lacked entries. */
+  private void preferLocalMemory() {
+    int own = core.process().self();
+    if (home != own
+        && own < asked.length
+        && memories.members().deciding().contains(own)
+        && !isAsked(own)
+        && memories.connection(own).isLocal()
+        && core.process().clock().now() - askedAt[own] >= RETURN_SILENCES * timing.silenceNanos()) {
+      home = own;
+    }
   }
 
   private void read() {
