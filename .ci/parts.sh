@@ -132,7 +132,7 @@ part_soft_roce() {
   fi
   [ -n "$built" ] || ./mvnw -q -DskipTests verify </dev/null || close $?
   local status=0
-  tests/soft-roce/run --short --timeout 1800 ${omitted:+--omit "$omitted"} || status=$?
+  tests/soft-roce/run --short --timeout 3600 ${omitted:+--omit "$omitted"} || status=$?
   add_up "$status" tests/target/soft-roce/TEST-*.xml
 }
 

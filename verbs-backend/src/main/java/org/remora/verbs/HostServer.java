@@ -294,7 +294,12 @@ final class HostServer {
       }
       peer.accept(loop.after(PROOF_NANOS_MAX, () -> attempt(unproven, HostServer::late)));
     } catch (IOException e) {
-      LOG.warn("memory {} cannot accept the connection of process {}", number, hello.process(), e);
+      // This also happens if the process has given up its attempt meanwhile.
+      LOG.warn(
+          "memory {} cannot accept the connection of process {}: {}",
+          number,
+          hello.process(),
+          e.getMessage());
       if (peer == null) {
         giveBack(request.id());
       } else {
