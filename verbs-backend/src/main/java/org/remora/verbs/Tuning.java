@@ -19,12 +19,12 @@ public final class Tuning {
   private static final long RESEND_UNIT = 4_096;
 
   /**
-   * Resends after 67 ms, and uses the system's traffic class. Spins for 50 µs, or for 15 µs on at
+   * Resends after 1.07 s, and uses the system's traffic class. Spins for 50 µs, or for 15 µs on at
    * most four processors, where a spinning thread often delays the thread that it waits for.
    */
   public static final Tuning DEFAULT =
       new Tuning(
-          SpinBudget.FEW_PROCESSORS ? 15_000 : 50_000, new PathOptions(14, OptionalInt.empty()));
+          SpinBudget.FEW_PROCESSORS ? 15_000 : 50_000, new PathOptions(18, OptionalInt.empty()));
 
   private final long spinNanos;
   private final PathOptions path;
@@ -52,7 +52,8 @@ public final class Tuning {
   /**
    * Sets how long the card waits for an acknowledgement before it sends a packet again. After seven
    * such waits the connection breaks, and the process reconnects. The time is rounded up to 4.096
-   * µs times a power of two; a card may enforce a higher minimum.
+   * µs times a power of two; a card may enforce a higher minimum. On Soft-RoCE, a short time also
+   * breaks the connection of a process that pauses with full receive buffers.
    *
    * @throws IllegalArgumentException unless it is between 8 µs and 60 seconds
    */

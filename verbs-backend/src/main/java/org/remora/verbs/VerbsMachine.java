@@ -42,9 +42,6 @@ public final class VerbsMachine implements RunningMachine {
   private static final long CLOSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
   private static final long CONNECT_NANOS_MAX = TimeUnit.SECONDS.toNanos(60);
 
-  /** Trials also run on emulated cards, which can pause for longer than the default allows. */
-  private static final Tuning TUNING = Tuning.DEFAULT.withResendNanos(1_000_000_000);
-
   /** The hosts of memories 1, 2, …; empty if the memories are hosted elsewhere. */
   private final List<MemoryHost> hosts = new ArrayList<>();
 
@@ -65,7 +62,6 @@ public final class VerbsMachine implements RunningMachine {
                     MemoryHost.of(
                         memory, settings.processes, new InetSocketAddress(settings.address, 0)))
                 .authentication(authentication.apply(settings.processes + memory))
-                .tuning(TUNING)
                 .start();
         hosts.add(host);
         addresses.add(host.address());
@@ -87,7 +83,7 @@ public final class VerbsMachine implements RunningMachine {
                 authentication.apply(process),
                 random.split(),
                 settings.signers == null ? null : settings.signers.apply(process),
-                TUNING));
+                Tuning.DEFAULT));
       }
       processes.forEach(each -> links.add(each.self(), each.loop(), each.costs));
     } catch (IOException e) {

@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Test;
 class TuningTest {
   @Test
   void theResendTimeIsRoundedUpToAStepOfTheCard() {
-    assertThat(Tuning.DEFAULT.resendNanos()).isEqualTo(67_108_864);
-    assertThat(Tuning.DEFAULT.withResendNanos(67_000_000)).isEqualTo(Tuning.DEFAULT);
+    assertThat(Tuning.DEFAULT.resendNanos()).isEqualTo(1_073_741_824);
+    assertThat(Tuning.DEFAULT.withResendNanos(1_000_000_000)).isEqualTo(Tuning.DEFAULT);
     assertThat(Tuning.DEFAULT.withResendNanos(8_000).resendNanos()).isEqualTo(8_192);
     assertThat(Tuning.DEFAULT.withResendNanos(8_192).resendNanos()).isEqualTo(8_192);
     assertThat(Tuning.DEFAULT.withResendNanos(8_193).resendNanos()).isEqualTo(16_384);
