@@ -12,6 +12,15 @@ module org.remora.memory {
       org.remora.ordering,
       org.remora.socket,
       org.remora.verbs;
+  exports org.remora.memory.platform to
+      org.remora.admin,
+      org.remora.coordination,
+      org.remora.group,
+      org.remora.ordering,
+      org.remora.sim,
+      org.remora.socket,
+      org.remora.store,
+      org.remora.verbs;
   exports org.remora.memory.remote to
       org.remora.admin,
       org.remora.ordering,

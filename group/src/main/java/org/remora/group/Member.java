@@ -101,7 +101,7 @@ public class Member implements AutoCloseable {
    */
   public final void awaitReady(Duration timeout) throws InterruptedException, TimeoutException {
     long nanos = TimeUnit.NANOSECONDS.convert(timeout);
-    long start = System.nanoTime();
+    long start = resources.platform.nanoTime();
     String waitsFor = "it is still restoring its state, or its state machine does not return";
     do {
       Optional<String> failure = failure();
@@ -109,7 +109,7 @@ public class Member implements AutoCloseable {
         throw new ClosedReplicaException(failure.orElse("the member is closed"));
       }
       try {
-        long left = nanos - (System.nanoTime() - start);
+        long left = nanos - (resources.platform.nanoTime() - start);
         LogStatus status = log.summary().get(Math.max(left, 1_000_000_000), TimeUnit.NANOSECONDS);
         if (status.health().serves()) {
           return;
@@ -120,8 +120,8 @@ public class Member implements AutoCloseable {
       } catch (TimeoutException e) {
         break;
       }
-      Thread.sleep(POLL_MILLIS);
-    } while (System.nanoTime() - start < nanos);
+      resources.platform.sleep(TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
+    } while (resources.platform.nanoTime() - start < nanos);
     throw new TimeoutException(
         "replica " + number() + " is not ready after " + timeout.toMillis() + " ms: " + waitsFor);
   }
@@ -136,8 +136,15 @@ public class Member implements AutoCloseable {
    * successor only after a delay. Use the term as a fencing token, as {@link
    * org.remora.log.LeadershipListener} describes. That also holds for the task's own commands: the
    * log accepts them from any replica.
+   *
+   * @throws UnsupportedOperationException in a seeded {@link TestGroup}, which has one thread
    */
   public final void whileLeading(LeaderTask task) {
+    if (resources.platform.isSimulated()) {
+      throw new UnsupportedOperationException(
+          "a leader's task needs a thread, so it cannot run under a seed: use"
+              + " log().watchLeadership, or a test group without a seed");
+    }
     LeaderThread thread = new LeaderThread(log, Objects.requireNonNull(task));
     thread.start();
     log.watchLeadership(resources.add(thread));

@@ -187,7 +187,8 @@ public final class MemberStarter {
             .archive(archive)
             .identity(identity, restores ? "" : Ownership.foundedBefore(group))
             .listener(listener == null ? listeners : listeners.and(listener));
-    Replica replica = (forTests ? starter : starter.rehearseTakeovers()).start();
+    Replica replica =
+        (forTests || held.platform.isSimulated() ? starter : starter.rehearseTakeovers()).start();
     if (metrics != null) {
       metrics.observe(replica, ReplicaMetrics.PERIOD_NANOS);
     }

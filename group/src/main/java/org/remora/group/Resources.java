@@ -9,10 +9,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 import org.slf4j.LoggerFactory;
 
 /** The running parts of a member. Reports their failures, and closes them once. Thread-safe. */
 final class Resources {
+  final Platform platform = Platform.current();
   private final int member;
   private final Deque<AutoCloseable> parts = new ConcurrentLinkedDeque<>();
   private final List<Supplier<Optional<String>>> failures = new CopyOnWriteArrayList<>();
@@ -53,21 +56,20 @@ final class Resources {
    */
   void close(boolean waits) {
     if (closing.compareAndSet(false, true)) {
-      Thread closer =
-          new Thread(
-              () -> {
-                try {
-                  closeParts();
-                } finally {
-                  closed.complete(null);
-                }
-              },
-              "remora-close-" + member);
-      closer.setDaemon(false);
-      closer.start();
+      platform.start("remora-close-" + member, false, Worker.once(this::closeAll));
     }
-    if (waits) {
+    if (waits && platform.isSimulated()) {
+      platform.await(closed::isDone, Long.MAX_VALUE);
+    } else if (waits) {
       closed.join();
+    }
+  }
+
+  private void closeAll() {
+    try {
+      closeParts();
+    } finally {
+      closed.complete(null);
     }
   }
 

@@ -1,6 +1,7 @@
 package org.remora.memory;
 
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -71,6 +72,11 @@ public class ForwardingProcess implements ProcessContext {
   @Override
   public void execute(Runnable task) {
     process.execute(task);
+  }
+
+  @Override
+  public boolean simulateUntil(BooleanSupplier condition, long nanosMax) {
+    return process.simulateUntil(condition, nanosMax);
   }
 
   @Override

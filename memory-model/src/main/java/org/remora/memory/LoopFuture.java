@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A future that a process's event loop completes. Waiting for it on that loop would deadlock, so
  * there {@code join} and {@code get} throw an {@link IllegalStateException} unless the future is
- * complete. The futures that its methods return behave in the same way.
+ * complete. The futures that its methods return behave in the same way. In a simulated group,
+ * waiting runs the simulation.
  *
  * @param <T> the type of the result
  */
@@ -39,6 +40,10 @@ public final class LoopFuture<T extends @Nullable Object> extends CompletableFut
   private void check() {
     if (!isDone()) {
       checkMayWait(process);
+      if (process.simulateUntil(this::isDone, TimeUnit.MINUTES.toNanos(2)) && !isDone()) {
+        throw new IllegalStateException(
+            "process " + process.self() + " has not answered in two simulated minutes");
+      }
     }
   }
 
@@ -57,8 +62,11 @@ public final class LoopFuture<T extends @Nullable Object> extends CompletableFut
   @Override
   public T get(long timeout, TimeUnit unit)
       throws InterruptedException, ExecutionException, TimeoutException {
-    check();
-    return super.get(timeout, unit);
+    if (!isDone()) {
+      checkMayWait(process);
+    }
+    boolean hasWaited = process.simulateUntil(this::isDone, unit.toNanos(timeout));
+    return super.get(hasWaited ? 0 : timeout, unit);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package org.remora.memory;
 
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -85,6 +86,16 @@ public interface ProcessContext {
    * for the process. Always false on a backend without threads.
    */
   default boolean isEventLoop() {
+    return false;
+  }
+
+  /**
+   * Runs the simulated group of this process until a condition holds, for {@code nanosMax}
+   * simulated nanoseconds at most. {@link LoopFuture} calls it in place of blocking.
+   *
+   * @return false, without any effect, if the process is no member of a simulated group
+   */
+  default boolean simulateUntil(BooleanSupplier condition, long nanosMax) {
     return false;
   }
 

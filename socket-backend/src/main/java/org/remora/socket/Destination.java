@@ -7,6 +7,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.platform.Platform;
 import org.remora.memory.remote.NamedAddress;
 
 /** An endpoint to which an event loop connects. Connecting never waits for a name server. */
@@ -28,7 +29,9 @@ final class Destination {
   /** Opens a non-blocking channel. It is connected, or still connecting. */
   SocketChannel connect() throws IOException {
     SocketChannel channel =
-        address == null ? SocketChannel.open(StandardProtocolFamily.UNIX) : SocketChannel.open();
+        address == null
+            ? SocketChannel.open(StandardProtocolFamily.UNIX)
+            : Platform.current().sockets().openSocketChannel();
     try {
       channel.configureBlocking(false);
       Endpoint.tune(channel);

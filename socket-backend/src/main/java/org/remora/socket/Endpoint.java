@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.platform.Platform;
 
 /**
  * The address of a listener: {@code tcp:HOST:PORT} or {@code unix:PATH}.
@@ -92,7 +93,7 @@ public record Endpoint(@Nullable String host, int port, @Nullable Path path) {
     Path file = path;
     ServerSocketChannel channel =
         file == null
-            ? ServerSocketChannel.open()
+            ? Platform.current().sockets().openServerSocketChannel()
             : ServerSocketChannel.open(StandardProtocolFamily.UNIX);
     try {
       if (file == null) {

@@ -21,9 +21,10 @@ import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.disk.IncarnationFile;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.LogThrottle;
-import org.remora.memory.remote.Threads;
 import org.remora.socket.host.HostMemory;
 import org.remora.socket.host.HostState;
 import org.remora.socket.host.Recovery;
@@ -74,7 +75,8 @@ public final class MemoryHost implements Host {
   private final Endpoint endpoint;
   private final ServerSocketChannel listener;
   private final Selector selector;
-  private final Thread thread;
+  private final Platform platform = Platform.current();
+  private final Worker worker;
 
   /**
    * Runs the connections. Later connections reuse the threads of earlier ones, because ending a
@@ -114,7 +116,7 @@ public final class MemoryHost implements Host {
               ? recovered
               : IncarnationFile.reported(settings.firstStartFile, number, recovered);
       endpoint = settings.listen.of(listener);
-      selector = Selector.open();
+      selector = platform.sockets().openSelector();
       listener.register(selector, SelectionKey.OP_ACCEPT);
     } catch (IOException | RuntimeException e) {
       memory.close();
@@ -131,10 +133,11 @@ public final class MemoryHost implements Host {
             settings.definers,
             throttle);
     state.restrictTo(settings.group == null ? 0 : LogIdentity.ofGroup(settings.group));
-    thread = daemon(this::run, "remora-memory-" + number);
+
     threads =
         Executors.newCachedThreadPool(
             task -> daemon(task, "remora-memory-" + number + "-connection"));
+    worker = platform.start("remora-memory-" + number, this::step);
   }
 
   /** The memory, with the contents of its journal if it has one. */
@@ -226,23 +229,24 @@ public final class MemoryHost implements Host {
   public void close() {
     closing = true;
     selector.wakeup();
-    Threads.awaitEnd(thread, TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS_MAX));
+    worker.awaitEnd(TimeUnit.MILLISECONDS.toNanos(CLOSE_MILLIS_MAX));
   }
 
-  private void run() {
+  private long step() {
     try {
-      while (!closing) {
-        selector.select(state.sweep() || durable ? SWEEP_MILLIS : 0);
+      if (!closing) {
         selector.selectedKeys().clear();
         memory.inspect();
         accept();
+        selector.select(state.sweep() || durable ? SWEEP_MILLIS : 0);
+        return 0;
       }
     } catch (IOException | RuntimeException | Error e) { // such as no memory for another thread
       failure = e;
       LOG.error("memory {} no longer accepts connections", number, e);
-    } finally {
-      end();
     }
+    end();
+    return Worker.END;
   }
 
   private void end() {
@@ -296,8 +300,18 @@ public final class MemoryHost implements Host {
   private void serve(SocketChannel channel) throws IOException {
     channel.configureBlocking(true);
     Endpoint.tune(channel);
-    threads.execute(
-        state.add(Pipes.accepted(channel, ByteBuffer.allocateDirect(SCRATCH_BYTES), security)));
+    Worker.Steps connection =
+        state.add(Pipes.accepted(channel, ByteBuffer.allocateDirect(SCRATCH_BYTES), security));
+    if (platform.isSimulated()) {
+      platform.start("remora-memory-" + number + "-connection", connection);
+    } else {
+      threads.execute(
+          () -> {
+            while (connection.step() != Worker.END) {
+              // Each step blocks in the socket.
+            }
+          });
+    }
   }
 
   /** The settings of a host. Not thread-safe. */
@@ -431,9 +445,7 @@ public final class MemoryHost implements Host {
      *     journal holds a different region of that id
      */
     public MemoryHost start() throws IOException {
-      MemoryHost host = new MemoryHost(this);
-      host.thread.start();
-      return host;
+      return new MemoryHost(this);
     }
 
     private static int positive(String setting, int number) {

@@ -12,6 +12,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.platform.Platform;
 import org.remora.memory.remote.EventLoop;
 import org.remora.memory.remote.Waiter;
 import org.slf4j.Logger;
@@ -41,7 +42,7 @@ final class Network implements Waiter {
   }
 
   final Sockets sockets;
-  final SplittableRandom jitter = new SplittableRandom();
+  final SplittableRandom jitter = new SplittableRandom(Platform.current().random().nextLong());
   private final int self;
   private final Spinning spinning;
   private final BooleanSupplier awaitsAnswer;

@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -31,10 +32,11 @@ import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.CountingSigner;
 import org.remora.memory.remote.EventLoop;
-import org.remora.memory.remote.Inbox;
 import org.remora.memory.remote.LinkChannels;
 import org.remora.memory.remote.LinkOwner;
 import org.remora.memory.remote.LinkRefusals;
@@ -65,6 +67,7 @@ public final class SocketProcess implements Node {
   private static final Logger LOG = LoggerFactory.getLogger(SocketProcess.class);
   private static final long CLOSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
+  private final Platform platform = Platform.current();
   private final Settings settings;
   private final int self;
   private final Group group;
@@ -107,9 +110,8 @@ public final class SocketProcess implements Node {
     if (listener != null) {
       network.listen(listener, this);
     }
-    SplittableRandom random =
-        settings.seed == null ? new SplittableRandom() : new SplittableRandom(settings.seed);
-    coin = new LocalCoin(random, loop);
+    long seed = settings.seed == null ? platform.random().nextLong() : settings.seed;
+    coin = new LocalCoin(new SplittableRandom(seed), loop);
     Signer given = settings.signer;
     signer = given == null ? null : new CountingSigner(given, costs, loop);
     memories =
@@ -230,7 +232,7 @@ public final class SocketProcess implements Node {
 
   @Override
   public void execute(Runnable task) {
-    if (settings.callerRuns) {
+    if (settings.callerRuns && !platform.isSimulated()) {
       loop.execute(task);
     } else {
       loop.put(task);
@@ -253,7 +255,15 @@ public final class SocketProcess implements Node {
    */
   @Override
   public boolean poll(long nanosMax) {
-    return loop.help(nanosMax);
+    return !simulateUntil(() -> false, Math.max(1, nanosMax)) && loop.help(nanosMax);
+  }
+
+  @Override
+  public boolean simulateUntil(BooleanSupplier condition, long nanosMax) {
+    if (platform.isSimulated()) {
+      platform.await(condition, nanosMax);
+    }
+    return platform.isSimulated();
   }
 
   /**
@@ -438,9 +448,7 @@ public final class SocketProcess implements Node {
     loop.stop();
     // Frees the address and the connections. That needs another thread, because it waits for this
     // one.
-    Thread end = new Thread(this::close, "remora-process-" + self + "-end");
-    end.setDaemon(true);
-    end.start();
+    platform.start("remora-process-" + self + "-end", Worker.once(this::close));
   }
 
   /** Logs that another member does not have the key that this process expects. */
@@ -663,13 +671,7 @@ public final class SocketProcess implements Node {
         }
         throw e;
       }
-      process.loop.put(
-          new Inbox.Item() {
-            @Override
-            public void run() {
-              process.begin();
-            }
-          });
+      process.loop.put(process::begin);
       process.loop.start();
       return process;
     }

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
+import org.remora.memory.platform.Platform;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +36,7 @@ final class Sockets {
   private List<Connection> flushing = new ArrayList<>();
 
   Sockets() throws IOException {
-    selector = Selector.open();
+    selector = Platform.current().sockets().openSelector();
     selected = selector.selectedKeys();
   }
 

@@ -12,7 +12,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -43,6 +42,7 @@ import org.remora.memory.Value;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.disk.StateFile;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.platform.Platform;
 import org.remora.socket.SocketGuest;
 import org.remora.socket.SocketProcess;
 import org.slf4j.LoggerFactory;
@@ -382,8 +382,8 @@ public final class ByzantineGroup {
       StateMachine machine,
       Consumer<Supplier<Optional<String>>> watch) {
     long session =
-        System.currentTimeMillis() << SESSION_RANDOM_BITS
-            | ThreadLocalRandom.current().nextLong(1L << SESSION_RANDOM_BITS);
+        Platform.current().currentTimeMillis() << SESSION_RANDOM_BITS
+            | Platform.current().random().nextLong(1L << SESSION_RANDOM_BITS);
     ByzantineLearner learner =
         new ByzantineLearner(log, client, guest, session, guest::ask, machine);
     watch.accept(learner::failure);

@@ -9,10 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.platform.Platform;
 
 /**
  * Keeps the damaged files of a store. The Nth start that finds damage renames them to {@code
@@ -44,7 +44,7 @@ final class DamagedFiles {
       if (partly != null) {
         ArchiveFiles.force(Files.copy(partly, copy));
       }
-      String when = Instant.now().truncatedTo(ChronoUnit.SECONDS).toString();
+      String when = Instant.ofEpochSecond(Platform.current().currentTimeMillis() / 1000).toString();
       ArchiveFiles.force(Files.writeString(note, findings + " (found " + when + ")\n"));
       DirectorySync.force(directory);
     } catch (IOException e) {

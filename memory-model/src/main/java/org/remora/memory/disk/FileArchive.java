@@ -12,10 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
@@ -54,10 +50,7 @@ public final class FileArchive implements Archive {
   private final boolean whole;
   private final List<String> damage;
 
-  /** Runs the jobs of {@link #offload}. Its thread exists only while there are jobs. */
-  private final ThreadPoolExecutor jobs =
-      new ThreadPoolExecutor(
-          0, 1, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), FileArchive::jobThread);
+  private final Jobs jobs = new Jobs();
 
   /** The staged files that may be open. Its lock also guards changes of {@link #closed}. */
   private final List<StagedFile> staged = new ArrayList<>();
@@ -272,13 +265,7 @@ public final class FileArchive implements Archive {
 
   @Override
   public void offload(Runnable job) {
-    jobs.execute(job);
-  }
-
-  private static Thread jobThread(Runnable work) {
-    Thread thread = new Thread(work, "remora-archive-jobs");
-    thread.setDaemon(true);
-    return thread;
+    jobs.add(job);
   }
 
   /**
@@ -398,11 +385,9 @@ public final class FileArchive implements Archive {
 
   @Override
   public void close() {
-    jobs.setKeepAliveTime(1, TimeUnit.NANOSECONDS); // A replica that stops may still add jobs.
     FinalWrites.run(snapshots::close);
     records.close();
-    // Jobs run in order, so this waits for all of them. An interrupt does not end the wait.
-    CompletableFuture.runAsync(() -> {}, jobs).join();
+    jobs.close();
     synchronized (staged) {
       closed = true;
       staged.forEach(StagedFile::close);

@@ -1,20 +1,21 @@
 package org.remora.memory.disk;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
-import org.remora.memory.remote.Threads;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 
 /**
  * Writes the records of a {@link FileArchive} to disk, in order, on a thread of its own.
@@ -54,7 +55,8 @@ final class RecordWriter {
   private final boolean forces;
   private final long gatherMillis;
   private final SpareFiles spares;
-  private final Thread thread;
+  private final Platform platform = Platform.current();
+  private final Worker worker;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
 
   /** A second view of the buffer, for the checksum. */
@@ -98,13 +100,21 @@ final class RecordWriter {
   private volatile boolean fillsAhead;
 
   // Used by the thread only.
+  /** The items that were taken from the queue. Some stay here while their write fails. */
+  private final List<Item> taken = new ArrayList<>();
+
+  private int done;
+  private int emptyLooks;
+  private int triesAtEnd;
+  private boolean pauses;
+  private long pausedAt;
   private @Nullable FileChannel channel;
 
   /** The open file, or the last one. */
   private @Nullable Path file;
 
   /** The mask of the checksums in the open file. */
-  private int mask = new SecureRandom().nextInt();
+  private int mask = platform.random().nextInt();
 
   /** The first record of the open file. */
   private long begunAt;
@@ -129,9 +139,7 @@ final class RecordWriter {
     written = last;
     kept = last;
     queue.add(new Item(last + 1, null));
-    thread = new Thread(this::run, "remora-archive-records");
-    thread.setDaemon(true);
-    thread.start();
+    worker = platform.start("remora-archive-records", this::step);
   }
 
   long kept() {
@@ -152,10 +160,6 @@ final class RecordWriter {
     incomplete = value;
   }
 
-  private synchronized boolean hasDropped() {
-    return dropped;
-  }
-
   /** Whether only a snapshot can complete the archive. */
   boolean hasGap() {
     return gap;
@@ -171,14 +175,14 @@ final class RecordWriter {
       drop();
     }
     if (asleep || queue.size() == gatherMax) {
-      notifyAll();
+      worker.wake();
     }
   }
 
   /** Limits how many records wait for others before they are written. */
   synchronized void gatherAtMost(int records) {
     gatherMax = Math.max(1, records);
-    notifyAll();
+    worker.wake();
   }
 
   /** Drops all records until the next snapshot. */
@@ -208,7 +212,7 @@ final class RecordWriter {
     }
     dropped = forgets;
     queue.add(new Item(first, null));
-    notifyAll();
+    worker.wake();
   }
 
   /** Called when a snapshot of everything up to {@code number} is complete. */
@@ -225,80 +229,68 @@ final class RecordWriter {
     // An earlier call may have found no record, and the thread then went back to waiting.
     if (!hurried || !queue.isEmpty()) {
       hurried = true;
-      notifyAll();
+      worker.wake();
     }
   }
 
-  private void run() {
-    List<Item> items = new ArrayList<>();
-    int tries = 0;
-    while (take(items)) {
-      int done = 0;
-      while (done < items.size()) {
-        int before = done;
-        try {
-          done = write(items, done);
-          trouble = "";
-        } catch (IOException e) {
-          trouble = "writing to " + directory + " failed: " + FileArchive.reason(e);
-          spares.refuse();
-          if (isClosing() && ++tries > TRIES_AT_END) {
-            closeChannel();
-            return;
-          }
-          rest();
-        }
-        if (done == before && hasDropped()) {
-          break; // what could not be written will be in a snapshot
-        }
-      }
-      items.clear();
+  private long step() {
+    long nanos = take();
+    if (nanos == Worker.END) {
+      closeChannel();
+      note();
     }
-    closeChannel();
-    note();
-  }
-
-  private synchronized boolean isClosing() {
-    return closing;
-  }
-
-  /** Waits for items; false if no more will come. */
-  private synchronized boolean take(List<Item> items) {
+    if (nanos != 0) {
+      return nanos;
+    }
     try {
-      for (int looks = 0; queue.isEmpty() && !closing; looks++) {
-        asleep = looks >= EMPTY_LOOKS_MAX;
-        wait(asleep ? 0 : LOOK_MILLIS);
+      while (done < taken.size()) {
+        done = write(taken, done);
+        trouble = "";
       }
-      asleep = false;
-      // Records that arrive soon after each other share a write, unless a caller waits for them.
-      pause(gatherMillis, () -> queue.size() >= gatherMax);
-    } catch (InterruptedException e) {
-      closing = true;
+      taken.clear();
+    } catch (IOException e) {
+      trouble = "writing to " + directory + " failed: " + FileArchive.reason(e);
+      spares.refuse();
+      if (!retries()) {
+        closeChannel();
+        return Worker.END;
+      }
     }
+    return 0;
+  }
+
+  private synchronized boolean retries() {
     hurried = false;
-    items.addAll(queue);
-    queue = new ArrayList<>();
-    queueBytes = 0;
-    return !items.isEmpty();
+    return !closing || ++triesAtEnd <= TRIES_AT_END;
   }
 
-  /** Waits, but stops once {@code enough} holds, or {@link #hurry} or {@link #close} is called. */
-  private synchronized void pause(long millis, BooleanSupplier enough) throws InterruptedException {
-    long until = System.nanoTime() + millis * 1_000_000;
-    long left = millis;
-    while (left > 0 && !hurried && !closing && !enough.getAsBoolean()) {
-      wait(left);
-      left = (until - System.nanoTime()) / 1_000_000;
+  /** Takes the items to write now, and returns 0; otherwise the result of this step. */
+  private synchronized long take() {
+    boolean hasFailed = !taken.isEmpty();
+    if (!hasFailed && queue.isEmpty()) {
+      asleep = ++emptyLooks > EMPTY_LOOKS_MAX;
+      return closing ? Worker.END : asleep ? Worker.IDLE : MILLISECONDS.toNanos(LOOK_MILLIS);
     }
-  }
-
-  private synchronized void rest() {
-    try {
+    asleep = false;
+    emptyLooks = 0;
+    long now = platform.nanoTime();
+    pausedAt = pauses ? pausedAt : now;
+    // Records that arrive soon after each other share a write, unless a caller waits for them.
+    long millis = hasFailed ? RETRY_MILLIS : queue.size() < gatherMax ? gatherMillis : 0;
+    long left = MILLISECONDS.toNanos(millis) - (now - pausedAt);
+    pauses = left > 0 && !hurried && !closing;
+    if (pauses) {
+      return left;
+    } else if (!hasFailed) {
       hurried = false;
-      pause(RETRY_MILLIS, () -> false);
-    } catch (InterruptedException e) {
-      closing = true;
+      done = 0;
+      taken.addAll(queue);
+      queue = new ArrayList<>();
+      queueBytes = 0;
+    } else if (dropped) {
+      taken.clear(); // The next snapshot has these records.
     }
+    return 0;
   }
 
   /**
@@ -519,8 +511,8 @@ final class RecordWriter {
   void close() {
     synchronized (this) {
       closing = true;
-      notifyAll();
+      worker.wake();
     }
-    Threads.awaitEnd(thread, Long.MAX_VALUE);
+    worker.awaitEnd(Long.MAX_VALUE);
   }
 }

@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
 import org.remora.memory.files.LargeFiles;
-import org.remora.memory.remote.Threads;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 
 /**
  * Writes snapshots one by one on a thread of its own, and deletes the files that each snapshot
@@ -24,7 +25,11 @@ final class SnapshotWriter {
   private final Path directory;
   private final RecordWriter records;
   private final SpareFiles spares;
-  private final Thread thread;
+  private final Platform platform = Platform.current();
+  private final Worker worker;
+
+  /** The snapshot that is on the disk, but lacks its name. Used by the worker only. */
+  private @Nullable Job unnamed;
 
   /** A snapshot that waits to be written. */
   private record Job(long number, Iterator<Value> parts) {}
@@ -47,9 +52,7 @@ final class SnapshotWriter {
     this.directory = directory;
     this.records = records;
     this.spares = spares;
-    thread = new Thread(this::run, "remora-archive-snapshots");
-    thread.setDaemon(true);
-    thread.start();
+    worker = platform.start("remora-archive-snapshots", this::step);
   }
 
   long lastBytes() {
@@ -62,13 +65,13 @@ final class SnapshotWriter {
 
   /** Whether no snapshot is being written, and none failed in the last {@code retryNanos}. */
   synchronized boolean isReady(long retryNanos) {
-    return !busy && next == null && (!failed || System.nanoTime() - failedAt > retryNanos);
+    return !busy && next == null && (!failed || platform.nanoTime() - failedAt > retryNanos);
   }
 
   /** Writes a snapshot. One that is still being written is abandoned. */
   synchronized void write(long number, Iterator<Value> parts) {
     next = new Job(number, parts);
-    notifyAll();
+    worker.wake();
   }
 
   /** Makes later snapshots rename the files up to a record, in place of deleting them. */
@@ -88,45 +91,50 @@ final class SnapshotWriter {
     return next != null || abandons;
   }
 
-  private void run() {
-    for (Job job = take(); job != null; job = take()) {
-      Path file = ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, job.number);
-      Path unfinished = ArchiveFiles.unfinished(file);
-      boolean done = false;
-      String why = "";
-      try {
-        mark(); // First: once the snapshot has its name, a start deletes older unmarked ones.
-        done = write(unfinished, job);
-        if (done) {
-          Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
-          DirectorySync.force(directory);
-          lastBytes = Files.size(file);
-          records.coveredUpTo(job.number);
-          deleteBefore(job.number);
-        }
-      } catch (IOException e) {
-        why = "writing a snapshot to " + directory + " failed: " + FileArchive.reason(e);
-        spares.refuse();
-      } catch (RuntimeException e) {
-        // The parts come from the application.
-        why = "a snapshot for " + directory + " could not be made: " + e;
+  /** One step writes a snapshot, and the next one puts it in place. */
+  private long step() {
+    boolean isWritten = unnamed != null;
+    Job job = unnamed;
+    unnamed = null;
+    synchronized (this) {
+      job = job == null ? take() : job;
+      if (job == null) {
+        return closing ? Worker.END : Worker.IDLE;
       }
-      if (!done) {
-        delete(unfinished);
-      }
-      trouble = why;
-      ended(!why.isEmpty());
     }
+    Path file = ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, job.number);
+    Path unfinished = ArchiveFiles.unfinished(file);
+    String why = "";
+    try {
+      if (isWritten) {
+        Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
+        DirectorySync.force(directory);
+        lastBytes = Files.size(file);
+        records.coveredUpTo(job.number);
+        deleteBefore(job.number);
+      } else {
+        mark(); // First: once the snapshot has its name, a start deletes older unmarked ones.
+        if (write(unfinished, job)) {
+          unnamed = job;
+          return 0;
+        }
+      }
+    } catch (IOException e) {
+      why = "writing a snapshot to " + directory + " failed: " + FileArchive.reason(e);
+      spares.refuse();
+    } catch (RuntimeException e) {
+      // The parts come from the application.
+      why = "a snapshot for " + directory + " could not be made: " + e;
+    }
+    if (!isWritten) {
+      delete(unfinished);
+    }
+    trouble = why;
+    ended(!why.isEmpty());
+    return 0;
   }
 
   private synchronized @Nullable Job take() {
-    try {
-      while (next == null && !closing) {
-        wait();
-      }
-    } catch (InterruptedException e) {
-      forget();
-    }
     Job job = abandons ? null : next;
     next = null;
     busy = job != null;
@@ -136,7 +144,7 @@ final class SnapshotWriter {
   private synchronized void ended(boolean hasFailed) {
     busy = false;
     failed = hasFailed;
-    failedAt = System.nanoTime();
+    failedAt = platform.nanoTime();
   }
 
   /** Writes a snapshot; returns false if it was abandoned because it is obsolete. */
@@ -231,7 +239,7 @@ final class SnapshotWriter {
   synchronized void forget() {
     abandons = true;
     closing = true;
-    notifyAll();
+    worker.wake();
   }
 
   /**
@@ -242,8 +250,8 @@ final class SnapshotWriter {
     synchronized (this) {
       abandons |= !records.hasGap();
       closing = true;
-      notifyAll();
+      worker.wake();
     }
-    Threads.awaitEnd(thread, Long.MAX_VALUE);
+    worker.awaitEnd(Long.MAX_VALUE);
   }
 }

@@ -8,8 +8,8 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.platform.Platform;
 
 /**
  * An empty file that serves as an exclusive lock, against other processes and within this JVM. To
@@ -21,8 +21,7 @@ import org.jspecify.annotations.Nullable;
  * checked before the file is opened, and no other code opens the locked file.
  */
 public final class LockFile implements Closeable {
-  private static final Map<Path, LockFile> CLAIMED = new ConcurrentHashMap<>();
-
+  private final Map<Path, Object> claims = Platform.current().lockedFiles();
   private final Path file;
   private @Nullable FileChannel channel;
 
@@ -38,7 +37,7 @@ public final class LockFile implements Closeable {
    */
   public static @Nullable LockFile claim(Path file) {
     LockFile made = new LockFile(file);
-    return CLAIMED.putIfAbsent(file, made) == null ? made : null;
+    return made.claims.putIfAbsent(file, made) == null ? made : null;
   }
 
   /** Opens the file until {@link #close}, and creates it if necessary. Called at most once. */
@@ -84,7 +83,7 @@ public final class LockFile implements Closeable {
         channel.close();
       }
     } finally {
-      CLAIMED.remove(file, this);
+      claims.remove(file, this);
     }
   }
 }

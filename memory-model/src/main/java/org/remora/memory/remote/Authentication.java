@@ -2,7 +2,6 @@ package org.remora.memory.remote;
 
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
-import java.security.SecureRandom;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -14,6 +13,7 @@ import org.remora.memory.Memory;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.platform.Platform;
 
 /**
  * Helper methods for the handshakes that authenticate connections. They create nonces and run ids,
@@ -36,22 +36,20 @@ public final class Authentication {
   /** The tag of a URI among the subject alternative names of a certificate. */
   private static final int SAN_URI = 6;
 
-  private static final SecureRandom RANDOM = new SecureRandom();
-
   private Authentication() {}
 
   /**
    * A number for a session or an incarnation: not 0, and unique except with negligible probability.
    */
   public static long unique() {
-    long number = RANDOM.nextLong();
+    long number = Platform.current().random().nextLong();
     // Small numbers report a restart; see Memory.hasRestarted.
     return number >= 0 && number <= Memory.RESTARTED_MAX ? ~number : number;
   }
 
   /** The run of a process that starts now. */
   public static Run newRun() {
-    return new Run(Math.max(1, System.currentTimeMillis()), unique());
+    return new Run(Math.max(1, Platform.current().currentTimeMillis()), unique());
   }
 
   /** A new nonce that begins with these parts, if any. Its other bytes are unpredictable. */
@@ -63,7 +61,7 @@ public final class Authentication {
       left -= part.length();
     }
     byte[] random = new byte[left];
-    RANDOM.nextBytes(random);
+    Platform.current().random().nextBytes(random);
     return nonce.putBytes(Value.of(random)).toValue();
   }
 

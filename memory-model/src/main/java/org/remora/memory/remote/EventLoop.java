@@ -9,6 +9,9 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Clock;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Threads;
+import org.remora.memory.platform.Worker;
 
 /**
  * The event loop of one process or RDMA host, on every backend with real threads. Each round runs
@@ -92,7 +95,8 @@ public final class EventLoop implements Clock {
     }
   }
 
-  private final long origin = System.nanoTime();
+  private final Platform platform = Platform.current();
+  private final long origin = platform.nanoTime();
   private final Thread thread;
   private final Waiter waiter;
   private final Consumer<Throwable> failed;
@@ -174,7 +178,12 @@ public final class EventLoop implements Clock {
 
   /** Starts the loop's own thread. */
   public void start() {
-    thread.start();
+    if (platform.isSimulated()) {
+      sleepsUntil = NEVER;
+      platform.start(thread.getName(), new Simulated());
+    } else {
+      thread.start();
+    }
   }
 
   /** Stops the loop after the current callback; from any thread. */
@@ -228,7 +237,10 @@ public final class EventLoop implements Clock {
 
   /** As {@link #join}, but an interrupt does not end the wait. The interrupt flag stays set. */
   public boolean awaitEnd(long nanosMax) {
-    return isInside() || Threads.awaitEnd(thread, nanosMax);
+    return isInside()
+        || (platform.isSimulated()
+            ? platform.await(ended::isDone, nanosMax)
+            : Threads.awaitEnd(thread, nanosMax));
   }
 
   private boolean isInside() {
@@ -465,7 +477,7 @@ public final class EventLoop implements Clock {
 
   @Override
   public long now() {
-    return System.nanoTime() - origin;
+    return platform.nanoTime() - origin;
   }
 
   @Override
@@ -585,6 +597,7 @@ public final class EventLoop implements Clock {
         worked |= timers.runDue();
         waiter.flush();
         worked |= waiter.look();
+        worked &= !platform.isSimulated(); // Simulated time passes only between steps.
       }
     } catch (
         Throwable bug) { // of any kind: a process whose program has failed takes no further step
@@ -649,6 +662,30 @@ public final class EventLoop implements Clock {
     // Nobody signals by an interrupt here. Left set, the flag would turn waiting into spinning.
     if (!stopped && isThread()) {
       Thread.interrupted();
+    }
+  }
+
+  /** Stands for the loop's own thread in the simulator, where nobody else runs the loop. */
+  private final class Simulated implements Worker.Steps {
+    @Override
+    public long step() {
+      try {
+        waiter.look();
+        runOnThread();
+        if (!stopped) {
+          return isDue() || waiter.look() ? 0 : dueAt == NEVER ? Worker.IDLE : dueAt - now();
+        }
+      } catch (IOException e) {
+        broken(e);
+      }
+      crashed();
+      return Worker.END;
+    }
+
+    @Override
+    public void crashed() {
+      stopped = true;
+      run();
     }
   }
 }

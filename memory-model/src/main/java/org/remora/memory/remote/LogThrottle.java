@@ -3,6 +3,7 @@ package org.remora.memory.remote;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.remora.memory.platform.Platform;
 
 /**
  * Rate-limits repeated log messages. The caller groups the messages by a key, the <em>subject</em>.
@@ -21,7 +22,7 @@ public final class LogThrottle {
 
   /** Whether to log a message of this subject now. If so, it counts as logged. */
   public synchronized boolean isDue(Object subject) {
-    long now = System.nanoTime();
+    long now = Platform.current().nanoTime();
     logged.values().removeIf(at -> now - at >= NANOS);
     return logged.size() < SUBJECTS_MAX && logged.putIfAbsent(subject, now) == null;
   }

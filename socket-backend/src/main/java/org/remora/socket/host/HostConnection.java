@@ -11,6 +11,8 @@ import org.remora.memory.Outcome;
 import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 import org.remora.memory.remote.Operation;
 import org.remora.socket.Identity;
 import org.remora.socket.MemoryHost;
@@ -28,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * executes the operations in order and answers in that order. The thread takes no further operation
  * until the answers are sent, so a process that does not read its answers blocks only itself.
  */
-final class HostConnection extends Frames implements Runnable {
+final class HostConnection extends Frames implements Worker.Steps {
   private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
 
   /**
@@ -42,7 +44,7 @@ final class HostConnection extends Frames implements Runnable {
 
   private static final int REASON_BYTES_MAX = 300;
 
-  final long since = System.nanoTime();
+  final long since = Platform.current().nanoTime();
   private final HostState host;
   private final ServerHandshake handshake;
 
@@ -57,6 +59,9 @@ final class HostConnection extends Frames implements Runnable {
 
   /** An operation found no room, so nothing more is executed. */
   private boolean stalled;
+
+  /** Received operations wait until the answers before them are sent. */
+  private boolean hasMore;
 
   private volatile boolean closed;
   private int sequence;
@@ -89,40 +94,47 @@ final class HostConnection extends Frames implements Runnable {
   }
 
   @Override
-  public void run() {
+  public long step() {
+    boolean goesOn = false;
     try {
-      while (!closed) {
-        if (fill() < 0) {
-          close("the other end closed the connection", null);
-          break;
-        }
-        boolean more = true;
-        while (more && !closed && !stalled) {
-          more = execute();
-          host.memory.settle();
-          answer();
-        }
-        if (stalled) {
-          waitForTheEnd();
-        }
-      }
+      serve();
+      goesOn = !closed;
     } catch (IOException e) {
       close("the connection broke", e);
     } finally {
-      close("the connection's thread has ended", null);
-      endRange();
-      host.ended(this);
+      if (!goesOn) {
+        close("the connection's thread has ended", null);
+        endRange();
+        host.ended(this);
+      }
     }
+    return goesOn ? 0 : Worker.END;
   }
 
-  /**
-   * Waits until the other end closes the connection or a newer one replaces it. Discards its input.
-   */
-  private void waitForTheEnd() throws IOException {
-    while (fill() >= 0) {
-      dropUntaken();
+  /** Receives, executes and answers some operations, or goes on with a long answer. */
+  private void serve() throws IOException {
+    if (unsentBytes() == 0 && range == null) {
+      if (stalled || !hasMore) {
+        int count = fill();
+        if (count < 0) {
+          close("the other end closed the connection", null);
+        }
+        if (count <= 0) {
+          return;
+        }
+      }
+      if (stalled) {
+        dropUntaken(); // until the other end closes the connection, or a newer one replaces it
+        return;
+      }
+      hasMore = execute();
+
+      host.memory.settle(); // No answer may report what a crash could still undo.
     }
-    close("the peer stopped waiting and closed the connection", null);
+    fillRange();
+    if (unsentBytes() > 0) {
+      drain();
+    }
   }
 
   /**
@@ -148,13 +160,6 @@ final class HostConnection extends Frames implements Runnable {
       boolean more = take();
       seated = false;
       return more;
-    }
-  }
-
-  private void answer() throws IOException {
-    while (unsentBytes() > 0 || (range != null && !closed)) {
-      fillRange();
-      drain();
     }
   }
 

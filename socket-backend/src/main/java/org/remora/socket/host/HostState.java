@@ -8,11 +8,12 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Run;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 import org.remora.memory.remote.LogThrottle;
 import org.remora.socket.HostCounts;
 import org.remora.socket.MemoryHost;
@@ -154,7 +155,7 @@ public final class HostState {
   /**
    * Adds a connection over a blocking socket. The result serves it, and needs a thread of its own.
    */
-  public Runnable add(SecuredSocket socket) {
+  public Worker.Steps add(SecuredSocket socket) {
     HostConnection connection = new HostConnection(this, socket);
     synchronized (connections) {
       connections.add(connection);
@@ -170,10 +171,7 @@ public final class HostState {
     for (HostConnection connection : all()) {
       connection.close("the host is shutting down", null);
     }
-    long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millisMax);
-    while (!all().isEmpty() && System.nanoTime() < deadline) {
-      LockSupport.parkNanos(100_000);
-    }
+    Platform.current().await(() -> all().isEmpty(), TimeUnit.MILLISECONDS.toNanos(millisMax));
   }
 
   /**
@@ -192,7 +190,7 @@ public final class HostState {
 
   /** Closes connections that have not authenticated in time; true if others still may. */
   public boolean sweep() {
-    long now = System.nanoTime();
+    long now = Platform.current().nanoTime();
     boolean open = false;
     for (HostConnection connection : all()) {
       if (!connection.isProven()) {

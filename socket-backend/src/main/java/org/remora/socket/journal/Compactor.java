@@ -2,10 +2,11 @@ package org.remora.socket.journal;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.LargeFiles;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 import org.remora.socket.MemoryHost;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +30,7 @@ final class Compactor {
   /** How much further it may grow for each byte that is copied. */
   private static final long OVERRUN_FACTOR = 4;
 
+  private final Platform platform = Platform.current();
   private final Journal journal;
   private final Path file;
   private final int number;
@@ -64,7 +66,7 @@ final class Compactor {
   }
 
   private static double randomShare() {
-    return ThreadLocalRandom.current().nextDouble(2.0 / 3, 1);
+    return Platform.current().random().nextDouble(2.0 / 3, 1);
   }
 
   void beginIfDue() {
@@ -78,12 +80,10 @@ final class Compactor {
     }
     try {
       Replacement next = journal.beginReplacement();
-      Thread thread = new Thread(() -> run(next), "remora-memory-" + number + "-compact");
-      thread.setDaemon(true);
       running = next;
       // The overrun counts from here. After a restart the file may be far beyond the first limit.
       compactAt = journal.bytes();
-      thread.start();
+      platform.start("remora-memory-" + number + "-compact", () -> step(next));
     } catch (IOException e) {
       failed(e);
     }
@@ -95,15 +95,22 @@ final class Compactor {
    */
   void awaitIfLate() throws FullException {
     try {
-      // The size of the new file is no measure of progress, because it gets the changes too.
-      while (running != null
-          && journal.bytes() > compactAt + OVERRUN_BYTES + OVERRUN_FACTOR * running.copied()) {
+      if (platform.isSimulated() && !platform.await(() -> !isLate(), Long.MAX_VALUE)) {
+        throw new FullException("the machine has crashed");
+      }
+      while (isLate()) {
         journal.wait();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new FullException("interrupted while " + file + " was compacted");
     }
+  }
+
+  private boolean isLate() {
+    // The size of the new file is no measure of progress, because it gets the changes too.
+    return running != null
+        && journal.bytes() > compactAt + OVERRUN_BYTES + OVERRUN_FACTOR * running.copied();
   }
 
   /** Adds a change to the new file, which may have got the old value already. */
@@ -117,9 +124,26 @@ final class Compactor {
     }
   }
 
-  private void run(Replacement next) {
+  /** Copies a part of the contents, and installs the new file after the last one. */
+  private long step(Replacement next) {
     try {
-      Journal.Former former = fill(next) ? install(next) : null;
+      long began = System.nanoTime();
+      boolean more;
+      synchronized (journal) {
+        if (running != next) {
+          return Worker.END;
+        }
+        more = next.copySome();
+        journal.notifyAll(); // Writers wait for one step, not for the whole compaction.
+      }
+      // Each step is forced by itself, so that no forced write of the memory waits behind much
+      // data.
+      next.file.force();
+      if (more) {
+        LargeFiles.giveWay(began);
+        return 0;
+      }
+      Journal.Former former = install(next);
       if (former != null) {
         former.release();
       }
@@ -130,28 +154,7 @@ final class Compactor {
         }
       }
     }
-  }
-
-  /** Copies the contents; false if the compaction was abandoned. */
-  private boolean fill(Replacement next) throws IOException {
-    while (true) {
-      long began = System.nanoTime();
-      boolean more;
-      synchronized (journal) {
-        if (running != next) {
-          return false;
-        }
-        more = next.copySome();
-        journal.notifyAll(); // Writers wait for one step, not for the whole compaction.
-      }
-      // Each step is forced by itself, so that no forced write of the memory waits behind much
-      // data.
-      next.file.force();
-      if (!more) {
-        return true;
-      }
-      LargeFiles.giveWay(began);
-    }
+    return Worker.END;
   }
 
   private Journal.@Nullable Former install(Replacement next) {

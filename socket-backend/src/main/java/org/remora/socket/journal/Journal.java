@@ -16,6 +16,8 @@ import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.files.OperatingSystem;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 import org.remora.memory.remote.Authentication;
 import org.remora.memory.remote.LogThrottle;
 import org.remora.socket.Durability;
@@ -514,29 +516,20 @@ public final class Journal {
   }
 
   private void startForcing() {
-    if (policy != Durability.Policy.INTERVAL) {
-      return;
+    if (policy == Durability.Policy.INTERVAL) {
+      Platform.current().start("remora-memory-" + number + "-force", this::forceInIntervals);
     }
-    Thread thread =
-        new Thread(
-            () -> {
-              while (!closed) {
-                try {
-                  TimeUnit.MILLISECONDS.sleep(INTERVAL_MILLIS);
-                  if (failure == null) {
-                    force();
-                  }
-                } catch (InterruptedException e) {
-                  Thread.currentThread().interrupt();
-                  return;
-                } catch (IOException e) {
-                  LOG.debug("{}", file, e); // reported already, and repaired by inspect()
-                }
-              }
-            },
-            "remora-memory-" + number + "-force");
-    thread.setDaemon(true);
-    thread.start();
+  }
+
+  private long forceInIntervals() {
+    try {
+      if (failure == null && !closed) {
+        force();
+      }
+    } catch (IOException e) {
+      LOG.debug("{}", file, e); // reported already, and repaired by inspect()
+    }
+    return closed ? Worker.END : TimeUnit.MILLISECONDS.toNanos(INTERVAL_MILLIS);
   }
 
   /** Writes all present contents into a new file at once. That repairs every failure. */

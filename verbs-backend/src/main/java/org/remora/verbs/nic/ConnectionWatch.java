@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.remote.Threads;
+import org.remora.memory.platform.Threads;
 
 /**
  * Lets a polling thread check for connection events without a system call. A background thread

@@ -1,4 +1,4 @@
-package org.remora.memory.remote;
+package org.remora.memory.platform;
 
 import java.util.concurrent.TimeUnit;
 

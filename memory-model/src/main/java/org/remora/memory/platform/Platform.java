@@ -1,0 +1,105 @@
+package org.remora.memory.platform;
+
+import java.nio.channels.spi.SelectorProvider;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The clocks, random numbers, threads and sockets of a member. This class uses those of the system.
+ * The simulator overrides it, and so runs the same members in one thread, under a seed. Files need
+ * no method here, because each path names its file system.
+ *
+ * <p>An object that other threads call keeps the {@link #current} platform of its construction.
+ * Thread-safe.
+ */
+public class Platform {
+  private static final long POLL_NANOS = 100_000;
+  private static final SecureRandom RANDOM = new SecureRandom();
+  private static final Platform SYSTEM = new Platform();
+  private static final ThreadLocal<@Nullable Platform> ENTERED = new ThreadLocal<>();
+
+  private final Map<Path, Object> lockedFiles = new ConcurrentHashMap<>();
+
+  /** For the simulator. */
+  protected Platform() {}
+
+  /** The system, unless the calling thread is running code of a simulated machine. */
+  public static Platform current() {
+    return Objects.requireNonNullElse(ENTERED.get(), SYSTEM);
+  }
+
+  /** Makes a platform the current one of the calling thread, and returns the previous one. */
+  protected static Platform enter(Platform next) {
+    Platform previous = current();
+    ENTERED.set(next.isSimulated() ? next : null);
+    return previous;
+  }
+
+  /** Whether all work runs on the calling thread, and only while that waits. */
+  public boolean isSimulated() {
+    return false;
+  }
+
+  /** As {@link System#nanoTime}. */
+  public long nanoTime() {
+    return System.nanoTime();
+  }
+
+  /** As {@link System#currentTimeMillis}. */
+  public long currentTimeMillis() {
+    return System.currentTimeMillis();
+  }
+
+  /** Random numbers. Those of the system are fit for keys. */
+  public Random random() {
+    return RANDOM;
+  }
+
+  /** The source of sockets and selectors. */
+  public SelectorProvider sockets() {
+    return SelectorProvider.provider();
+  }
+
+  /** The owners of the file locks of this process, which the system cannot tell apart. */
+  public final Map<Path, Object> lockedFiles() {
+    return lockedFiles;
+  }
+
+  /** Starts a worker that does not keep the JVM running. */
+  public final Worker start(String name, Worker.Steps steps) {
+    return start(name, true, steps);
+  }
+
+  /** Starts a worker. Its first step may begin before this method returns. */
+  public Worker start(String name, boolean isDaemon, Worker.Steps steps) {
+    return new ThreadWorker(name, isDaemon, steps);
+  }
+
+  /** Waits for so many nanoseconds. */
+  public void sleep(long nanos) throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(nanos);
+  }
+
+  /**
+   * Polls until a condition holds; false if it does not after {@code nanosMax} nanoseconds, or if
+   * this simulated machine has crashed. An interrupt does not end the wait.
+   */
+  public boolean await(BooleanSupplier condition, long nanosMax) {
+    long start = System.nanoTime();
+    while (!condition.getAsBoolean()) {
+      if (System.nanoTime() - start >= nanosMax) {
+        return false;
+      }
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+    return true;
+  }
+}
