@@ -118,7 +118,7 @@ public final class Ownership {
     if (directory == null) {
       return;
     }
-    Path own = Path.of(file.toString());
+    Path own = directory.getFileSystem().getPath(file.toString());
     Path record = directory.resolve("group");
     String name = String.valueOf(own.getFileName());
     if (create(record, name)) {

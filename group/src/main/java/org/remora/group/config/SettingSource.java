@@ -71,7 +71,7 @@ public interface SettingSource {
 
     @Override
     public Path path(String key) {
-      return value(key, Path::of);
+      return value(key, Path.class, Path::of);
     }
 
     @Override

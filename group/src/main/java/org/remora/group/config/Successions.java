@@ -1,14 +1,8 @@
 package org.remora.group.config;
 
-import java.io.BufferedOutputStream;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +17,7 @@ import org.remora.group.GroupException;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
-import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -211,27 +205,11 @@ public final class Successions {
     write(file, out -> StateFile.write(out, 0, state.parts().iterator()));
   }
 
-  private interface Content {
-    void writeTo(OutputStream out) throws IOException;
-  }
-
-  private static void write(Path target, Content content) throws IOException {
+  private static void write(Path target, DurableFiles.Content content) throws IOException {
     Path file = target.toAbsolutePath();
     Path folder = Objects.requireNonNull(file.getParent());
     Starts.createDirectory(folder);
-    Path partial = Files.createTempFile(folder, file.getFileName() + ".", ".partial");
-    try {
-      try (FileChannel channel = FileChannel.open(partial, StandardOpenOption.WRITE)) {
-        OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel));
-        content.writeTo(out);
-        out.flush();
-        channel.force(true);
-      }
-      Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
-      DirectorySync.force(folder);
-    } finally {
-      Files.deleteIfExists(partial);
-    }
+    DurableFiles.replace(file, content);
   }
 
   /**

@@ -2,9 +2,7 @@ package org.remora.memory.disk;
 
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
-import java.io.FileInputStream;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -15,6 +13,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.memory.files.UninterruptibleFile;
 
 /**
  * Buffers the parts of an incoming snapshot in a temporary file, each prefixed with its length. The
@@ -32,7 +31,7 @@ final class StagedFile implements Archive.Staging {
 
   private static final int WRITE_BYTES = 1 << 18;
 
-  private final @Nullable RandomAccessFile file;
+  private final @Nullable UninterruptibleFile file;
 
   /** The positions of the parts that are in the file; later parts are in memory. */
   private final List<Long> starts = new ArrayList<>();
@@ -53,12 +52,12 @@ final class StagedFile implements Archive.Staging {
   }
 
   /** Synchronized, because all these files have the same name for a moment. */
-  private static synchronized @Nullable RandomAccessFile create(Path directory) {
+  private static synchronized @Nullable UninterruptibleFile create(Path directory) {
     Path path =
         ArchiveFiles.unfinished(
             ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, NO_NUMBER));
     try {
-      RandomAccessFile created = new RandomAccessFile(path.toFile(), "rw");
+      UninterruptibleFile created = UninterruptibleFile.writing(path);
       try {
         Files.delete(path);
         return created;
@@ -92,12 +91,14 @@ final class StagedFile implements Archive.Staging {
     return spilled;
   }
 
-  private static void write(RandomAccessFile file, Value part) throws IOException {
+  private void write(UninterruptibleFile file, Value part) throws IOException {
     int length = part.isBottom() ? -1 : part.length();
-    file.write(ByteBuffer.allocate(Integer.BYTES).putInt(length).array());
-    // In pieces, because the system call copies each one to memory outside the heap.
+    file.write(ByteBuffer.allocate(Integer.BYTES).putInt(length).array(), end);
+    // In pieces, because each one is copied.
     for (int at = 0; at < part.length(); at += WRITE_BYTES) {
-      file.write(part.slice(at, Math.min(WRITE_BYTES, part.length() - at)).toBytes());
+      file.write(
+          part.slice(at, Math.min(WRITE_BYTES, part.length() - at)).toBytes(),
+          end + Integer.BYTES + at);
     }
   }
 
@@ -112,13 +113,13 @@ final class StagedFile implements Archive.Staging {
       return inMemory.part(number - starts.size());
     }
     try {
-      file.seek(starts.get(number));
-      int length = file.readInt();
+      DataInputStream in = file.from(starts.get(number));
+      int length = in.readInt();
       if (length < -1 || length > end) {
         throw new IOException("its length is damaged");
       }
       byte[] bytes = new byte[Math.max(0, length)];
-      file.readFully(bytes);
+      in.readFully(bytes);
       return length < 0 ? Value.BOTTOM : Value.of(bytes);
     } catch (IOException e) {
       throw unreadable(e);
@@ -150,10 +151,8 @@ final class StagedFile implements Archive.Staging {
       taken++;
       try {
         if (in == null) {
-          file.seek(0);
-          in =
-              new DataInputStream(
-                  new BufferedInputStream(new FileInputStream(file.getFD()), 1 << 16));
+
+          in = new DataInputStream(new BufferedInputStream(file.from(0), 1 << 16));
         }
         return ArchiveFiles.readPart(in, in.readInt());
       } catch (IOException e) {

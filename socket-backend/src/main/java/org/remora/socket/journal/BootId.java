@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.remora.memory.Value;
@@ -17,7 +19,7 @@ final class BootId {
   private static final Value CURRENT =
       OperatingSystem.isMac()
           ? of(() -> output("/usr/sbin/sysctl", "-n", "kern.bootsessionuuid"))
-          : of(() -> Files.newInputStream(Path.of("/proc/sys/kernel/random/boot_id")));
+          : read(FileSystems.getDefault());
 
   /** Opens the system's own identifier, as text. */
   interface Source {
@@ -26,8 +28,14 @@ final class BootId {
 
   private BootId() {}
 
-  static Value current() {
-    return CURRENT;
+  /** The identifier of the system that holds a file. */
+  static Value current(Path file) {
+    FileSystem system = file.getFileSystem();
+    return system.equals(FileSystems.getDefault()) ? CURRENT : read(system);
+  }
+
+  private static Value read(FileSystem system) {
+    return of(() -> Files.newInputStream(system.getPath("/proc/sys/kernel/random/boot_id")));
   }
 
   static InputStream output(String... command) throws IOException {

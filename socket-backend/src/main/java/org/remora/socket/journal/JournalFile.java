@@ -114,6 +114,7 @@ public final class JournalFile {
   private final ByteBuffer reread = ByteBuffer.allocateDirect(BUFFER_BYTES);
 
   private final long incarnation;
+  private final Value bootId;
   private int format;
 
   /** The position for the next force mark; 0 if none is due. */
@@ -137,6 +138,7 @@ public final class JournalFile {
     this.incarnation = incarnation;
     this.channel = channel;
     this.key = key;
+    bootId = BootId.current(path);
     this.format = format;
     // Anything after the last complete record is cut off, because free room must read as zeros.
     channel.truncate(end);
@@ -151,7 +153,7 @@ public final class JournalFile {
       throws IOException {
     ByteBuffer made = ByteBuffer.allocate(HEADER_BYTES);
     made.putLong(MAGIC).putInt(FORMAT_MIN).putInt(number).putLong(incarnation);
-    BootId.current().putInto(made);
+    BootId.current(path).putInto(made);
     made.putInt(0).putInt(forced ? 1 : 0).putInt(SEAL_AT, seal(number, incarnation));
     write(channel, made.clear(), 0);
     return new JournalFile(channel, path, key, FORMAT_MIN, incarnation, HEADER_BYTES);
@@ -324,7 +326,7 @@ public final class JournalFile {
   /** Writes the boot id and the two flags into the header, and forces them to the disk. */
   void mark(boolean clean, boolean forced) throws IOException {
     ByteBuffer marks = ByteBuffer.allocate(BootId.BYTES + 2 * Integer.BYTES);
-    BootId.current().putInto(marks);
+    bootId.putInto(marks);
     marks.putInt(clean ? 1 : 0).putInt(forced ? 1 : 0).flip();
     channel.write(marks, BOOT_AT);
     channel.force(true);

@@ -120,7 +120,7 @@ public final class JournalReader {
   /** Whether the system went down while a host had the file open. */
   private boolean wentDown() {
     return !isClean()
-        && !Value.copyOf(header, JournalFile.BOOT_AT, BootId.BYTES).equals(BootId.current());
+        && !Value.copyOf(header, JournalFile.BOOT_AT, BootId.BYTES).equals(BootId.current(file));
   }
 
   /** Whether acknowledged writes may be missing without a trace, because they were not forced. */
