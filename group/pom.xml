@@ -36,6 +36,13 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <!-- For test groups with a seed. -->
+      <groupId>org.remora</groupId>
+      <artifactId>remora-sim-backend</artifactId>
+      <version>${project.version}</version>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <!-- For sparse clusters that are read from a plan. -->
       <groupId>org.remora</groupId>
       <artifactId>remora-topology</artifactId>
@@ -100,6 +107,7 @@
                     <include>org.remora:remora-socket-backend</include>
                     <include>org.remora:remora-verbs-backend</include>
                     <include>org.remora:remora-topology</include>
+                    <include>org.remora:remora-sim-backend</include>
                   </includes>
                 </bannedDependencies>
               </rules>

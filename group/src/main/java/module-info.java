@@ -8,6 +8,7 @@ module org.remora.group {
   requires transitive org.remora.socket;
   requires static transitive org.jspecify;
   requires static org.remora.byzantine;
+  requires static org.remora.sim;
   requires static org.remora.topology;
   requires static org.remora.verbs;
   requires static micrometer.core;

@@ -8,6 +8,7 @@ module org.remora.sim {
   requires java.xml;
 
   exports org.remora.sim;
+  exports org.remora.sim.cluster;
   exports org.remora.sim.disk;
   exports org.remora.sim.explore;
   exports org.remora.sim.history;

@@ -2,7 +2,10 @@ package org.remora.group;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -88,7 +91,7 @@ public final class GroupBuilder {
     if (replicas.isEmpty() || clients < 1) {
       throw new GroupException("a Byzantine trial needs its replicas first, and a client");
     }
-    ByzantineGroup.createKeys(keys, replicas.size(), clients);
+    ByzantineGroup.createKeys(keys, replicas.size(), clients, new SecureRandom());
     isTrial = true;
     return set("byzantine.members", keys.resolve("members"))
         .set("byzantine.keys", keys)
@@ -133,7 +136,11 @@ public final class GroupBuilder {
    * @throws GroupException that names the setting that is missing or wrong
    */
   public Group build() {
-    return GroupFile.parse(toYaml(), key, isTrial).durableByDefault();
+    return build(FileSystems.getDefault());
+  }
+
+  Group build(FileSystem files) {
+    return GroupFile.parse(toYaml(), key, isTrial, files).durableByDefault();
   }
 
   /** The text of a group file with these settings. It does not contain the {@link #key}. */

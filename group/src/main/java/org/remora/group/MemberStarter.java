@@ -156,7 +156,7 @@ public final class MemberStarter {
     LogIdentity identity = Ownership.ofReplica(group, self);
     // The store comes first. Its lock refuses a second start of this member, before that one's
     // connections make the memories refuse the first.
-    Archive archive = held.add(Starts.archive(group, self));
+    Archive archive = openStore(held);
     startMemory(held);
     Node node = held.add(Starts.process(group, self, null, callerRuns, identity));
     held.watch(() -> node.failure().map(Throwable::toString));
@@ -176,8 +176,7 @@ public final class MemberStarter {
       listeners = metrics.and(listeners);
     }
     LogSettings settings = group.settings();
-    if (forTests && archive instanceof FileArchive files) {
-      files.snapshotAfter(0);
+    if (forTests && archive instanceof FileArchive) {
       settings = settings.withTransfer(0, settings.chunkBytes());
     }
     ReplicaStarter starter =
@@ -206,7 +205,7 @@ public final class MemberStarter {
           self,
           group);
     }
-    if (withMemory) {
+    if (withMemory && !forTests) {
       LOG.warn(
           "replica {} runs in one process with its memory. Use this for trials only: an intruder in"
               + " the replica also controls the memory, and memories must not lie",
@@ -214,7 +213,7 @@ public final class MemberStarter {
     }
     ByzantineGroup.Joiner joiner = byzantine.joiner();
     var signer = byzantine.ofReplica(self);
-    Archive archive = held.add(Starts.archive(group, self)); // first, as for the crash log
+    Archive archive = openStore(held); // first, as for the crash log
     startMemory(held);
     Node node = held.add(Starts.process(group, self, signer, false));
     held.watch(() -> node.failure().map(Throwable::toString));
@@ -227,6 +226,14 @@ public final class MemberStarter {
     }
     FaultLogger.start(node, log.feature(FaultStatus.class).orElseThrow());
     return new Member(group, node, log, null, held);
+  }
+
+  private Archive openStore(Resources held) throws IOException {
+    Archive archive = held.add(Starts.archive(group, self));
+    if (forTests && archive instanceof FileArchive files) {
+      files.snapshotAfter(0);
+    }
+    return archive;
   }
 
   private void startMemory(Resources held) throws IOException {

@@ -1,37 +1,35 @@
 package org.remora.group;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
-import org.remora.group.relay.Network;
 import org.remora.log.LogStatus;
+import org.remora.sim.cluster.SimCluster;
 
 /**
- * A whole group in this JVM, for tests with any framework. Its members run the crash log, with real
- * sockets and files. Each hosts one memory, so a majority of them must be reachable.
+ * A whole group in this JVM, for tests with any framework. Each member hosts one memory, so a
+ * majority of them must be reachable.
  *
  * <pre>{@code
- * try (var group = TestGroup.of(3, JOBS).start()) {
+ * try (var group = TestGroup.of(3, JOBS).seed(1).start()) {
  *   assertEquals(1, group.any().submit(new Submit("a")).get());
  *   group.kill(group.leader().number());
  *   assertEquals(2, group.any().submit(new Submit("b")).get());
@@ -41,27 +39,31 @@ import org.remora.log.LogStatus;
  * }</pre>
  *
  * <p>Snapshots are taken after a few commands. So a restarted member restores one from its disk,
- * and a member that has missed some dozens of commands gets one from another member. The members
- * use Unix-domain sockets in a directory of their own, so tests need no ports and may run in
- * parallel.
+ * and a member that has missed some dozens of commands gets one from another member.
  *
- * <p>Members are numbered from 1. A group is not thread-safe, but its members are. A method that
- * waits throws an {@link IllegalStateException} with the status of each member after two minutes,
- * or if a member has stopped by itself.
+ * <p>With a {@linkplain Builder#seed seed}, the members run on the caller's thread, with simulated
+ * time, disks and links, and each run is the same. Without one, they have threads, files, and
+ * Unix-domain sockets in a directory of their own. Tests need no ports in either case, and may run
+ * in parallel.
+ *
+ * <p>Members are numbered from 1. A group is not thread-safe, but without a seed its members are. A
+ * method that waits throws an {@link IllegalStateException} with the status of each member after
+ * two minutes, or if a member has stopped by itself.
  *
  * @param <M> {@link Replicated} for a service, {@link Member} for a state machine
  */
 public final class TestGroup<M extends Member> implements AutoCloseable {
   private static final int MEMBERS_MAX = 15;
-  private static final long POLL_MILLIS = 5;
+  private static final Duration POLL = Duration.ofMillis(5);
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private final int size;
   private final Launcher<M> launcher;
   private final Map<String, Object> settings;
-  private final Path temporary;
-  private final Path directory;
-  private final Network network;
+  private final @Nullable Path directory;
+  private final boolean byzantine;
+  private final boolean productionSizes;
+  private final TestMachines machines;
   private final byte[] key = new byte[32];
   private final Map<Integer, M> running = new TreeMap<>();
   private final Set<Integer> isolated = new TreeSet<>();
@@ -72,14 +74,15 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     M start(MemberStarter starter) throws IOException;
   }
 
-  private TestGroup(Builder<M> from, Path temporary, Network network) {
+  private TestGroup(Builder<M> from, TestMachines machines) {
     size = from.size;
     launcher = from.launcher;
     settings = new LinkedHashMap<>(from.settings);
-    directory = from.directory == null ? temporary.resolve("data") : from.directory;
-    this.temporary = temporary;
-    this.network = network;
-    new SecureRandom().nextBytes(key);
+    directory = from.directory;
+    byzantine = from.byzantine;
+    productionSizes = from.productionSizes;
+    this.machines = machines;
+    (from.seed == null ? new SecureRandom() : new Random(from.seed)).nextBytes(key);
   }
 
   /** Describes a group of 1 to 15 members that run a service. */
@@ -108,6 +111,9 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     private final Launcher<M> launcher;
     private final Map<String, Object> settings = new LinkedHashMap<>();
     private @Nullable Path directory;
+    private @Nullable Long seed;
+    private boolean byzantine;
+    private boolean productionSizes;
 
     private Builder(int size, Launcher<M> launcher) {
       if (size < 1 || size > MEMBERS_MAX) {
@@ -116,16 +122,44 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
       }
       this.size = size;
       this.launcher = launcher;
-      settings.put("log.ring", 16);
-      settings.put("log.window", 4);
-      for (int memory = 1; memory <= size; memory++) {
-        settings.put("memories." + memory + ".fsync", "none"); // no test cuts the power
+    }
+
+    /**
+     * Runs the group in the simulator, which needs the test dependency {@code
+     * org.remora:remora-sim-backend}. Stores, journals, handshakes and the failure detector are the
+     * real ones. The same seed and calls give the same run, if the state machine is deterministic.
+     *
+     * <p>Time passes only while the test waits in a method of the group or a member, or in {@code
+     * get} or {@code join} of a member's future. Wait for any other future, such as that of {@code
+     * CompletableFuture.allOf}, with {@link TestGroup#await}. Only the thread that starts the group
+     * may use it.
+     */
+    public Builder<M> seed(long value) {
+      seed = value;
+      return this;
+    }
+
+    /** Runs the Byzantine log, which needs {@code org.remora:remora-consensus-byzantine}. */
+    public Builder<M> byzantine() {
+      try {
+        Class.forName("org.remora.byzantine.log.ByzantineLog");
+      } catch (ClassNotFoundException absent) {
+        throw new GroupException(
+            "a Byzantine test group needs the dependency org.remora:remora-consensus-byzantine");
       }
+      byzantine = true;
+      return this;
+    }
+
+    /** Uses the ring and the rare snapshots of a group from {@code remora init}. */
+    public Builder<M> productionSizes() {
+      productionSizes = true;
+      return this;
     }
 
     /**
      * Keeps the stores in this directory, and leaves them there. A later group continues from them,
-     * for example with a newer program. By default they are temporary.
+     * for example with a newer program. By default they are temporary. Not for a group with a seed.
      */
     public Builder<M> directory(Path stores) {
       directory = stores.toAbsolutePath();
@@ -144,21 +178,56 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
      * @throws IOException if a socket or a store cannot be used
      */
     public TestGroup<M> start() throws IOException, InterruptedException {
-      Path temporary = Files.createTempDirectory("remora");
-      TestGroup<M> group = null;
+      TestGroup<M> group = build();
       boolean started = false;
       try {
-        group = new TestGroup<>(this, temporary, new Network(temporary, size));
         group.restartAll();
         started = true;
         return group;
       } finally {
-        if (group == null) {
-          delete(temporary);
-        } else if (!started) {
+        if (!started) {
           group.release();
         }
       }
+    }
+
+    /** Creates the group with no member running. {@link TestGroup#restart} starts one. */
+    public TestGroup<M> build() throws IOException {
+      if (seed != null && directory != null) {
+        throw new GroupException("a test group with a seed has simulated disks, and no directory");
+      }
+      return new TestGroup<>(
+          this,
+          seed == null ? new LocalMachines(size) : SimulatedMachines.of(size, seed, byzantine));
+    }
+  }
+
+  /**
+   * The simulated machines, for power cuts, slow links and disks, wrong clocks, and the trace.
+   * Member N runs on machine N, and keeps its files in {@code /data/member-N}.
+   *
+   * @throws IllegalStateException if the group has no seed
+   */
+  @SuppressWarnings("exports") // callers have the simulator
+  public SimCluster simulation() {
+    if (machines instanceof SimulatedMachines simulated) {
+      return simulated.cluster();
+    }
+    throw new IllegalStateException("only a test group with a seed is simulated");
+  }
+
+  /**
+   * Lets the group run until a condition holds.
+   *
+   * @param what the condition in words, for the exception after two minutes
+   */
+  public void await(String what, BooleanSupplier condition) throws InterruptedException {
+    long start = machines.nanoTime();
+    while (!condition.getAsBoolean()) {
+      if (machines.nanoTime() - start > TIMEOUT.toNanos()) {
+        throw new IllegalStateException("waited two minutes for: " + what + describe(statuses()));
+      }
+      machines.sleep(POLL);
     }
   }
 
@@ -168,6 +237,7 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
    * @throws IllegalStateException if it was killed
    */
   public M member(int number) {
+    forgetCrashed();
     M member = running.get(checked(number));
     if (member == null) {
       throw new IllegalStateException("member " + number + " was killed; restart it first");
@@ -212,9 +282,16 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
   /** Ends a member and its memory as a crash would. Its files stay. No effect if it is killed. */
   public void kill(int number) {
     M member = running.remove(checked(number));
+    machines.kill(number);
     if (member != null) {
       member.abort();
     }
+  }
+
+  /** Stops a member in good order, as {@link Member#close} does. It then counts as killed. */
+  public void stop(int number) {
+    member(number).close();
+    kill(number);
   }
 
   /**
@@ -223,13 +300,13 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
    */
   public void isolate(int number) {
     isolated.add(checked(number));
-    network.isolate(isolated);
+    machines.isolate(isolated);
   }
 
   /** Ends the isolation of all members. The bytes that were held back arrive now. */
   public void heal() {
     isolated.clear();
-    network.isolate(isolated);
+    machines.isolate(isolated);
   }
 
   /**
@@ -240,14 +317,25 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
    */
   public M restart(int number) throws IOException {
     kill(number);
-    GroupBuilder group = Group.builder().key(key).directory(directory);
-    for (int other = 1; other <= size; other++) {
-      group.member(network.replica(number, other), network.memory(number, other));
-    }
-    settings.forEach(group::set);
-    M member = launcher.start(group.build().member(number).withMemory(true).forTests());
+    M member = machines.start(number, (group, home) -> launch(number, group, home));
     running.put(number, member);
     return member;
+  }
+
+  private M launch(int number, GroupBuilder group, Path home) throws IOException {
+    Path data = directory == null ? home.resolve("data") : directory;
+    group.key(key).directory(data);
+    if (byzantine) {
+      group.byzantineTrial(data.resolve("keys"), 1);
+    }
+    if (byzantine && !productionSizes) {
+      group.set("byzantine.checkpoint-entries", 8);
+    } else if (!productionSizes) {
+      group.set("log.ring", 16).set("log.window", 4);
+    }
+    settings.forEach(group::set);
+    MemberStarter starter = group.build(home.getFileSystem()).member(number).withMemory(true);
+    return launcher.start(productionSizes ? starter : starter.forTests());
   }
 
   /**
@@ -285,18 +373,7 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     if (!closed) {
       List.copyOf(running.keySet()).forEach(this::kill);
       closed = true;
-      network.close();
-      delete(temporary);
-    }
-  }
-
-  private static void delete(Path tree) {
-    try (Stream<Path> files = Files.walk(tree)) {
-      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
-        Files.delete(file);
-      }
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot remove " + tree, e);
+      machines.close();
     }
   }
 
@@ -314,7 +391,13 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     return running.values().stream().filter(each -> !isolated.contains(each.number())).toList();
   }
 
+  /** A member whose simulated machine has crashed counts as killed. */
+  private void forgetCrashed() {
+    List.copyOf(running.keySet()).stream().filter(machines::hasCrashed).forEach(this::kill);
+  }
+
   private void checkFailures() {
+    forgetCrashed();
     running.forEach(
         (number, member) ->
             member
@@ -329,29 +412,34 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
   private <T> T await(
       Duration timeout, String otherwise, Function<List<LogStatus>, @Nullable T> condition)
       throws InterruptedException {
-    long start = System.nanoTime();
+    long start = machines.nanoTime();
     long nanos = TimeUnit.NANOSECONDS.convert(timeout);
     while (true) {
-      checkFailures();
-      List<LogStatus> all = new ArrayList<>();
-      for (M member : reachable()) {
-        try {
-          all.add(member.log().summary().get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS));
-        } catch (ExecutionException | TimeoutException e) {
-          throw new IllegalStateException(
-              "member " + member.number() + " reports no status; does its state machine block?", e);
-        }
-      }
+      List<LogStatus> all = statuses();
       T result = condition.apply(all);
       if (result != null) {
         return result;
       }
-      if (System.nanoTime() - start > nanos) {
+      if (machines.nanoTime() - start > nanos) {
         throw new IllegalStateException(
             otherwise + " after " + timeout.toMillis() + " ms" + describe(all));
       }
-      Thread.sleep(POLL_MILLIS);
+      machines.sleep(POLL);
     }
+  }
+
+  private List<LogStatus> statuses() throws InterruptedException {
+    checkFailures();
+    List<LogStatus> all = new ArrayList<>();
+    for (M member : reachable()) {
+      try {
+        all.add(member.log().summary().get(TIMEOUT.toNanos(), TimeUnit.NANOSECONDS));
+      } catch (ExecutionException | TimeoutException e) {
+        throw new IllegalStateException(
+            "member " + member.number() + " reports no status; does its state machine block?", e);
+      }
+    }
+    return all;
   }
 
   private String describe(List<LogStatus> all) {

@@ -2,7 +2,6 @@ package org.remora.byzantine.keys;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.OpenOption;
 import java.nio.file.Path;
@@ -32,7 +31,7 @@ public final class KeyFiles {
    */
   public static void save(PrivateKey key, Path file) throws IOException {
     // Create the file with its permissions, so that others can read it at no time.
-    if (FileSystems.getDefault().supportedFileAttributeViews().contains("posix")) {
+    if (file.getFileSystem().supportedFileAttributeViews().contains("posix")) {
       Files.createFile(
           file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
       write(file, pem(PRIVATE, Der.privateKey(key.seed())), StandardOpenOption.WRITE);

@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -135,14 +136,17 @@ public final class ByzantineGroup {
    * Writes the signing keys of a group and its file {@code members} into a directory, unless that
    * file is there already.
    */
-  public static void createKeys(Path directory, int replicas, int clients) throws IOException {
+  public static void createKeys(Path directory, int replicas, int clients, Random random)
+      throws IOException {
     if (Files.exists(directory.resolve("members"))) {
       return;
     }
     Files.createDirectories(directory);
     List<PublicKey> keys = new ArrayList<>();
     for (int member = 1; member <= replicas + clients; member++) {
-      PrivateKey key = PrivateKey.generate();
+      byte[] seed = new byte[Ed25519.KEY_BYTES];
+      random.nextBytes(seed);
+      PrivateKey key = PrivateKey.ofSeed(seed);
       String name = member <= replicas ? "process-" + member : "client-" + (member - replicas);
       KeyFiles.save(key, directory.resolve(name + ".pem"));
       keys.add(key.publicKey());

@@ -2,6 +2,7 @@ package org.remora.group.config;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.FileSystem;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -211,9 +212,11 @@ public final class GroupFile implements Group {
    *
    * @param key takes the place of {@code key-file}; null for none
    * @param isTrial whether a Byzantine group may use that key
+   * @param files the file system of its paths
    */
-  public static GroupFile parse(String text, byte @Nullable [] key, boolean isTrial) {
-    YamlMap top = YamlMap.parse(text, KEYS);
+  public static GroupFile parse(
+      String text, byte @Nullable [] key, boolean isTrial, FileSystem files) {
+    YamlMap top = YamlMap.parse(text, files, KEYS);
     return new GroupFile(top, null, new Credentials(top, key, isTrial), Stores.directory(top));
   }
 

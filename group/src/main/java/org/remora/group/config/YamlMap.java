@@ -1,5 +1,6 @@
 package org.remora.group.config;
 
+import java.nio.file.FileSystem;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -67,8 +68,9 @@ public final class YamlMap implements SettingSource {
   }
 
   /** As {@link #read}, for a text that a program has made. Errors name no line. */
-  static YamlMap parse(String text, Set<String> known) {
-    return new YamlMap(NO_FILE, compose(NO_FILE, text), known);
+  static YamlMap parse(String text, FileSystem files, Set<String> known) {
+    Path file = files.equals(NO_FILE.getFileSystem()) ? NO_FILE : files.getPath(NO_FILE.toString());
+    return new YamlMap(file, compose(file, text), known);
   }
 
   /** The root of a file, whatever its keys. */

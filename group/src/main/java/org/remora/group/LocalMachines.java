@@ -1,0 +1,70 @@
+package org.remora.group;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.remora.group.relay.Network;
+
+/** Runs the members of a test group on threads, with Unix-domain sockets and temporary files. */
+final class LocalMachines implements TestMachines {
+  private final int size;
+  private final Path temporary = Files.createTempDirectory("remora");
+  private final Network network;
+
+  LocalMachines(int size) throws IOException {
+    this.size = size;
+    try {
+      network = new Network(temporary, size);
+    } catch (IOException e) {
+      delete(temporary);
+      throw e;
+    }
+  }
+
+  @Override
+  public <M> M start(int number, Start<M> start) throws IOException {
+    GroupBuilder group = Group.builder();
+    for (int other = 1; other <= size; other++) {
+      group.member(network.replica(number, other), network.memory(number, other));
+      group.set("memories." + other + ".fsync", "none"); // no test can cut this power
+    }
+    return start.with(group, temporary);
+  }
+
+  @Override
+  public void isolate(Set<Integer> members) {
+    network.isolate(members);
+  }
+
+  @Override
+  public long nanoTime() {
+    return System.nanoTime();
+  }
+
+  @Override
+  public void sleep(Duration time) throws InterruptedException {
+    TimeUnit.NANOSECONDS.sleep(TimeUnit.NANOSECONDS.convert(time));
+  }
+
+  @Override
+  public void close() {
+    network.close();
+    delete(temporary);
+  }
+
+  private static void delete(Path tree) {
+    try (Stream<Path> files = Files.walk(tree)) {
+      for (Path file : files.sorted(Comparator.reverseOrder()).toList()) {
+        Files.delete(file);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot remove " + tree, e);
+    }
+  }
+}

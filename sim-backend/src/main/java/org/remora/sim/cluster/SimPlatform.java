@@ -1,0 +1,140 @@
+package org.remora.sim.cluster;
+
+import java.net.ProtocolFamily;
+import java.nio.channels.DatagramChannel;
+import java.nio.channels.Pipe;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.nio.channels.spi.AbstractSelector;
+import java.nio.channels.spi.SelectorProvider;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
+
+/** One run of a machine's process. */
+final class SimPlatform extends Platform {
+  final SimMachine machine;
+  final SimCluster cluster;
+  final Set<Task> tasks = new LinkedHashSet<>();
+
+  /** The actions that close the open sockets, by socket. */
+  final Map<Object, Runnable> open = new LinkedHashMap<>();
+
+  boolean hasCrashed;
+  private final Random random;
+  private final long origin;
+  private final SelectorProvider sockets = new Sockets();
+
+  SimPlatform(SimMachine machine) {
+    this.machine = machine;
+    cluster = machine.cluster;
+    random = new Random(cluster.random.nextLong());
+    origin = random.nextLong();
+  }
+
+  static Platform switchTo(Platform next) {
+    return enter(next);
+  }
+
+  /** A step that is running goes on to its end, but reaches neither disk nor network. */
+  void crash() {
+    hasCrashed = true;
+    List.copyOf(open.values()).forEach(Runnable::run);
+    List.copyOf(tasks).forEach(Task::crash);
+  }
+
+  @Override
+  public boolean isSimulated() {
+    return true;
+  }
+
+  @Override
+  public long nanoTime() {
+    return origin + cluster.time();
+  }
+
+  @Override
+  public long currentTimeMillis() {
+    return machine.wallClock().toEpochMilli();
+  }
+
+  @Override
+  public Random random() {
+    return random;
+  }
+
+  @Override
+  public SelectorProvider sockets() {
+    return sockets;
+  }
+
+  @Override
+  public Worker start(String name, boolean isDaemon, Worker.Steps steps) {
+    Task task = new Task(this, name, steps);
+    tasks.add(task);
+    task.wake();
+    if (hasCrashed) {
+      task.crash();
+    }
+    return task;
+  }
+
+  @Override
+  public void sleep(long nanos) {
+    cluster.runFor(Duration.ofNanos(nanos));
+  }
+
+  @Override
+  public boolean await(BooleanSupplier condition, long nanosMax) {
+    // The heartbeats of other members would keep a wait without a limit running for ever.
+    boolean isUnlimited = nanosMax == Long.MAX_VALUE;
+    Duration timeout = isUnlimited ? Duration.ofHours(1) : Duration.ofNanos(nanosMax);
+    if (!cluster.runUntil(() -> hasCrashed || condition.getAsBoolean(), timeout) && isUnlimited) {
+      throw new AssertionError(machine + " has waited for a simulated hour");
+    }
+    return condition.getAsBoolean();
+  }
+
+  static UnsupportedOperationException unsupported() {
+    return new UnsupportedOperationException("the simulated network has only what members use");
+  }
+
+  private final class Sockets extends SelectorProvider {
+    @Override
+    public AbstractSelector openSelector() {
+      return new SimSelector(SimPlatform.this);
+    }
+
+    @Override
+    public ServerSocketChannel openServerSocketChannel() {
+      return new SimListener(SimPlatform.this);
+    }
+
+    @Override
+    public SocketChannel openSocketChannel() {
+      return new SimSocket(SimPlatform.this);
+    }
+
+    @Override
+    public DatagramChannel openDatagramChannel() {
+      throw unsupported();
+    }
+
+    @Override
+    public DatagramChannel openDatagramChannel(ProtocolFamily family) {
+      throw unsupported();
+    }
+
+    @Override
+    public Pipe openPipe() {
+      throw unsupported();
+    }
+  }
+}
