@@ -1,0 +1,301 @@
+package org.remora.tests.members;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.remora.group.Member;
+import org.remora.group.TestGroup;
+import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
+import org.remora.sim.cluster.SimCluster;
+import org.remora.sim.cluster.SimMachine;
+import org.remora.sim.disk.SimDisk;
+
+/**
+ * One random life of a group of whole members, from its founding. Machines lose power, are killed,
+ * stop and restart at any step, alone or together, and are slow, full or cut off. In the end all is
+ * repaired. Then each member must answer, and have the one history with all answered commands.
+ */
+final class MemberRun {
+  private final Random random;
+  private final int size;
+  private final History history;
+  private final Workload workload;
+  private final TestGroup<Member> group;
+  final SimCluster cluster;
+
+  private final Map<Integer, History.Replica> replicas = new TreeMap<>();
+  private final Set<Integer> stopping = new TreeSet<>();
+  private final Set<Integer> badDisks = new TreeSet<>();
+  private final List<CompletableFuture<?>> requests = new ArrayList<>();
+  private final List<String> story = new ArrayList<>();
+  private History.Replica made;
+  private Duration snapshotTime = Duration.ofMillis(1);
+  private long commands;
+  private long answered;
+
+  private enum Fault {
+    POWER_CUT,
+    POWER_CUT_AT_DISK,
+    KILL,
+    KILL_AT_DISK,
+    STOP,
+    ISOLATE,
+    THIN_LINK,
+    SLOW_DISK,
+    HANGING_DISK,
+    FULL_DISK,
+    FAILING_DISK,
+    PAUSE,
+    WRONG_CLOCK,
+    SLOW_SNAPSHOT
+  }
+
+  MemberRun(long seed, boolean byzantine) throws IOException {
+    random = new Random(new SplittableRandom(seed).nextLong());
+    size =
+        switch (random.nextInt(16)) {
+          case 0 -> 5;
+          case 1 -> byzantine ? 3 : 1;
+          default -> 3;
+        };
+    workload = new StoreWorkload();
+    history = new History(workload);
+    var builder = TestGroup.of(size, () -> made).seed(seed);
+    if (byzantine) {
+      builder.byzantine();
+    }
+    if (random.nextInt(3) == 0) {
+      builder.productionSizes();
+      story.add("production sizes");
+    }
+    group = builder.build();
+    cluster = group.simulation();
+  }
+
+  void play() {
+    try (group) {
+      all().forEach(this::start);
+      if (random.nextInt(3) > 0) {
+        await("the founding", submit(1));
+      }
+      for (int faults = 2 + random.nextInt(6); faults > 0; faults--) {
+        work();
+        Fault fault =
+            Fault.values()[
+                random.nextInt(
+                    random.nextBoolean() ? Fault.ISOLATE.ordinal() : Fault.values().length)];
+        (random.nextInt(3) == 0 ? all() : List.of(any())).forEach(number -> inject(fault, number));
+        work();
+        all().stream().filter(number -> random.nextInt(4) > 0).forEach(this::start);
+        if (random.nextInt(3) == 0) {
+          repair();
+        }
+      }
+      check();
+    } catch (Exception | AssertionError e) {
+      throw new AssertionError(
+          e.getMessage() + "\n" + history.violations + " after\n  " + String.join("\n  ", story),
+          e);
+    }
+  }
+
+  private List<Integer> all() {
+    return IntStream.rangeClosed(1, size).boxed().toList();
+  }
+
+  private int any() {
+    return 1 + random.nextInt(size);
+  }
+
+  /** A time of any magnitude, from a ten-thousandth of the longest. */
+  private Duration upTo(long millis) {
+    return Duration.ofNanos((long) (millis * 100 * StrictMath.pow(10_000, random.nextDouble())));
+  }
+
+  private void note(String what) {
+    story.add(cluster.elapsed().toNanos() / 1000 / 1000.0 + " ms: " + what);
+  }
+
+  private void start(int number) {
+    SimMachine machine = cluster.machine(number);
+    if (stopping.remove(number) && machine.isRunning()) {
+      group.stop(number);
+    }
+    if (machine.isRunning() && group.member(number).failure().isEmpty()) {
+      return;
+    }
+    if (machine.isRunning()) {
+      // A supervisor restarts a member that has stopped. Only its disk may be the cause.
+      history.require(badDisks.contains(number), "stopped: " + group.member(number).failure());
+    }
+    note("start " + number);
+    made = history.new Replica(() -> cluster.spend(snapshotTime));
+    replicas.put(number, made);
+    try {
+      group.restart(number);
+    } catch (IOException | RuntimeException e) {
+      history.require(!machine.isRunning() || badDisks.contains(number), "no start: " + e);
+      note("no start: " + e);
+      group.kill(number);
+    }
+    cluster.runFor(upTo(20));
+  }
+
+  private void inject(Fault fault, int number) {
+    note(fault + " " + number);
+    SimMachine machine = cluster.machine(number);
+    switch (fault) {
+      case POWER_CUT -> machine.powerCut();
+      case POWER_CUT_AT_DISK -> atDisk(machine, machine::powerCut);
+      case KILL -> machine.kill();
+      case KILL_AT_DISK -> atDisk(machine, machine::kill);
+      case STOP -> {
+        if (machine.isRunning() && stopping.add(number)) {
+          // On the event loop it returns at once, so later faults can meet the stop half way.
+          Member member = group.member(number);
+          member.node().execute(member::close);
+        }
+      }
+      case ISOLATE -> group.isolate(number);
+      case THIN_LINK -> machine.links(100_000L << random.nextInt(8), upTo(100));
+      case SLOW_DISK -> machine.forceTime(upTo(500));
+      case HANGING_DISK -> machine.hangDisk(upTo(10_000));
+      case FULL_DISK -> {
+        badDisks.add(number);
+        machine.disk().capacity(machine.disk().usedBytes() + random.nextInt(2_000));
+      }
+      case FAILING_DISK -> {
+        badDisks.add(number);
+        machine
+            .disk()
+            .fail(random.nextBoolean() ? SimDisk.Operation.FORCE : SimDisk.Operation.WRITE);
+      }
+      case PAUSE -> machine.pause(upTo(10_000));
+      case WRONG_CLOCK -> machine.clockError(Duration.ofSeconds(random.nextInt(1_200) - 600));
+      case SLOW_SNAPSHOT -> snapshotTime = upTo(2_000);
+    }
+  }
+
+  /** Crashes before one of the next changes of the disk, which may be part of a start or a stop. */
+  private void atDisk(SimMachine machine, Runnable crash) {
+    AtomicInteger left = new AtomicInteger(random.nextInt(40));
+    boolean sparesJournal = random.nextBoolean(); // Most operations are the journal's.
+    machine.onDisk(
+        (operation, path) -> {
+          if (operation != SimDisk.Operation.READ
+              && !(sparesJournal && path.toString().endsWith("memory"))
+              && left.getAndDecrement() == 0) {
+            note(machine + " crashes before " + operation + " " + path);
+            crash.run();
+          }
+        });
+  }
+
+  private void repair() {
+    note("repair");
+    group.heal();
+    snapshotTime = Duration.ofMillis(1);
+    for (int number : all()) {
+      SimMachine machine = cluster.machine(number);
+      machine.links(125_000_000, Duration.ofNanos(100_000));
+      machine.forceTime(Duration.ofNanos(500_000));
+      machine.disk().capacity(Long.MAX_VALUE);
+      machine.disk().fail();
+    }
+  }
+
+  /** Sends requests for a while, and returns at any step. */
+  private void work() {
+    Duration patience = upTo(5_000);
+    for (int left = random.nextInt(random.nextInt(4) == 0 ? 40 : 5); left > 0; left--) {
+      int number = any();
+      if (cluster.machine(number).isRunning()) {
+        CompletableFuture<?> request = random.nextInt(5) == 0 ? read(number) : submit(number);
+        if (random.nextInt(4) > 0 && !cluster.runUntil(request::isDone, patience)) {
+          break;
+        }
+      }
+    }
+    cluster.runFor(upTo(300));
+  }
+
+  private CompletableFuture<?> submit(int number) {
+    long own = ++commands;
+    Value command = workload.command(number, cluster.machine(number).wallClock(), random);
+    return observed(
+        group
+            .member(number)
+            .log()
+            .append(new ValueWriter().putBytes(Value.ofWord(own)).putBytes(command).toValue())
+            .thenApply(
+                position -> {
+                  history.require(
+                      history.numberAt(position.word()) == own, "the answer of another command");
+                  return position;
+                }));
+  }
+
+  private CompletableFuture<?> read(int number) {
+    return observed(group.member(number).log().read(Value.EMPTY));
+  }
+
+  private CompletableFuture<?> observed(CompletableFuture<Value> answer) {
+    long before = answered;
+    CompletableFuture<?> checked =
+        answer.thenAccept(
+            position -> {
+              history.require(
+                  position.word() >= before, "answered " + position.word() + " after " + before);
+              answered = Math.max(answered, position.word());
+            });
+    requests.add(checked);
+    return checked;
+  }
+
+  private void await(String what, CompletableFuture<?> request) throws InterruptedException {
+    group.await(what, request::isDone);
+    request.join();
+  }
+
+  private void check() throws InterruptedException, IOException {
+    repair();
+    all().forEach(number -> cluster.machine(number).onDisk((operation, path) -> {}));
+    all().forEach(this::start);
+    for (int number : all()) {
+      await("a command at member " + number, submit(number));
+    }
+    group.await("the end of all requests", () -> requests.stream().allMatch(Future::isDone));
+    for (int number : all()) {
+      await("a read at member " + number, read(number));
+    }
+    assertThat(history.violations).isEmpty();
+    Value expected = history.expectedState();
+    for (int number : all()) {
+      assertThat(replicas.get(number).service.snapshot().equals(expected))
+          .as("member %d has the state of the history", number)
+          .isTrue();
+      try (Stream<Path> files = Files.walk(cluster.machine(number).disk().path("/data"))) {
+        assertThat(files.map(Path::toString))
+            .as("member %d", number)
+            .noneMatch(name -> name.contains("damaged") && !badDisks.contains(number));
+      }
+    }
+  }
+}

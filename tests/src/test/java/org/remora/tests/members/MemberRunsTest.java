@@ -1,0 +1,68 @@
+package org.remora.tests.members;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
+
+/** Random runs of whole groups, on both logs. */
+class MemberRunsTest {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSeedGivesTheSameTraceTwice(boolean byzantine) throws IOException {
+    List<String> first = trace(Seeds.SEED, byzantine);
+    assertIterableEquals(first, trace(Seeds.SEED, byzantine));
+    assertThat(first.equals(trace(Seeds.SEED + 1, byzantine))).isFalse();
+  }
+
+  private static List<String> trace(long seed, boolean byzantine) throws IOException {
+    List<String> lines = new ArrayList<>();
+    MemberRun run = new MemberRun(seed, byzantine);
+    run.cluster.trace(lines::add);
+    run.play();
+    return lines;
+  }
+
+  @Search
+  @Test
+  @Timeout(value = 3, unit = TimeUnit.HOURS)
+  void crashLog() throws IOException {
+    campaign("crashLog", false);
+  }
+
+  @Search
+  @Test
+  @Timeout(value = 3, unit = TimeUnit.HOURS)
+  void byzantineLog() throws IOException {
+    campaign("byzantineLog", true);
+  }
+
+  private static void campaign(String name, boolean byzantine) throws IOException {
+    int runs = Integer.getInteger("remora.campaign.schedules", 10_000);
+    for (long seed = Seeds.SEED; seed < Seeds.SEED + runs; seed++) {
+      try {
+        new MemberRun(seed, byzantine).play();
+      } catch (AssertionError e) {
+        throw new AssertionError(
+            "-Dtest=MemberRunsTest#"
+                + name
+                + " -D"
+                + Seeds.PROPERTY
+                + "="
+                + seed
+                + ": "
+                + e.getMessage(),
+            e);
+      }
+    }
+  }
+}
