@@ -11,7 +11,7 @@ import org.remora.testing.Trials;
 class ReplicatedMapTest {
   @Test
   void theMapOutlivesItsLeaderAndARestartOfAllMembers() throws Exception {
-    try (var group = TestGroup.of(3, ReplicatedMap.MAP).start()) {
+    try (var group = TestGroup.of(3, ReplicatedMap.MAP).seed(1).start()) {
       assertEquals("was null", group.any().submit(new ReplicatedMap.Put("colour", "red")).get());
 
       group.kill(group.leader().number());
@@ -25,7 +25,7 @@ class ReplicatedMapTest {
   /** The member misses so many commands that it gets a snapshot in their place. */
   @Test
   void anIsolatedMemberCatchesUp() throws Exception {
-    try (var group = TestGroup.of(3, ReplicatedMap.MAP).start()) {
+    try (var group = TestGroup.of(3, ReplicatedMap.MAP).seed(1).start()) {
       group.isolate(3);
       for (int i = 0; i < 100; i++) {
         group.any().submit(new ReplicatedMap.Put("key " + i, "value " + i)).get();

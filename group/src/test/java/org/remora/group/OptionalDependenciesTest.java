@@ -1,6 +1,7 @@
 package org.remora.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.io.File;
 import java.nio.file.Path;
@@ -14,14 +15,19 @@ import org.remora.socket.Endpoint;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Processes;
 
-/** An application that needs neither the Byzantine log, RDMA nor metrics has none of their jars. */
+/**
+ * An application that needs neither the Byzantine log, RDMA, metrics nor the simulator has none of
+ * their jars.
+ */
 @Integration
 class OptionalDependenciesTest {
   @Test
   void aMemberRunsWithoutThemAndNamesWhatASettingNeeds(@TempDir Path folder) throws Exception {
     String classPath =
         Arrays.stream(System.getProperty("java.class.path").split(File.pathSeparator, -1))
-            .filter(entry -> !entry.matches(".*(consensus-byz|verbs-back|disni|bcprov|micromet).*"))
+            .filter(
+                entry ->
+                    !entry.matches(".*(sim-back|consensus-byz|verbs-back|disni|bcprov|micromet).*"))
             .collect(Collectors.joining(File.pathSeparator));
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     Process program =
@@ -34,6 +40,9 @@ class OptionalDependenciesTest {
             line -> assertThat(line).isEqualTo("1 Optional.empty"),
             line ->
                 assertThat(line).contains("needs the dependency org.remora:remora-verbs-backend"),
+            line -> assertThat(line).contains("org.remora:remora-consensus-byzantine"),
+            line -> assertThat(line).isEqualTo("1"),
+            line -> assertThat(line).contains("org.remora:remora-sim-backend"),
             line -> assertThat(line).contains("org.remora:remora-consensus-byzantine"));
     assertThat(program.waitFor()).isZero();
     assertThat(folder.resolve("data/member-1/memory")).exists();
@@ -53,6 +62,12 @@ class OptionalDependenciesTest {
       }
       refused(tcp().key(new byte[32]).set("transport", "rdma"));
       refused(tcp().set("tls.stores", ".").set("byzantine.keys", "."));
+      var builder = TestGroup.of(1, Sum::new);
+      try (var threads = builder.start()) {
+        System.out.println(threads.any().log().append(Value.EMPTY).get().asText());
+      }
+      System.out.println(catchThrowable(builder.seed(1)::start).getMessage());
+      System.out.println(catchThrowable(builder::byzantine).getMessage());
     }
 
     private static GroupBuilder tcp() {

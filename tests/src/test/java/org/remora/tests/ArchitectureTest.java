@@ -63,7 +63,7 @@ class ArchitectureTest {
     VERBS("verbs-backend", "memory"),
     TESTING("testing-kit", "memory", "sim"),
     CHECKING("checking", "memory", "crash", "byzantine", "sim", "testing"),
-    GROUP("group", "memory", "crash", "byzantine", "socket", "verbs", "topology"),
+    GROUP("group", "memory", "crash", "byzantine", "socket", "verbs", "topology", "sim"),
     BENCH("bench/harness"),
     SUBJECTS("bench/subjects", "memory", "crash", "byzantine", "socket", "group", "bench"),
     ADMIN("services/admin", "memory", "crash", "group"),

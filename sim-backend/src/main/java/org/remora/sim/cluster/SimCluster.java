@@ -121,11 +121,10 @@ public final class SimCluster {
   }
 
   void at(long time, Runnable action) {
-    checkThread();
     events.add(new Event(time, scheduled++, action));
   }
 
-  private void checkThread() {
+  void checkThread() {
     if (!thread.equals(Thread.currentThread())) {
       throw new IllegalStateException(
           "only the thread " + thread.getName() + " may use this simulated group");

@@ -9,6 +9,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -78,7 +79,7 @@ final class SimListener extends ServerSocketChannel implements SimSelector.Sourc
 
   @Override
   public Set<SocketOption<?>> supportedOptions() {
-    return Set.of();
+    return Collections.emptySet();
   }
 
   @Override

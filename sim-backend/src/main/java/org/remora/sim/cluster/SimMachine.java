@@ -70,6 +70,7 @@ public final class SimMachine {
    * are simulated, if they have TCP addresses at a {@link #host} and paths on the {@link #disk}.
    */
   public <T> T run(Program<T> program) throws IOException {
+    cluster.checkThread();
     if (process == null) {
       process = new SimPlatform(this);
       isOff = false;

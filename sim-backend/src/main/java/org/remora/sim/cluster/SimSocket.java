@@ -12,6 +12,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Queue;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -218,7 +219,7 @@ final class SimSocket extends SocketChannel implements SimSelector.Source {
 
   @Override
   public Set<SocketOption<?>> supportedOptions() {
-    return Set.of();
+    return Collections.emptySet();
   }
 
   @Override

@@ -38,6 +38,7 @@ final class Task implements Worker {
 
   @Override
   public void wake() {
+    cluster.checkThread();
     woken = true;
     if (!isInStep) {
       schedule(cluster.time());
