@@ -137,7 +137,7 @@ final class SimSocket extends SocketChannel implements SimSelector.Source {
     while (target.hasRemaining() && !received.isEmpty()) {
       ByteBuffer first = received.element();
       int part = Math.min(first.remaining(), target.remaining());
-      target.put(first.array(), first.position(), part);
+      target.put(first.slice(first.position(), part));
       count += part;
       if (!first.position(first.position() + part).hasRemaining()) {
         received.remove();

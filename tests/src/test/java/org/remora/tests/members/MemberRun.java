@@ -33,6 +33,9 @@ import org.remora.sim.disk.SimDisk;
  * repaired. Then each member must answer, and have the one history with all answered commands.
  */
 final class MemberRun {
+  /** So many of the first faults end a member. They are drawn more often. */
+  private static final int STOPS = 5;
+
   private final Random random;
   private final int size;
   private final History history;
@@ -98,9 +101,7 @@ final class MemberRun {
       for (int faults = 2 + random.nextInt(6); faults > 0; faults--) {
         work();
         Fault fault =
-            Fault.values()[
-                random.nextInt(
-                    random.nextBoolean() ? Fault.ISOLATE.ordinal() : Fault.values().length)];
+            Fault.values()[random.nextInt(random.nextBoolean() ? STOPS : Fault.values().length)];
         (random.nextInt(3) == 0 ? all() : List.of(any())).forEach(number -> inject(fault, number));
         work();
         all().stream().filter(number -> random.nextInt(4) > 0).forEach(this::start);
@@ -130,7 +131,7 @@ final class MemberRun {
   }
 
   private void note(String what) {
-    story.add(cluster.elapsed().toNanos() / 1000 / 1000.0 + " ms: " + what);
+    story.add(cluster.elapsed().toNanos() / 1e6 + " ms: " + what);
   }
 
   private void start(int number) {
