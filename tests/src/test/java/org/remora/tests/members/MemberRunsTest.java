@@ -1,6 +1,7 @@
 package org.remora.tests.members;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
 import java.io.IOException;
@@ -22,6 +23,23 @@ class MemberRunsTest {
     List<String> first = trace(Seeds.SEED, byzantine);
     assertIterableEquals(first, trace(Seeds.SEED, byzantine));
     assertThat(first.equals(trace(Seeds.SEED + 1, byzantine))).isFalse();
+  }
+
+  /** Without this test, the runs could pass because no power cut ever meets an answered command. */
+  @Search
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void disksThatIgnoreForcedWritesAreFound(boolean byzantine) throws IOException {
+    Throwable found = null;
+    for (long seed = Seeds.SEED; found == null && seed < Seeds.SEED + 100; seed++) {
+      MemberRun run = new MemberRun(seed, byzantine);
+      for (int number = 1; number <= 5; number++) {
+        run.cluster.machine(number).disk().ignoreForces(() -> true);
+      }
+      Throwable thrown = catchThrowable(run::play);
+      found = thrown != null && thrown.getMessage().contains("two histories") ? thrown : null;
+    }
+    assertThat(found).as("a run that loses a command").isNotNull();
   }
 
   private static List<String> trace(long seed, boolean byzantine) throws IOException {
