@@ -1,7 +1,7 @@
 /** Consensus that tolerates crashes, of processes and of memories. */
 @SuppressWarnings({
   "requires-automatic", // Micrometer is one, and only for those who bring it
-  "module" // org.remora.byzantine and org.remora.checking are compiled later
+  "module" // the modules of the qualified exports are compiled later
 })
 module org.remora.crash {
   requires transitive org.remora.memory;
@@ -16,5 +16,6 @@ module org.remora.crash {
       org.remora.checking;
   exports org.remora.log;
   exports org.remora.log.internal to
-      org.remora.byzantine;
+      org.remora.byzantine,
+      org.remora.coordination;
 }

@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.format.Entry;
 import org.remora.byzantine.log.format.Request;
+import org.remora.log.internal.BatchWait;
 import org.remora.memory.Clock;
 
 /**
@@ -17,17 +17,13 @@ import org.remora.memory.Clock;
  *
  * <p>Each entry costs forced writes at all actives and all memories, however small it is. So an
  * entry that is less than half full waits until the earlier ones are decided. It then waits for the
- * senders that were just answered, for at most the time of one decision. Otherwise they would form
- * groups that wait for each other's writes. A single sender never waits, and after a wait in vain
- * the next waits are skipped.
+ * senders that were just answered, for at most the time of one decision.
  */
 final class EntryGatherer {
-  private static final int SKIPS_MAX = 64;
-
   private final Clock clock;
   private final int room;
   private final Supplier<List<Request>> source;
-  private final Runnable retry;
+  private final BatchWait wait;
   private final Queue<Request> gathered = new ArrayDeque<>();
   private long bytes;
 
@@ -39,14 +35,6 @@ final class EntryGatherer {
   /** How long a decision usually takes; 0 before the first one. */
   private long decisionNanos;
 
-  /** Until {@link #waitsUntil}, an entry waits while it has fewer requests than this. */
-  private int expected;
-
-  private long waitsUntil;
-  private Clock.@Nullable Timer timer;
-  private int skips;
-  private int skipsNext = 1;
-
   /**
    * A gatherer for one epoch.
    *
@@ -57,7 +45,7 @@ final class EntryGatherer {
     clock = context.clock();
     room = context.config().entryBytes() - Entry.HEADER_BYTES;
     this.source = source;
-    this.retry = retry;
+    wait = new BatchWait(clock, retry);
   }
 
   /**
@@ -75,14 +63,10 @@ final class EntryGatherer {
         bytes += request.bytes();
       }
     }
-    if (gathered.isEmpty() || (bytes < room / 2 && (busy || waits()))) {
+    if (gathered.isEmpty() || (bytes < room / 2 && (busy || wait.holds(gathered.size())))) {
       return List.of();
     }
-    if (timer != null) {
-      timer.cancel();
-      timer = null;
-      skipsNext = 1;
-    }
+    wait.sent();
     List<Request> taken = new ArrayList<>();
     int left = room;
     do {
@@ -101,28 +85,7 @@ final class EntryGatherer {
     // One pause of a disk must not lengthen the next waits much.
     decisionNanos =
         decisionNanos == 0 ? took : (3 * decisionNanos + Math.min(took, 2 * decisionNanos)) / 4;
-    waitsUntil = clock.now() + Math.min(took, decisionNanos);
-    expected = skips > 0 ? 0 : undecided + gathered.size();
-    skips = Math.max(0, skips - 1);
+    wait.expect(undecided + gathered.size(), clock.now() + Math.min(took, decisionNanos));
     undecided = 0;
-  }
-
-  private boolean waits() {
-    long left = waitsUntil - clock.now();
-    if (gathered.size() >= expected || (timer == null && left <= 0)) {
-      return false;
-    }
-    if (timer == null) {
-      timer = clock.after(left, this::expired);
-    }
-    return true;
-  }
-
-  private void expired() {
-    timer = null;
-    expected = 0;
-    skips = skipsNext;
-    skipsNext = Math.min(2 * skipsNext, SKIPS_MAX);
-    retry.run();
   }
 }

@@ -17,6 +17,7 @@ import org.remora.coordination.wire.Identity;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.OverloadedException;
 import org.remora.log.Log;
+import org.remora.log.internal.BatchWait;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.slf4j.Logger;
@@ -47,12 +48,18 @@ final class Batches {
   /** About how large a batch may be, unless a single command is larger. */
   private static final int BATCH_BYTES_MAX = 1 << 20;
 
+  /** A batch waits for more writes as long as the last one took, but at most this long. */
+  private static final long GATHER_NANOS_MAX = 10_000_000;
+
   private record Waiting(Command command, Consumer<Answer> receiver) {}
 
   private final ProcessContext process;
   private final Log replica;
   private final LongSupplier wallClock;
-  private final BatchGatherer gatherer;
+
+  /** Only the Byzantine log waits: there each batch costs signatures and forced writes. */
+  private final BatchWait wait;
+
   private long run;
   private final Deque<Waiting> waiting = new ArrayDeque<>();
   private long waitingBytes;
@@ -87,7 +94,7 @@ final class Batches {
     this.replica = replica;
     this.run = run;
     confirmed = process.clock().now();
-    gatherer = new BatchGatherer(process.clock(), this::flush);
+    wait = new BatchWait(process.clock(), this::flush);
   }
 
   /** This server's clock, in milliseconds since 1970. */
@@ -165,10 +172,11 @@ final class Batches {
     }
     int commandBytes = replica.commandBytes(); // it grows if the log is resized
     int batchBytes = Math.min(commandBytes, BATCH_BYTES_MAX);
-    if (gatherer.waits(
-        waiting.size(), waitingBytes - (long) OVERHEAD_BYTES * waiting.size() > batchBytes / 2)) {
+    boolean isLarge = waitingBytes - (long) OVERHEAD_BYTES * waiting.size() > batchBytes / 2;
+    if (!isLarge && wait.holds(waiting.size())) {
       return;
     }
+    wait.sent();
     sent = new ArrayList<>();
     answered = 0;
     int bytes = 0;
@@ -238,7 +246,8 @@ final class Batches {
     boolean isLost = cause != null || answered < sent.size();
     if (replica.toleratesLies()) {
       long writes = sent.stream().filter(each -> each.command instanceof Command.Request).count();
-      gatherer.ended((int) writes + waiting.size(), process.clock().now() - since);
+      long now = process.clock().now();
+      wait.expect((int) writes + waiting.size(), now + Math.min(now - since, GATHER_NANOS_MAX));
     }
     appended++;
     underWay = false;

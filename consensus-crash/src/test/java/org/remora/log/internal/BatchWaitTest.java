@@ -1,4 +1,4 @@
-package org.remora.coordination.server;
+package org.remora.log.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,12 +7,12 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.Clock;
 
-class BatchGathererTest {
+class BatchWaitTest {
   private final List<Runnable> timers = new ArrayList<>();
   private int retries;
 
-  private final BatchGatherer gatherer =
-      new BatchGatherer(
+  private final BatchWait wait =
+      new BatchWait(
           new Clock() {
             @Override
             public long now() {
@@ -29,26 +29,28 @@ class BatchGathererTest {
 
   @Test
   void aBatchWaitsOnlyForTheClientsThatWereAnswered() {
-    gatherer.ended(1, 1_000);
-    assertThat(gatherer.waits(1, false)).isFalse();
-    gatherer.ended(64, 1_000);
-    assertThat(gatherer.waits(63, false)).isTrue();
-    assertThat(gatherer.waits(64, false)).isFalse();
-    gatherer.ended(64, 1_000);
-    assertThat(gatherer.waits(2, true)).isFalse();
+    wait.expect(1, 1_000);
+    assertThat(wait.holds(1)).isFalse();
+    wait.expect(64, 1_000);
+    assertThat(wait.holds(63)).isTrue();
+    assertThat(wait.holds(64)).isFalse();
+    wait.sent();
+    wait.expect(64, 1_000);
+    assertThat(wait.holds(2)).isTrue();
+    wait.sent();
     assertThat(timers).isEmpty();
   }
 
   @Test
   void afterADelayInVainTheNextOneIsSkipped() {
-    gatherer.ended(64, 1_000);
-    assertThat(gatherer.waits(1, false)).isTrue();
+    wait.expect(64, 1_000);
+    assertThat(wait.holds(1)).isTrue();
     timers.remove(0).run();
     assertThat(retries).isOne();
-    assertThat(gatherer.waits(1, false)).isFalse();
-    gatherer.ended(64, 1_000);
-    assertThat(gatherer.waits(1, false)).isFalse();
-    gatherer.ended(64, 1_000);
-    assertThat(gatherer.waits(1, false)).isTrue();
+    assertThat(wait.holds(1)).isFalse();
+    wait.expect(64, 1_000);
+    assertThat(wait.holds(1)).isFalse();
+    wait.expect(64, 1_000);
+    assertThat(wait.holds(1)).isTrue();
   }
 }
