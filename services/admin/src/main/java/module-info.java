@@ -1,6 +1,7 @@
 /** The admin port of a member, its client, and the HTTP server that services add routes to. */
 // Micrometer has only automatic modules, and AdminServer takes one of its types.
-@SuppressWarnings({"requires-automatic", "requires-transitive-automatic"})
+// The modules of the qualified export are compiled later.
+@SuppressWarnings({"module", "requires-automatic", "requires-transitive-automatic"})
 module org.remora.admin {
   requires transitive org.remora.crash;
   requires transitive org.remora.group;
@@ -19,4 +20,7 @@ module org.remora.admin {
   requires org.slf4j;
 
   exports org.remora.admin;
+  exports org.remora.admin.text to
+      org.remora.apps,
+      org.remora.ordering;
 }

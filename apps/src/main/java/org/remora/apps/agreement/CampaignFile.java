@@ -12,8 +12,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
-import org.remora.apps.common.JsonText;
 import org.remora.checking.CampaignState;
 import org.remora.checking.Hunt;
 

@@ -1,16 +1,14 @@
 package org.remora.apps.coordination;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
-import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminServer;
 import org.remora.admin.Response;
 import org.remora.admin.Route;
-import org.remora.apps.common.JsonText;
+import org.remora.admin.text.JsonText;
+import org.remora.admin.text.PrometheusText;
 import org.remora.coordination.CoordinationServer;
 
 /**
@@ -32,17 +30,17 @@ final class CoordinationRoutes {
   }
 
   private static String metrics(Map<String, Object> figures) {
-    StringBuilder text = new StringBuilder();
+    PrometheusText text = new PrometheusText();
     figures.forEach(
         (name, value) -> {
-          if (value instanceof Number && SUMMARIES.stream().noneMatch(name::endsWith)) {
-            text.append("# TYPE " + name + " gauge\n" + name + " " + value + "\n");
+          if (value instanceof Number number && SUMMARIES.stream().noneMatch(name::endsWith)) {
+            text.gauge(name, number);
           }
         });
     for (String name : SUMMARIES) {
-      text.append("# TYPE " + name + " summary\n")
-          .append(name + "_count " + figures.get("cnt_" + name) + "\n")
-          .append(name + "_sum " + figures.get("sum_" + name) + "\n");
+      text.type(name, "summary")
+          .sample(name + "_count", Map.of(), number(figures, "cnt_" + name))
+          .sample(name + "_sum", Map.of(), number(figures, "sum_" + name));
     }
     return text.toString();
   }
@@ -58,31 +56,11 @@ final class CoordinationRoutes {
             fields -> {
               // As in ZooKeeper, a known command that fails has the status 200 and an error.
               int status = fields.get("command") == null ? 404 : 200;
-              return Response.json(status, JsonText.pretty(json -> writeFields(json, fields)));
+              return Response.json(status, JsonText.pretty(json -> JsonText.write(fields, json)));
             });
   }
 
-  private static void writeFields(JsonGenerator json, Map<?, ? extends @Nullable Object> fields)
-      throws IOException {
-    for (Map.Entry<?, ? extends @Nullable Object> field : fields.entrySet()) {
-      json.writeFieldName(String.valueOf(field.getKey()));
-      write(json, field.getValue());
-    }
-  }
-
-  private static void write(JsonGenerator json, @Nullable Object value) throws IOException {
-    if (value instanceof Map<?, ?> fields) {
-      json.writeStartObject();
-      writeFields(json, fields);
-      json.writeEndObject();
-    } else if (value instanceof Collection<?> elements) {
-      json.writeStartArray();
-      for (Object element : elements) {
-        write(json, element);
-      }
-      json.writeEndArray();
-    } else {
-      json.writeObject(value);
-    }
+  private static Number number(Map<String, Object> figures, String name) {
+    return (Number) Objects.requireNonNull(figures.get(name), name);
   }
 }

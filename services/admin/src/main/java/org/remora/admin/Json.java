@@ -1,54 +1,26 @@
 package org.remora.admin;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
-import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.remora.admin.text.JsonText;
 
 /** Writes and parses the flat JSON objects that the admin port sends to its clients. */
 final class Json {
-  private static final JsonFactory FACTORY = new JsonFactory();
-
   private Json() {}
 
-  /** Writes fields into an open object. */
-  interface Fields {
-    void write(JsonGenerator json) throws IOException;
+  static String object(JsonText.Fields fields) {
+    return JsonText.object(fields);
   }
 
-  static String object(Fields fields) {
-    StringWriter text = new StringWriter();
-    try (JsonGenerator json = FACTORY.createGenerator(text)) {
-      json.writeStartObject();
-      fields.write(json);
-      json.writeEndObject();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return text.toString();
-  }
-
-  /** Writes fields whose values are texts, booleans, numbers or lists of numbers. */
   static void write(Map<String, ?> fields, JsonGenerator json) throws IOException {
-    for (Map.Entry<String, ?> field : fields.entrySet()) {
-      json.writeFieldName(field.getKey());
-      if (field.getValue() instanceof List<?> list) {
-        json.writeStartArray();
-        for (Object each : list) {
-          json.writeObject(each);
-        }
-        json.writeEndArray();
-      } else {
-        json.writeObject(field.getValue());
-      }
-    }
+    JsonText.write(fields, json);
   }
 
   /** The value of a field; −1 if it is missing or no number. */
@@ -67,7 +39,7 @@ final class Json {
   /** Parses the fields of a status that are numbers, lists of numbers, texts or booleans. */
   static Map<String, Object> parse(String json) {
     Map<String, Object> fields = new LinkedHashMap<>();
-    try (JsonParser parser = FACTORY.createParser(json)) {
+    try (JsonParser parser = JsonText.parser(json)) {
       parser.nextToken();
       while (parser.nextToken() == JsonToken.FIELD_NAME) {
         String name = parser.currentName();

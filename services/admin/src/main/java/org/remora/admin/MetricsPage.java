@@ -12,6 +12,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.text.PrometheusText;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
@@ -22,7 +23,7 @@ import org.remora.log.LogStatus;
  */
 final class MetricsPage {
   /** The content type of {@link #text}. */
-  static final String TYPE = "text/plain; version=0.0.4; charset=utf-8";
+  static final String TYPE = PrometheusText.CONTENT_TYPE;
 
   private static final int WAITING_MAX = 64;
 
@@ -86,12 +87,10 @@ final class MetricsPage {
     all.put("replicas_silent", report.silentReplicas().size());
     all.put("memories_silent", report.silentMemories().size());
     all.put("memories_emptied", report.emptiedMemories().size());
-    StringBuilder text = new StringBuilder();
+    PrometheusText text = new PrometheusText();
     all.forEach(
         (name, value) ->
-            text.append(
-                "# TYPE remora_log_%1$s gauge\nremora_log_%1$s{process=\"%2$s\"} %3$s\n"
-                    .formatted(name, status.process(), value)));
+            text.gauge("remora_log_" + name, "process", Map.of(status.process(), value)));
     return text.toString();
   }
 }

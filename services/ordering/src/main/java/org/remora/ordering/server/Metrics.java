@@ -1,10 +1,12 @@
 package org.remora.ordering.server;
 
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
+import org.remora.admin.text.PrometheusText;
 
 /**
  * The counters and histograms of an orderer, under the names that Fabric's orderers use. They are
@@ -42,27 +44,9 @@ public final class Metrics {
     return new Family(name, true, List.of(labels));
   }
 
-  void writeTo(StringBuilder text) {
+  void writeTo(PrometheusText text) {
     List.of(processed, validated, enqueued, opened, closed, received, completed, sent, filled)
         .forEach(family -> family.writeTo(text));
-  }
-
-  /** Writes a gauge whose values differ in one label. */
-  static void gauge(StringBuilder text, String name, String label, Map<String, Long> values) {
-    text.append("# TYPE ").append(name).append(" gauge\n");
-    values.forEach((key, value) -> line(text, name, label(label, key), value));
-  }
-
-  private static String label(String name, String value) {
-    return name
-        + "=\""
-        + value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n")
-        + '"';
-  }
-
-  private static void line(StringBuilder text, String name, String labels, Number value) {
-    text.append(name).append(labels.isEmpty() ? "" : "{" + labels + "}");
-    text.append(' ').append(value).append('\n');
   }
 
   /** The figures of one name. Clients must not be able to choose the values of its labels. */
@@ -82,28 +66,29 @@ public final class Metrics {
       return all.computeIfAbsent(List.of(values), unused -> new Series());
     }
 
-    private void writeTo(StringBuilder text) {
-      text.append("# TYPE ").append(name).append(isHistogram ? " histogram\n" : " counter\n");
+    private void writeTo(PrometheusText text) {
+      text.type(name, isHistogram ? "histogram" : "counter");
       all.forEach((values, series) -> write(text, values, series));
     }
 
-    private void write(StringBuilder text, List<String> values, Series series) {
-      String own = "";
+    private void write(PrometheusText text, List<String> values, Series series) {
+      Map<String, String> own = new LinkedHashMap<>();
       for (int i = 0; i < values.size(); i++) {
-        own += (i == 0 ? "" : ",") + label(labels.get(i), values.get(i));
+        own.put(labels.get(i), values.get(i));
       }
       long count = 0;
       for (int i = 0; i <= BOUNDS.length; i++) {
         count += series.buckets.get(i);
         if (isHistogram) {
-          String bound = i < BOUNDS.length ? Double.toString(BOUNDS[i]) : "+Inf";
-          line(text, name + "_bucket", own + "," + label("le", bound), count);
+          own.put("le", i < BOUNDS.length ? Double.toString(BOUNDS[i]) : "+Inf");
+          text.sample(name + "_bucket", own, count);
         }
       }
       if (isHistogram) {
-        line(text, name + "_sum", own, series.nanos.sum() / 1e9);
+        own.remove("le");
+        text.sample(name + "_sum", own, series.nanos.sum() / 1e9);
       }
-      line(text, isHistogram ? name + "_count" : name, own, count);
+      text.sample(isHistogram ? name + "_count" : name, own, count);
     }
   }
 

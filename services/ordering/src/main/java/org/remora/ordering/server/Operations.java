@@ -2,6 +2,8 @@ package org.remora.ordering.server;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -11,10 +13,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.ToLongFunction;
+import org.remora.admin.HttpException;
 import org.remora.admin.HttpPort;
 import org.remora.admin.Request;
 import org.remora.admin.Response;
 import org.remora.admin.Route;
+import org.remora.admin.text.JsonText;
+import org.remora.admin.text.PrometheusText;
 import org.remora.memory.Value;
 import org.remora.ordering.OrdererSettings;
 import org.remora.ordering.ledger.Ledgers;
@@ -95,7 +100,7 @@ public final class Operations {
   }
 
   private static Response healthPage(Map<String, String> failed, List<String> warnings) {
-    return JsonText.answer(
+    return answer(
         failed.isEmpty() ? 200 : 503,
         json -> {
           json.writeStringField("status", failed.isEmpty() ? "OK" : "Service Unavailable");
@@ -118,24 +123,46 @@ public final class Operations {
   }
 
   private static Response version() {
-    return JsonText.answer(200, json -> json.writeStringField("Version", VERSION));
+    return answer(200, json -> json.writeStringField("Version", VERSION));
   }
 
   private static Response logSpec(Request request) {
     if (request.method().equals("GET")) {
-      return JsonText.answer(200, json -> json.writeStringField("spec", LogSpec.get()));
+      return answer(200, json -> json.writeStringField("spec", LogSpec.get()));
     }
-    LogSpec.set(JsonText.field(request.body(), "spec"));
+    LogSpec.set(field(request.body(), "spec"));
     return Response.json(204, "");
   }
 
+  /** An answer of this port or of the participation API. */
+  static Response answer(int code, JsonText.Fields fields) {
+    return Response.json(code, JsonText.line(fields));
+  }
+
+  /** The text of a field of a request's object. */
+  private static String field(Value body, String name) {
+    String expected = "the body must be a JSON object with the text '" + name + "'";
+    try (JsonParser json = JsonText.parser(body.toBytes())) {
+      json.nextToken();
+      for (String field = json.nextFieldName(); field != null; field = json.nextFieldName()) {
+        if (json.nextToken() == JsonToken.VALUE_STRING && field.equalsIgnoreCase(name)) {
+          return json.getText();
+        }
+        json.skipChildren();
+      }
+    } catch (IOException e) {
+      throw new HttpException(400, expected + ", but is not valid JSON");
+    }
+    throw new HttpException(400, expected);
+  }
+
   private Response metricsPage() {
-    return Response.of(200, "text/plain; version=0.0.4; charset=utf-8", Value.of(metricsText()));
+    return Response.of(200, PrometheusText.CONTENT_TYPE, Value.of(metricsText()));
   }
 
   /** All figures of the service, in the text format of Prometheus. */
   public String metricsText() {
-    StringBuilder text = new StringBuilder();
+    PrometheusText text = new PrometheusText();
     metrics.writeTo(text);
     List<Info> all = channels.infos();
     long leads = channels.log.leads() ? 1 : 0;
@@ -148,16 +175,16 @@ public final class Operations {
         "consensus_etcdraft_committed_block_number",
         all,
         each -> Math.max(each.height() - 1, 0));
-    Metrics.gauge(text, "fabric_version", "version", Map.of(VERSION, 1L));
-    Metrics.gauge(text, "remora_certificate_expiry_seconds", "use", certificates.expiries());
-    text.append("# TYPE remora_certificate_warnings gauge\nremora_certificate_warnings ");
-    return text.append(certificates.warnings().size()).append('\n').toString();
+    text.gauge("fabric_version", "version", Map.of(VERSION, 1L));
+    text.gauge("remora_certificate_expiry_seconds", "use", certificates.expiries());
+    text.gauge("remora_certificate_warnings", certificates.warnings().size());
+    return text.toString();
   }
 
   private static void gauge(
-      StringBuilder text, String name, List<Info> channels, ToLongFunction<Info> figure) {
+      PrometheusText text, String name, List<Info> channels, ToLongFunction<Info> figure) {
     Map<String, Long> values = new LinkedHashMap<>();
     channels.forEach(each -> values.put(each.name(), figure.applyAsLong(each)));
-    Metrics.gauge(text, name, "channel", values);
+    text.gauge(name, "channel", values);
   }
 }

@@ -102,7 +102,7 @@ public final class Participation {
       throw new HttpException(503, Channels.NOT_CAUGHT_UP);
     }
     List<Info> all = channels.infos();
-    return JsonText.answer(
+    return Operations.answer(
         200,
         json -> {
           json.writeNullField("systemChannel");
@@ -135,7 +135,7 @@ public final class Participation {
                     channels.chains.hasCaughtUp()
                         ? new HttpException(404, "channel does not exist")
                         : new HttpException(503, Channels.NOT_CAUGHT_UP));
-    return JsonText.answer(
+    return Operations.answer(
         code,
         json -> {
           name(json, info);
