@@ -55,22 +55,8 @@ public record Given(
 
   /** Fixes only the size, and the number of events whose order an adversary chooses. */
   public static Given size(int processes, int memories, int adversarialEvents) {
-    return new Given(
-        processes,
-        memories,
-        null,
-        null,
-        adversarialEvents,
-        null,
-        null,
-        null,
-        new TreeMap<>(),
-        new TreeMap<>(),
-        new TreeMap<>(),
-        null,
-        null,
-        null,
-        false);
+    return ofLog(
+        processes, memories, null, null, adversarialEvents, null, new TreeMap<>(), new TreeMap<>());
   }
 
   /** Fixes settings of a replicated log. */

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,138 +70,72 @@ public record OrdererSettings(
 
   /** These settings with a port for {@code osnadmin}. */
   public OrdererSettings withParticipation(Port port) {
-    return new OrdererSettings(
-        directory,
-        mspId,
-        msp,
-        clients,
-        port,
-        operations,
-        fetching,
-        sources,
-        reserveBytes,
-        limits,
-        cutsEarly,
-        checksExpiry);
+    return with(copy -> copy.participation = port);
   }
 
   /** These settings with an operations port. */
   public OrdererSettings withOperations(Port port) {
-    return new OrdererSettings(
-        directory,
-        mspId,
-        msp,
-        clients,
-        participation,
-        port,
-        fetching,
-        sources,
-        reserveBytes,
-        limits,
-        cutsEarly,
-        checksExpiry);
+    return with(copy -> copy.operations = port);
   }
 
   /** These settings with other files for connections to other orderers. */
   public OrdererSettings withFetching(Tls tls) {
-    return new OrdererSettings(
-        directory,
-        mspId,
-        msp,
-        clients,
-        participation,
-        operations,
-        tls,
-        sources,
-        reserveBytes,
-        limits,
-        cutsEarly,
-        checksExpiry);
+    return with(copy -> copy.fetching = tls);
   }
 
   /** These settings with further orderers to fetch blocks from. */
   public OrdererSettings withSources(List<String> addresses) {
-    return new OrdererSettings(
-        directory,
-        mspId,
-        msp,
-        clients,
-        participation,
-        operations,
-        fetching,
-        addresses,
-        reserveBytes,
-        limits,
-        cutsEarly,
-        checksExpiry);
+    return with(copy -> copy.sources = addresses);
   }
 
   /** These settings with another reserve on the disk. */
   public OrdererSettings withReserveBytes(long bytes) {
-    return new OrdererSettings(
-        directory,
-        mspId,
-        msp,
-        clients,
-        participation,
-        operations,
-        fetching,
-        sources,
-        bytes,
-        limits,
-        cutsEarly,
-        checksExpiry);
+    return with(copy -> copy.reserveBytes = bytes);
   }
 
   /** These settings with other limits. */
   public OrdererSettings withLimits(Limits other) {
-    return new OrdererSettings(
-        directory,
-        mspId,
-        msp,
-        clients,
-        participation,
-        operations,
-        fetching,
-        sources,
-        reserveBytes,
-        other,
-        cutsEarly,
-        checksExpiry);
+    return with(copy -> copy.limits = other);
   }
 
   /** These settings with or without early cuts. */
   public OrdererSettings withCutsEarly(boolean early) {
-    return new OrdererSettings(
-        directory,
-        mspId,
-        msp,
-        clients,
-        participation,
-        operations,
-        fetching,
-        sources,
-        reserveBytes,
-        limits,
-        early,
-        checksExpiry);
+    return with(copy -> copy.cutsEarly = early);
   }
 
   /** These settings with or without the check of expiry, which the Byzantine log needs. */
   public OrdererSettings withChecksExpiry(boolean checks) {
+    return with(copy -> copy.checksExpiry = checks);
+  }
+
+  private OrdererSettings with(Consumer<Copy> change) {
+    Copy copy = new Copy();
+    change.accept(copy);
     return new OrdererSettings(
         directory,
         mspId,
         msp,
         clients,
-        participation,
-        operations,
-        fetching,
-        sources,
-        reserveBytes,
-        limits,
-        cutsEarly,
-        checks);
+        copy.participation,
+        copy.operations,
+        copy.fetching,
+        copy.sources,
+        copy.reserveBytes,
+        copy.limits,
+        copy.cutsEarly,
+        copy.checksExpiry);
+  }
+
+  /** A mutable copy of the optional settings. */
+  private final class Copy {
+    @Nullable Port participation = participation();
+    @Nullable Port operations = operations();
+    @Nullable Tls fetching = fetching();
+    List<String> sources = sources();
+    long reserveBytes = reserveBytes();
+    Limits limits = limits();
+    boolean cutsEarly = cutsEarly();
+    boolean checksExpiry = checksExpiry();
   }
 
   /**
