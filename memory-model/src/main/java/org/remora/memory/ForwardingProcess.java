@@ -8,7 +8,7 @@ import java.util.function.Function;
 /**
  * A process that forwards every call to another process, unless a subclass overrides the method.
  * Tests and simulated Byzantine processes extend this class to replace some of a program's
- * operations. Used on the event loop only.
+ * operations. It is as thread-safe as the other process.
  */
 public class ForwardingProcess implements ProcessContext {
   /** The process to which this one forwards. */

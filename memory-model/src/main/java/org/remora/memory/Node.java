@@ -11,6 +11,16 @@ import java.util.Optional;
  * accesses memories.
  */
 public interface Node extends ProcessContext, Machine, AutoCloseable {
+  /** This node, if {@code number} is its own. No other process runs here. */
+  @Override
+  default ProcessContext process(int number) {
+    if (number != self()) {
+      throw new IndexOutOfBoundsException(
+          "process " + number + " does not run here; this is process " + self());
+    }
+    return this;
+  }
+
   /**
    * The reason why the process has stopped as if crashed: a callback threw, or a newer run has
    * replaced this one. Empty while it runs, and after {@link #close}.

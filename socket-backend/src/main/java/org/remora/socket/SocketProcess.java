@@ -182,15 +182,6 @@ public final class SocketProcess implements Node {
   }
 
   @Override
-  public ProcessContext process(int number) {
-    if (number != self) {
-      throw new IndexOutOfBoundsException(
-          "process " + number + " does not run here; this is process " + self);
-    }
-    return this;
-  }
-
-  @Override
   public Memory memory(int number) {
     return memories.first(number);
   }

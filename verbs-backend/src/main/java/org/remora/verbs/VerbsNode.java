@@ -9,24 +9,18 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import java.util.function.Function;
+import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.Clock;
-import org.remora.memory.Coin;
 import org.remora.memory.Costs;
 import org.remora.memory.EarlierRuns;
-import org.remora.memory.Links;
+import org.remora.memory.ForwardingProcess;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.LoopFuture;
 import org.remora.memory.Machine;
-import org.remora.memory.Memory;
 import org.remora.memory.Node;
-import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
-import org.remora.memory.Value;
 import org.remora.memory.remote.LinkOwner;
 import org.remora.memory.remote.RemoteMemories;
 import org.remora.verbs.channel.ChannelLinks;
@@ -55,16 +49,21 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The methods may be called from any thread.
  */
-public final class VerbsNode implements Node {
+public final class VerbsNode extends ForwardingProcess implements Node {
   private static final Logger LOG = LoggerFactory.getLogger(VerbsNode.class);
   private static final long CLOSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
-  private final Group group;
-  private final VerbsProcess process;
+  private final VerbsProcess own;
   private final ChannelLinks links;
 
-  private VerbsNode(Settings settings) throws IOException {
-    group = settings.group;
+  private VerbsNode(VerbsProcess own, ChannelLinks links) {
+    super(own);
+    this.own = own;
+    this.links = links;
+  }
+
+  private static VerbsNode open(Settings settings) throws IOException {
+    Group group = settings.group;
     InetSocketAddress listening = group.processes().get(settings.self - 1);
     InetAddress card = settings.card == null ? listening.getAddress() : settings.card;
     if (card == null) {
@@ -72,7 +71,9 @@ public final class VerbsNode implements Node {
     }
     SplittableRandom random =
         settings.seed == null ? new SplittableRandom() : new SplittableRandom(settings.seed);
-    process =
+    // The links need the process's event loop, so they are opened after it.
+    AtomicReference<ChannelLinks> opened = new AtomicReference<>();
+    VerbsProcess process =
         new VerbsProcess(
             settings.self,
             group.processes().size(),
@@ -81,12 +82,13 @@ public final class VerbsNode implements Node {
             card,
             group.memories(),
             settings.used,
-            this::channel,
+            channel -> Objects.requireNonNull(opened.get()).links(channel),
             settings.authentication(),
             random,
             settings.signer,
             settings.tuning);
     Transport transport = settings.transport;
+    ChannelLinks links;
     try {
       links =
           ChannelLinks.open(
@@ -101,11 +103,13 @@ public final class VerbsNode implements Node {
       process.abandon();
       throw e;
     }
+    opened.set(links);
     process.poll(links);
     if (settings.identity != null) {
       process.logCheck().use(settings.identity);
       links.checkLog(process.logCheck()::log, process.logCheck()::metProcess);
     }
+    return new VerbsNode(process, links);
   }
 
   /**
@@ -272,84 +276,14 @@ public final class VerbsNode implements Node {
      *     process cannot listen at its address in the group
      */
     public VerbsNode start() throws IOException {
-      VerbsNode node = new VerbsNode(this);
+      VerbsNode node = open(this);
       // If the process ends by itself, its links do too: their address may be wanted by a newer
       // run.
       node.onEnd(why -> node.links.close());
-      node.process.start(
-          run ->
-              node.links.start(group.processes(), run, () -> node.execute(node.process::replaced)));
+      node.own.start(
+          run -> node.links.start(group.processes(), run, () -> node.execute(node.own::replaced)));
       return node;
     }
-  }
-
-  @Override
-  public int self() {
-    return process.self();
-  }
-
-  @Override
-  public EarlierRuns earlierRuns() {
-    return process.earlierRuns();
-  }
-
-  @Override
-  public int processes() {
-    return process.processes();
-  }
-
-  @Override
-  public int memories() {
-    return process.memories();
-  }
-
-  @Override
-  public ProcessContext process(int number) {
-    if (number != self()) {
-      throw new IndexOutOfBoundsException(
-          "process " + number + " does not run here; this is process " + self());
-    }
-    return this;
-  }
-
-  @Override
-  public Memory memory(int number) {
-    return process.memory(number);
-  }
-
-  @Override
-  public Memory memory(int number, long incarnation) {
-    return process.memory(number, incarnation);
-  }
-
-  @Override
-  public Links links(int channel, Function<Value, String> notation) {
-    return process.links(channel, notation);
-  }
-
-  @Override
-  public Clock clock() {
-    return process.clock();
-  }
-
-  @Override
-  public Coin coin() {
-    return process.coin();
-  }
-
-  @Override
-  public Signer signer() {
-    return process.signer();
-  }
-
-  @Override
-  public boolean isEventLoop() {
-    return process.isEventLoop();
-  }
-
-  @Override
-  public void execute(Runnable task) {
-    process.execute(task);
   }
 
   /**
@@ -364,12 +298,7 @@ public final class VerbsNode implements Node {
    */
   @Override
   public boolean poll(long nanosMax) {
-    return process.loop().help(nanosMax);
-  }
-
-  @Override
-  public void onEnd(Consumer<Throwable> listener) {
-    process.onEnd(listener);
+    return own.loop().help(nanosMax);
   }
 
   /**
@@ -394,13 +323,13 @@ public final class VerbsNode implements Node {
     var unused =
         HostMessages.encode(region); // throws here if a message cannot hold the region's policy
     CompletableFuture<Void> defined = new LoopFuture<>(this);
-    process.define(memory, region, defined);
+    own.define(memory, region, defined);
     return defined;
   }
 
   /** The costs of this process so far. */
   public Costs costsSoFar() {
-    return process.costs.sum();
+    return own.costs.sum();
   }
 
   /**
@@ -409,8 +338,8 @@ public final class VerbsNode implements Node {
    * @throws IllegalStateException unless called on its event loop
    */
   public WorkRequests workRequests() {
-    process.loop().check();
-    return process.workRequests();
+    own.loop().check();
+    return own.workRequests();
   }
 
   /**
@@ -420,12 +349,12 @@ public final class VerbsNode implements Node {
    */
   @Override
   public Optional<Throwable> failure() {
-    return process.failure();
+    return own.failure();
   }
 
   /** Crashes this process now: it takes no step after its current callback. */
   public void crash() {
-    process.loop().stop();
+    own.loop().stop();
   }
 
   /**
@@ -434,17 +363,13 @@ public final class VerbsNode implements Node {
    */
   @Override
   public void close() {
-    process.loop().stop();
-    if (!process.loop().awaitEnd(CLOSE_NANOS_MAX)) {
+    own.loop().stop();
+    if (!own.loop().awaitEnd(CLOSE_NANOS_MAX)) {
       LOG.warn(
           "process {} is still in a callback at shutdown; interrupting the" + " process's thread",
           self());
-      process.loop().interrupt();
+      own.loop().interrupt();
     }
     links.close();
-  }
-
-  private Links channel(int number) {
-    return links.links(number);
   }
 }
