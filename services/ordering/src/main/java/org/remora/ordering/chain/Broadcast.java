@@ -138,7 +138,7 @@ public final class Broadcast {
     /** Makes the same check as {@code apply} among liars, against the newest configuration. */
     void check() throws Refusal {
       ChannelConfig config = channel.config();
-      long millis = Math.max(System.currentTimeMillis(), chains.machine.millis());
+      long millis = Math.max(chains.clock.millis(), chains.machine.millis());
       Instant now = settings.checksExpiry() ? Instant.ofEpochMilli(millis) : null;
       ParsedEnvelope admitted = Admission.admit(config, fromClient, chains.signer.get(), now);
       ByteString envelope = admitted.bytes();

@@ -7,8 +7,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ForkJoinPool;
-import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.hyperledger.fabric.protos.common.Block;
@@ -41,7 +39,7 @@ public final class Chains implements AutoCloseable {
   private static final long UNANSWERED_BYTES_MAX = 16 << 20;
 
   /** Among liars, the replicated time of an idle group is at most this old. */
-  private static final long STAMP_SECONDS = 10;
+  private static final long STAMP_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
    * An orderer's place in its group, and its options.
@@ -100,6 +98,7 @@ public final class Chains implements AutoCloseable {
   }
 
   final Settings settings;
+  final ChainClock clock;
   final Supplier<SigningIdentity> signer;
   final Budget budget = new Budget(UNANSWERED_BYTES_MAX);
   final Verdicts verdicts;
@@ -110,9 +109,6 @@ public final class Chains implements AutoCloseable {
   private final Publisher publisher;
   private final Voter voter;
 
-  /** The one thread of the sender and the voter. */
-  private final ScheduledThreadPoolExecutor worker;
-
   private volatile boolean hasCaughtUp;
 
   /**
@@ -122,7 +118,7 @@ public final class Chains implements AutoCloseable {
    */
   public Chains(
       Settings settings, Ledgers ledgers, Supplier<SigningIdentity> signer, Listener listener) {
-    this(settings, ledgers, signer, listener, TIMEOUT_NANOS);
+    this(settings, ledgers, signer, listener, TIMEOUT_NANOS, new ChainClock.Real());
   }
 
   Chains(
@@ -130,30 +126,20 @@ public final class Chains implements AutoCloseable {
       Ledgers ledgers,
       Supplier<SigningIdentity> signer,
       Listener listener,
-      long timeoutNanos) {
+      long timeoutNanos,
+      ChainClock clock) {
     this.settings = settings;
     this.signer = signer;
     this.listener = listener;
-    // The log still applies commands after close, and then the tasks for the worker are dropped.
-    worker =
-        new ScheduledThreadPoolExecutor(1, Chains::thread, new ThreadPoolExecutor.DiscardPolicy());
-    worker.setRemoveOnCancelPolicy(true);
-    worker.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
-    Supplier<Stamp> stamps =
-        () -> new Stamp(settings.self(), System.currentTimeMillis(), settings.cutsEarly());
-    sender = new Sender(worker, stamps, timeoutNanos);
-    voter = new Voter(worker, stamps);
+    this.clock = clock;
+    Supplier<Stamp> stamps = () -> new Stamp(settings.self(), clock.millis(), settings.cutsEarly());
+    sender = new Sender(clock, stamps, timeoutNanos);
+    voter = new Voter(clock, stamps);
     publisher = new Publisher(settings, ledgers);
     // Two processors are left to the event loop and to the clients' connections.
     int helpers = Math.max(0, Runtime.getRuntime().availableProcessors() - 2);
     verdicts = new Verdicts(RULES, ForkJoinPool.commonPool(), helpers);
     machine = new Machine(settings, RULES, verdicts, new Effects());
-  }
-
-  private static Thread thread(Runnable work) {
-    Thread thread = new Thread(work, "remora-chains");
-    thread.setDaemon(true);
-    return thread;
   }
 
   /** The state machine for this orderer's replica. */
@@ -170,7 +156,7 @@ public final class Chains implements AutoCloseable {
     if (log.process() != settings.self() || log.toleratesLies() != settings.toleratesLies()) {
       throw new IllegalArgumentException("the log does not match " + settings);
     }
-    worker.execute(
+    clock.execute(
         () -> {
           sender.start(log);
           voter.start(log);
@@ -184,12 +170,12 @@ public final class Chains implements AutoCloseable {
         .whenComplete(
             (answer, failure) -> {
               if (failure != null) {
-                worker.schedule(() -> catchUp(log), 1, TimeUnit.SECONDS);
+                clock.after(TimeUnit.SECONDS.toNanos(1), () -> catchUp(log));
                 return;
               }
               hasCaughtUp = true;
               if (settings.toleratesLies()) {
-                worker.scheduleWithFixedDelay(this::sendStamp, 0, STAMP_SECONDS, TimeUnit.SECONDS);
+                clock.repeat(0, STAMP_NANOS, this::sendStamp);
               }
             });
   }
@@ -305,8 +291,8 @@ public final class Chains implements AutoCloseable {
   @Override
   public void close() {
     publisher.close();
-    worker.execute(sender::close);
-    worker.shutdown();
+    clock.execute(sender::close);
+    clock.close();
   }
 
   /** A join or a leave on its way into the log. */

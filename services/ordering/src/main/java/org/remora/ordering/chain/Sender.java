@@ -13,7 +13,6 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -40,7 +39,8 @@ import org.slf4j.LoggerFactory;
  * items that have taken effect are always a prefix. After a refusal the sender waits for the
  * answers to all commands in flight, and sends the remaining items in a new run.
  *
- * <p>{@link #submit} and {@link #applied} may be called on any thread. All else runs on the worker.
+ * <p>{@link #submit} and {@link #applied} may be called on any thread. All else runs on the clock's
+ * worker.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // the tasks only wake the worker
 final class Sender {
@@ -63,7 +63,7 @@ final class Sender {
 
   private record Yielding(Submission submission, long until) {}
 
-  private final ScheduledExecutorService worker;
+  private final ChainClock clock;
   private final Supplier<Stamp> stamps;
   private final long timeoutNanos;
 
@@ -103,16 +103,18 @@ final class Sender {
   private boolean isCautious;
   private long cautiousSince;
   private boolean isPolling;
-  private long progressAt = System.nanoTime();
-  private long sentAt = progressAt - GATHER_NANOS;
+  private long progressAt;
+  private long sentAt;
   private long latencyNanos = POLL_NANOS;
 
   /** Items fail if no command is answered for {@code timeoutNanos}. */
-  Sender(ScheduledExecutorService worker, Supplier<Stamp> stamps, long timeoutNanos) {
-    this.worker = worker;
+  Sender(ChainClock clock, Supplier<Stamp> stamps, long timeoutNanos) {
+    this.clock = clock;
     this.stamps = stamps;
     this.timeoutNanos = timeoutNanos;
-    worker.scheduleWithFixedDelay(this::wake, 0, timeoutNanos / 10, TimeUnit.NANOSECONDS);
+    progressAt = clock.nanos();
+    sentAt = progressAt - GATHER_NANOS;
+    clock.repeat(0, timeoutNanos / 10, this::wake);
   }
 
   void start(Log started) {
@@ -140,13 +142,13 @@ final class Sender {
 
   private void wake() {
     if (!isWoken.getAndSet(true)) {
-      worker.execute(this::work);
+      clock.execute(this::work);
     }
   }
 
   private void work() {
     isWoken.set(false);
-    long now = System.nanoTime();
+    long now = clock.nanos();
     try {
       if (queue.isEmpty() && flight.isEmpty()) {
         progressAt = now;
@@ -238,13 +240,12 @@ final class Sender {
   private void poll(long nanos) {
     if (!isPolling) {
       isPolling = true;
-      worker.schedule(
+      clock.after(
+          nanos,
           () -> {
             isPolling = false;
             wake();
-          },
-          nanos,
-          TimeUnit.NANOSECONDS);
+          });
     }
   }
 
@@ -345,7 +346,7 @@ final class Sender {
   /** Answers all items, and refuses further ones. */
   void close() {
     isClosed = true;
-    takeAnswers(System.nanoTime());
+    takeAnswers(clock.nanos());
     failAll(STOPPED);
     yielding.values().forEach(each -> each.submission().failed(STOPPED));
     yielding.clear();

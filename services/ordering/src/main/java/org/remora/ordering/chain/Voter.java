@@ -7,12 +7,11 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.Future;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.log.Log;
+import org.remora.memory.Clock;
 import org.remora.ordering.chain.Commands.Cut;
 import org.remora.ordering.chain.Commands.Stamp;
 
@@ -25,9 +24,9 @@ final class Voter {
   /** A vote is repeated until the block is cut, because an append can fail. */
   private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  private record Timer(long block, long since, Future<?> task) {}
+  private record Timer(long block, long since, Clock.Timer task) {}
 
-  private final ScheduledExecutorService worker;
+  private final ChainClock clock;
   private final Supplier<Stamp> stamps;
 
   /** By the serial of the chain. Only the event loop uses this. */
@@ -38,8 +37,8 @@ final class Voter {
   private @Nullable Log log;
   private boolean isAppending;
 
-  Voter(ScheduledExecutorService worker, Supplier<Stamp> stamps) {
-    this.worker = worker;
+  Voter(ChainClock clock, Supplier<Stamp> stamps) {
+    this.clock = clock;
     this.stamps = stamps;
   }
 
@@ -55,7 +54,7 @@ final class Voter {
       Map.Entry<Long, Timer> timer = all.next();
       Chain chain = directory.chain(timer.getKey());
       if (chain == null || chain.height() != timer.getValue().block()) {
-        timer.getValue().task().cancel(false);
+        timer.getValue().task().cancel();
         all.remove();
       }
     }
@@ -63,10 +62,8 @@ final class Voter {
       if (chain.hasPending() && !timers.containsKey(chain.serial)) {
         Cut cut = new Cut(chain.serial, chain.height());
         long timeout = TimeUnit.NANOSECONDS.convert(chain.config().batchTimeout());
-        Future<?> task =
-            worker.scheduleWithFixedDelay(
-                () -> vote(cut), timeout, REPEAT_NANOS, TimeUnit.NANOSECONDS);
-        timers.put(chain.serial, new Timer(chain.height(), System.nanoTime(), task));
+        Clock.Timer task = clock.repeat(timeout, REPEAT_NANOS, () -> vote(cut));
+        timers.put(chain.serial, new Timer(chain.height(), clock.nanos(), task));
       }
     }
   }
@@ -74,7 +71,7 @@ final class Voter {
   /** The time since a block's first envelope was applied. Runs on the event loop. */
   long nanosSinceFirst(Chain chain, long block) {
     Timer timer = timers.get(chain.serial);
-    return timer == null || timer.block() != block ? 0 : System.nanoTime() - timer.since();
+    return timer == null || timer.block() != block ? 0 : clock.nanos() - timer.since();
   }
 
   private void vote(Cut cut) {
@@ -105,6 +102,6 @@ final class Voter {
               isAppending = false;
               sendDue();
             },
-            worker);
+            clock);
   }
 }

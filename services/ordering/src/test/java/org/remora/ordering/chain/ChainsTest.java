@@ -18,6 +18,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
@@ -49,7 +50,12 @@ class ChainsTest {
 
   private final List<Chains> orderers = new ArrayList<>();
   private final List<Ledgers> disks = new ArrayList<>();
+  private final List<Long> fillNanos = new CopyOnWriteArrayList<>();
   private TestLog log;
+
+  /** The time of the log and of all orderers in tests of timing; null for real threads. */
+  private TestClock clock;
+
   private boolean liars;
   private boolean cutsEarly;
   private long reserveBytes;
@@ -65,7 +71,7 @@ class ChainsTest {
   }
 
   private Chains start(int self) {
-    log = log == null ? new TestLog(liars) : log;
+    log = log == null ? new TestLog(liars, newClock()) : log;
     Credentials credentials =
         new Credentials(
             () -> Samples.ORDERERS.get(self - 1),
@@ -76,18 +82,33 @@ class ChainsTest {
     Ledgers disk = must(() -> Ledgers.open(own, "test", reserveBytes, credentials));
     Chains.Settings settings = new Chains.Settings(self, 3, liars ? 1 : 0, liars, cutsEarly, true);
     Chains chains =
-        new Chains(settings, disk, credentials.signer(), (a, b, c, d) -> {}, timeoutNanos);
+        new Chains(
+            settings,
+            disk,
+            credentials.signer(),
+            (a, b, c, nanos) -> fillNanos.add(nanos),
+            timeoutNanos,
+            newClock());
     disks.add(disk);
     orderers.add(chains);
     chains.start(log.add(self, chains.machine()));
-    await(chains::hasCaughtUp);
+    // The worker runs tasks in order, and this log answers reads at once.
+    assertThat(result(CompletableFuture.supplyAsync(chains::hasCaughtUp, chains.clock))).isTrue();
     return chains;
+  }
+
+  private ChainClock newClock() {
+    return clock == null ? new ChainClock.Real() : clock;
+  }
+
+  private <T> T result(CompletableFuture<T> future) {
+    return clock == null ? future.join() : clock.await(future);
   }
 
   /** Starts and joins orderers, and returns the first. */
   private Chains startJoined(int count, Block genesis) {
     IntStream.rangeClosed(1, count).forEach(this::start);
-    orderers.forEach(chains -> chains.join(genesis.toByteString()).join());
+    orderers.forEach(chains -> result(chains.join(genesis.toByteString())));
     return orderers.get(0);
   }
 
@@ -127,9 +148,9 @@ class ChainsTest {
     return answers.stream().map(answer -> answer.join().status()).toList();
   }
 
-  private static ChainException failureOf(CompletableFuture<?> future) {
+  private ChainException failureOf(CompletableFuture<?> future) {
     return (ChainException)
-        future.handle((result, e) -> e instanceof CompletionException ? e.getCause() : e).join();
+        result(future.handle((value, e) -> e instanceof CompletionException ? e.getCause() : e));
   }
 
   private static ChannelConfig config(Chains chains) {
@@ -149,15 +170,16 @@ class ChainsTest {
 
   @Test
   void aLeaderThatReordersAndThenDelaysCannotKeepPiecesOut() {
+    clock = new TestClock();
     Chains chains = startJoined(1, Samples.RAFT);
     log.isHeld = true;
     CompletableFuture<Answer> answer = chains.broadcast().submit(envelope(USER, 150_000));
-    await(() -> log.waiting() > 2);
+    clock.advance(0);
+    assertThat(log.waiting()).isGreaterThan(2);
     log.pauseNanos = Sender.CAUTION_NANOS * 11 / 10;
     log.isHeld = false;
-    await(() -> answer.isDone() || log.swaps.get() > 1);
+    assertThat(result(answer).status()).isEqualTo(Status.SUCCESS);
     assertThat(log.swaps).hasValue(1);
-    assertThat(answer.join().status()).isEqualTo(Status.SUCCESS);
   }
 
   @Test
@@ -179,12 +201,19 @@ class ChainsTest {
 
   @Test
   void smallEnvelopesShareCommands() {
+    clock = new TestClock();
     Chains chains = startJoined(1, Samples.RAFT);
     List<Envelope> sent = Stream.generate(() -> envelope(USER, 1)).limit(40).toList();
     int before = log.decided.size();
     log.isHeld = true;
-    List<CompletableFuture<Answer>> answers = submit(chains, sent);
+    Broadcast stream = chains.broadcast();
+    List<CompletableFuture<Answer>> answers = new ArrayList<>();
+    for (Envelope each : sent) {
+      answers.add(stream.submit(each));
+      clock.advance(TestLog.ROUND_NANOS);
+    }
     log.isHeld = false;
+    answers.forEach(this::result);
     assertThat(statuses(answers)).containsOnly(Status.SUCCESS);
     assertThat(log.decided.stream().skip(before).map(entry -> Commands.decode(entry.command())))
         .filteredOn(Commands.Frames.class::isInstance)
@@ -240,29 +269,47 @@ class ChainsTest {
   void anEarlyCutNeedsNoTimeout(boolean amongLiars) {
     liars = amongLiars;
     cutsEarly = true;
+    clock = new TestClock();
     Block genesis = Samples.genesis(ChannelProfile.bft(NAME).withTimeout(Duration.ofHours(1)));
     Chains chains = startJoined(2, genesis);
     // Two of three orderers are not chosen for an envelope, and yield in vain.
     List<Envelope> sent = Stream.generate(() -> envelope(USER, 1)).limit(3).toList();
-    sent.forEach(each -> chains.broadcast().submit(each).join());
+    sent.forEach(each -> result(chains.broadcast().submit(each)));
     awaitStored(chains, sent);
   }
 
   @Test
   void aLogWithoutProgressGivesUnavailableAndRecovers() {
     timeoutNanos = TimeUnit.SECONDS.toNanos(1);
-    Chains chains = start(1);
-    await(() -> failureOf(chains.join(Samples.RAFT.toByteString())) != null);
-    await(() -> chains.channel(NAME).isPresent());
+    clock = new TestClock();
+    Chains chains = startJoined(1, Samples.RAFT);
     log.isHeld = true;
-    Answer answer = chains.broadcast().submit(envelope(USER, 150_000)).join();
+    long heldAt = clock.nanos();
+    Answer answer = result(chains.broadcast().submit(envelope(USER, 150_000)));
+    assertThat(clock.nanos() - heldAt).isBetween(timeoutNanos, timeoutNanos * 11 / 10);
     assertThat(answer.status()).isEqualTo(Status.SERVICE_UNAVAILABLE);
     assertThat(answer.info()).startsWith("the log has decided nothing for 1 s");
     assertThat(failureOf(chains.leave(NAME)).reason()).isEqualTo(Reason.UNAVAILABLE);
     log.isHeld = false;
-    await(() -> chains.broadcast().submit(envelope(USER, 1)).join().status() == Status.SUCCESS);
-    await(() -> !stored(chains).isEmpty());
-    assertThat(stored(chains)).allMatch(envelope -> envelope.size() < 10_000);
+    clock.advance(TestLog.ROUND_NANOS);
+    Envelope next = envelope(USER, 1);
+    assertThat(result(chains.broadcast().submit(next)).status()).isEqualTo(Status.SUCCESS);
+    clock.advance(config(chains).batchTimeout().toNanos() + TestLog.ROUND_NANOS);
+    awaitStored(chains, List.of(next));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aBlockIsCutAtItsTimeout(boolean amongLiars) {
+    liars = amongLiars;
+    clock = new TestClock();
+    Chains chains = startJoined(2, Samples.genesis(liars));
+    long timeout = config(chains).batchTimeout().toNanos();
+    result(chains.broadcast().submit(envelope(USER, 1)));
+    clock.advance(timeout - 1);
+    assertThat(fillNanos).isEmpty();
+    clock.advance(1 + TestLog.ROUND_NANOS);
+    assertThat(fillNanos).containsExactly(timeout, timeout);
   }
 
   @Test
@@ -339,8 +386,12 @@ class ChainsTest {
     reserveBytes = Long.MAX_VALUE;
     Chains chains = startJoined(1, Samples.RAFT);
     assertThat(chains.broadcast().submit(envelope(USER, 1)).join().info()).contains("full");
-    Iterator<Value> parts = log.loop.submit(chains.machine()::capture).get();
-    assertThatThrownBy(() -> log.loop.submit(() -> chains.machine().capture().next()).get())
+    Iterator<Value> parts =
+        CompletableFuture.supplyAsync(chains.machine()::capture, log.loop).get();
+    assertThatThrownBy(
+            () ->
+                CompletableFuture.supplyAsync(() -> chains.machine().capture().next(), log.loop)
+                    .get())
         .as("a snapshot for another replica, which the event loop takes")
         .hasMessageContaining("blocks are not on disk yet");
     chains.close();

@@ -4,51 +4,32 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Value;
 import org.remora.ordering.chain.Commands.Stamp;
 import org.remora.ordering.chain.Outcome.Code;
 
 /** How the sender packs items that wait for others. */
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class SenderTest {
-  private final TestLog log = new TestLog(false);
-  private final ScheduledExecutorService worker = Executors.newSingleThreadScheduledExecutor();
+  private final TestClock clock = new TestClock();
+  private final TestLog log = new TestLog(false, clock);
 
   /** Its periodic wake-up comes after the test's limit, so it cannot hide a missing one. */
   private final Sender sender =
-      new Sender(worker, () -> new Stamp(1, 0, false), TimeUnit.HOURS.toNanos(1));
-
-  @AfterEach
-  void stop() {
-    worker.shutdownNow();
-    log.close();
-  }
+      new Sender(clock, () -> new Stamp(1, 0, false), TimeUnit.HOURS.toNanos(1));
 
   @Test
-  void aLoneItemWaitsForOthersAndThenGoesAlone() throws Exception {
-    // The worker reads the start time, so that none of its later steps has an earlier time.
-    long start =
-        worker
-            .submit(
-                () -> {
-                  sender.start(log.add(1, new OneItemDone()));
-                  return System.nanoTime();
-                })
-            .get();
+  void aLoneItemWaitsForOthersAndThenGoesAlone() {
+    sender.start(log.add(1, new OneItemDone()));
     for (int i = 0; i < 5; i++) {
       Gathering item = new Gathering(ByteString.copyFromUtf8("" + i), new CompletableFuture<>());
       sender.submit(item);
-      item.answer().get();
+      clock.await(item.answer());
+      long due = i * Sender.GATHER_NANOS;
+      assertThat(clock.nanos()).isBetween(due, due + TestLog.ROUND_NANOS);
     }
-    // A lower bound holds on a machine of any speed.
-    assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(4 * Sender.GATHER_NANOS);
     assertThat(log.decided).hasSize(5);
   }
 

@@ -6,8 +6,6 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.remora.crash.log.StateMachine;
@@ -21,6 +19,9 @@ import org.remora.tests.support.Seeds;
 /** A log on one thread, which a test can hold up, reorder and fail. */
 final class TestLog implements AutoCloseable {
   static final int COMMAND_BYTES = 8_192;
+
+  /** The time between two rounds of decisions. */
+  static final long ROUND_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   enum Order {
     AS_SENT,
@@ -47,27 +48,29 @@ final class TestLog implements AutoCloseable {
 
   private final boolean liars;
   private boolean hasSwapped;
-  private long pausedUntil = System.nanoTime();
+  private long pausedUntil;
   private final List<StateMachine> machines = new CopyOnWriteArrayList<>();
   private final List<Entry> waiting = new ArrayList<>();
   private final Random random = new Random(Seeds.SEED);
-  final ScheduledExecutorService loop = Executors.newSingleThreadScheduledExecutor();
+  final ChainClock loop;
 
-  TestLog(boolean liars) {
+  TestLog(boolean liars, ChainClock loop) {
     this.liars = liars;
-    loop.scheduleWithFixedDelay(this::decide, 0, 1, TimeUnit.MILLISECONDS);
+    this.loop = loop;
+    pausedUntil = loop.nanos();
+    loop.repeat(0, ROUND_NANOS, this::decide);
   }
 
   private synchronized void decide() {
     List<Entry> due = new ArrayList<>(waiting);
     int late = delayed;
-    if (isHeld || System.nanoTime() - pausedUntil < 0) {
+    if (isHeld || loop.nanos() - pausedUntil < 0) {
       return;
     }
     hasSwapped = !hasSwapped && pauseNanos > 0 && due.size() > 2;
     if (hasSwapped) {
       due = new ArrayList<>(List.of(due.get(1), due.get(0)));
-      pausedUntil = System.nanoTime() + pauseNanos;
+      pausedUntil = loop.nanos() + pauseNanos;
       swaps.incrementAndGet();
     }
     due.removeIf(entry -> entry.process() == late);
@@ -104,7 +107,7 @@ final class TestLog implements AutoCloseable {
 
   @Override
   public void close() {
-    loop.shutdownNow();
+    loop.close();
   }
 
   private final class Replica implements Log {
