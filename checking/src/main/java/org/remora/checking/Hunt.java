@@ -83,10 +83,22 @@ public record Hunt(String algorithm, Given given, Execution.Mode mode) implement
    *     algorithms permit
    * @param eventsMax the largest number of events in a run that did not fail
    * @param failure the first failure
+   * @param excuses the excused runs of the crash log; {@link Excuses#NONE} for other algorithms
    */
   public record Sample(
-      long runs, long decided, long aborted, long eventsMax, Optional<Failure> failure) {
+      long runs,
+      long decided,
+      long aborted,
+      long eventsMax,
+      Optional<Failure> failure,
+      Excuses excuses) {
     static final Sample NONE = new Sample(0, 0, 0, 0, Optional.empty());
+
+    /** Results without excused runs. */
+    public Sample(
+        long runs, long decided, long aborted, long eventsMax, Optional<Failure> failure) {
+      this(runs, decided, aborted, eventsMax, failure, Excuses.NONE);
+    }
 
     /** Adds the results of later seeds. */
     public Sample plus(Sample later) {
@@ -95,7 +107,8 @@ public record Hunt(String algorithm, Given given, Execution.Mode mode) implement
           decided + later.decided,
           aborted + later.aborted,
           Math.max(eventsMax, later.eventsMax),
-          failure.isPresent() ? failure : later.failure);
+          failure.isPresent() ? failure : later.failure,
+          excuses.plus(later.excuses));
     }
   }
 

@@ -6,6 +6,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.checking.plan.LogPlan;
 import org.remora.checking.plan.LogPlans;
+import org.remora.checking.program.LogEvents;
 import org.remora.crash.log.LogMutation;
 import org.remora.memory.Names;
 import org.remora.memory.RegionTable;
@@ -160,12 +161,16 @@ public record LogHunt(
     Run run = trial.run(plan);
     Optional<Counterexample> wrong = trial.counterexample(run);
     seen.accept(run.seen());
-    boolean holds = wrong.isEmpty();
+    if (wrong.isPresent()) {
+      return new Hunt.Sample(1, 0, 0, 0, Optional.of(new Hunt.Failure(seed, wrong.get().wrong())));
+    }
+    LogEvents events = LogProgram.judged(run).events();
+    Excuses.Kind kind =
+        isBroken() && events.excuse == null && !events.finished
+            ? Excuses.Kind.STALL_RULE_BROKEN
+            : events.excuse;
+    Excuses excuses = Excuses.of(kind, LogPlan.of(plan).hasDisks(plan), events.wentBack > 0);
     return new Hunt.Sample(
-        1,
-        holds && LogProgram.judged(run).events().finished ? 1 : 0,
-        0,
-        holds ? run.world().events() : 0,
-        wrong.map(found -> new Hunt.Failure(seed, found.wrong())));
+        1, events.finished ? 1 : 0, 0, run.world().events(), Optional.empty(), excuses);
   }
 }

@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.checking.Excuses.Kind;
 import org.remora.checking.plan.LogPlan;
 import org.remora.checking.program.Answers;
 import org.remora.checking.program.DiskFaults;
@@ -606,6 +607,7 @@ public final class LogProgram implements Program {
     events.wentBack = run.world().disks().rollbacks().size();
     events.unnoticeable = disks().areUnnoticeable();
     if (events.unnoticeable) {
+      events.excuse = events.misled ? Kind.UNNOTICEABLE_VIOLATED : Kind.UNNOTICEABLE_UNCHECKED;
       if (violations.isEmpty() && servingReplicasDiffer(run)) {
         violations.add("replicas with different histories go on serving");
       }
@@ -617,8 +619,11 @@ public final class LogProgram implements Program {
       }
     }
     boolean stopped = end == SimWorld.End.LIMIT && violations.isEmpty();
-    events.stuck = stopped && mayBeStuck(run);
-    if (stopped && !events.stuck) {
+    events.excuse = stopped ? excuseForStall(run) : null;
+    events.stuck = events.excuse != null;
+    if (end == SimWorld.End.QUIESCENT) {
+      events.excuse = Kind.STALL_NO_EVENTS;
+    } else if (stopped && !events.stuck) {
       stall =
           "no progress: the log has stalled; number of applied commands per replica: "
               + parts.values().stream().map(part -> part.machine.size()).toList()
@@ -636,31 +641,36 @@ public final class LogProgram implements Program {
   }
 
   /**
-   * Whether the log may have stopped. All replicas that knew what the ring no longer holds may have
-   * crashed: then no live one finds what it misses, and the leader had stopped waiting for some. A
-   * replica that does not know that it misses anything has no more than the leader, which does.
+   * Why the log may have stopped; null if it must not. All replicas that knew what the ring no
+   * longer holds may have crashed: then no live one finds what it misses, and the leader had
+   * stopped waiting for some. A replica that does not know that it misses anything has no more than
+   * the leader, which does.
    */
-  private boolean mayBeStuck(Run run) {
+  private @Nullable Kind excuseForStall(Run run) {
     if (mayStop()) {
-      return true;
+      return Kind.STALL_MEMORIES_LOST;
     }
     Part leader = parts.get(lastLeader());
     if (leader == null) {
-      return false;
+      return null;
     }
     if (leader.gone) {
-      return true; // its state came from a replica that failed alone, and nobody else is to lead
+      // Its state came from a replica that failed alone, and nobody else is to lead.
+      return Kind.STALL_LEADER_STOPPED;
     }
     boolean lied = plan().faults().stream().anyMatch(Fault.LyingDisk.class::isInstance);
-    return (lied
-            || (events.leftBehind > 0
-                && parts.values().stream().anyMatch(part -> isLost(run, part))))
-        && parts.values().stream()
-            .allMatch(
-                part ->
-                    isLost(run, part)
-                        || isBehind(run, part)
-                        || (isBehind(run, leader) && part.machine.size() <= leader.machine.size()));
+    boolean areLost =
+        (lied
+                || (events.leftBehind > 0
+                    && parts.values().stream().anyMatch(part -> isLost(run, part))))
+            && parts.values().stream()
+                .allMatch(
+                    part ->
+                        isLost(run, part)
+                            || isBehind(run, part)
+                            || (isBehind(run, leader)
+                                && part.machine.size() <= leader.machine.size()));
+    return areLost ? Kind.STALL_ENTRIES_LOST : null;
   }
 
   private boolean isLost(Run run, Part part) {

@@ -82,6 +82,9 @@ final class CheckedPage {
         "The model of the Byzantine log",
         "consensus-byzantine/src/test/java/org/remora/byzantine/log/SmallWorldTest",
         "states");
+    paragraph("## Excused runs");
+    paragraph("The random runs of the Byzantine log excuse none: each must be safe and finish.");
+    section("The crash log", "checking/src/test/java/org/remora/checking/ExcusesTest", "runs");
     paragraph("## Seeds that find a broken rule");
     String tests = "tests/src/test/java/org/remora/tests/";
     section("Paxos", tests + "crash/MutationTest", "limit");

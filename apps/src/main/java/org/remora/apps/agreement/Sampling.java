@@ -13,6 +13,7 @@ import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Terminal;
 import org.remora.checking.BadScenarioException;
 import org.remora.checking.Hunt;
+import org.remora.checking.LogHunt;
 import org.remora.checking.RandomRuns;
 import org.remora.sim.SpaceTimeDiagram;
 import org.remora.sim.TraceEvent;
@@ -100,6 +101,9 @@ final class Sampling {
                 object.writeNumberField("seconds", seconds);
                 object.writeNumberField("liarHeard", seen.liarHeard());
                 object.writeNumberField("restarted", seen.restarted());
+                if (hunt instanceof LogHunt) {
+                  ExcusesReport.write(sample.excuses(), object);
+                }
               }));
     } else {
       out.printf("%s: %,d random executions, %.1f s%n", hunt.algorithm(), sample.runs(), seconds);
@@ -108,6 +112,9 @@ final class Sampling {
       }
       if (failure.isEmpty() || shrunk == null) {
         out.println(seen);
+        if (hunt instanceof LogHunt) {
+          ExcusesReport.print(sample.excuses(), out);
+        }
         out.println("no violation");
       } else {
         out.println(

@@ -1,5 +1,8 @@
 package org.remora.checking.program;
 
+import org.jspecify.annotations.Nullable;
+import org.remora.checking.Excuses;
+
 /**
  * Counts the events in a run of the replicated log, by kind. Tests check that random executions
  * cover every kind.
@@ -43,4 +46,7 @@ public final class LogEvents {
 
   /** Whether everything was answered, and all replicas caught up. */
   public boolean finished;
+
+  /** Why the run need not meet all usual requirements; null if it must. */
+  public Excuses.@Nullable Kind excuse;
 }
