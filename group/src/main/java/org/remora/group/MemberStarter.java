@@ -158,7 +158,7 @@ public final class MemberStarter {
     // connections make the memories refuse the first.
     Archive archive = openStore(held);
     startMemory(held);
-    Node node = held.add(Starts.process(group, self, null, callerRuns, identity));
+    Node node = held.add(Starts.process(group, self, null, callerRuns, identity, archive));
     held.watch(() -> node.failure().map(Throwable::toString));
     AtomicReference<@Nullable String> ended = new AtomicReference<>();
     held.watch(() -> Optional.ofNullable(ended.get()));
@@ -215,7 +215,7 @@ public final class MemberStarter {
     var signer = byzantine.ofReplica(self);
     Archive archive = openStore(held); // first, as for the crash log
     startMemory(held);
-    Node node = held.add(Starts.process(group, self, signer, false));
+    Node node = held.add(Starts.process(group, self, signer, false, null, archive));
     held.watch(() -> node.failure().map(Throwable::toString));
     Log log = joiner.join(node, machine, archive, held::watch);
     SocketGuest.Port learners =

@@ -86,7 +86,7 @@ class SimulatedGroupTest {
     }
   }
 
-  /** A run is numbered by the wall clock, and must still replace the earlier one. */
+  /** A run is numbered by the wall clock, and no memory reports the earlier run in time. */
   @Test
   void aMemberRestartsAfterItsClockWentBack() throws Exception {
     try (var group = three().start()) {
@@ -96,7 +96,14 @@ class SimulatedGroupTest {
       assertThat(machine.run(() -> Platform.current().currentTimeMillis()))
           .isEqualTo(group.simulation().machine(1).wallClock().toEpochMilli() - 600_000);
       assertThat(Platform.current().isSimulated()).isFalse();
-      assertThat(group.restart(2).log().append(Value.EMPTY).get().asText()).isEqualTo("1");
+      machine.powerCut();
+      group.isolate(2);
+      machine.hangDisk(Duration.ofSeconds(5));
+      Member restarted = group.restart(2);
+      group.simulation().runFor(Duration.ofSeconds(5));
+      group.heal();
+
+      assertThat(restarted.log().append(Value.EMPTY).get().asText()).isEqualTo("1");
     }
   }
 

@@ -120,7 +120,7 @@ public final class SocketProcess implements Node {
             group.memories().size(),
             settings.used,
             settings.memoryBytesMax,
-            Authentication.newRun());
+            Authentication.newRun(settings.epoch));
     channels = new Channels();
     refusals = new LinkRefusals(group.processes().size());
     for (int process = 1; process <= group.processes().size(); process++) {
@@ -532,6 +532,7 @@ public final class SocketProcess implements Node {
     private boolean callerRuns;
     private ProcessSet used;
     private EarlierRuns earlierRuns = EarlierRuns.UNKNOWN;
+    private long epoch;
     private int messageBytesMax = 16 << 20;
     private long linkBytesMax = 64L << 20;
     private long memoryBytesMax = 64L << 20;
@@ -554,6 +555,12 @@ public final class SocketProcess implements Node {
      */
     public Settings earlierRuns(EarlierRuns runs) {
       earlierRuns = Objects.requireNonNull(runs);
+      return this;
+    }
+
+    /** The first epoch of this {@link org.remora.memory.Run}; by default the wall clock. */
+    public Settings epoch(long first) {
+      epoch = first;
       return this;
     }
 

@@ -76,6 +76,7 @@ public final class VerbsMachine implements RunningMachine {
                 settings.processes,
                 settings.processes,
                 settings.earlierRuns(),
+                /* epoch= */ 0,
                 settings.address,
                 addresses,
                 settings.used.get(process - 1),

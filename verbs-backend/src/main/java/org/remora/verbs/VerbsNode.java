@@ -79,6 +79,7 @@ public final class VerbsNode extends ForwardingProcess implements Node {
             group.processes().size(),
             settings.hostsAfter,
             settings.earlierRuns,
+            settings.epoch,
             card,
             group.memories(),
             settings.used,
@@ -151,6 +152,7 @@ public final class VerbsNode extends ForwardingProcess implements Node {
     private @Nullable Signer signer;
     private @Nullable LogIdentity identity;
     private EarlierRuns earlierRuns = EarlierRuns.UNKNOWN;
+    private long epoch;
     private int hostsAfter;
     private ProcessSet used;
     private Tuning tuning = Tuning.DEFAULT;
@@ -226,6 +228,12 @@ public final class VerbsNode extends ForwardingProcess implements Node {
      */
     public Settings earlierRuns(EarlierRuns runs) {
       earlierRuns = Objects.requireNonNull(runs);
+      return this;
+    }
+
+    /** The first epoch of this {@link org.remora.memory.Run}; by default the wall clock. */
+    public Settings epoch(long first) {
+      epoch = first;
       return this;
     }
 

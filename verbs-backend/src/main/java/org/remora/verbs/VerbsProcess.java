@@ -125,6 +125,7 @@ final class VerbsProcess implements ProcessContext {
       int processes,
       int hostsAfter,
       EarlierRuns earlierRuns,
+      long epoch,
       InetAddress address,
       List<InetSocketAddress> hosts,
       ProcessSet used,
@@ -159,7 +160,7 @@ final class VerbsProcess implements ProcessContext {
     transport = new VerbsTransport(this, hosts.size());
     memories =
         new RemoteMemories(
-            transport, hosts.size(), used, WAITING_BYTES_MAX, Authentication.newRun());
+            transport, hosts.size(), used, WAITING_BYTES_MAX, Authentication.newRun(epoch));
   }
 
   /** Lets the loop poll these links, if they run over RDMA; before {@link #start}. */

@@ -149,22 +149,24 @@ public final class Starts {
    */
   public static Node process(GroupFile file, int self, @Nullable Signer signer, boolean callerRuns)
       throws IOException {
-    return process(file, self, signer, callerRuns, null);
+    return process(file, self, signer, callerRuns, null, Archive.NONE);
   }
 
-  /** As above, with the log that its connections name; null for none. */
+  /** As above, with the log that its connections name, or null, and with its open store. */
   public static Node process(
       GroupFile file,
       int self,
       @Nullable Signer signer,
       boolean callerRuns,
-      @Nullable LogIdentity identity)
+      @Nullable LogIdentity identity,
+      Archive store)
       throws IOException {
+    long epoch = store instanceof FileArchive files ? RunFile.next(files.directory()) : 0;
     if (file.transport() == Transport.RDMA) {
-      return Rdma.process(file, self, signer, identity);
+      return Rdma.process(file, self, signer, identity, epoch);
     }
     SocketProcess.Settings settings =
-        SocketProcess.of(self, file.group(), file.credentials().ofReplica(self));
+        SocketProcess.of(self, file.group(), file.credentials().ofReplica(self)).epoch(epoch);
     if (identity != null) {
       settings.identity(identity);
     }

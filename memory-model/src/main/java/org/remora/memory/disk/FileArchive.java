@@ -219,6 +219,11 @@ public final class FileArchive implements Archive {
     return last;
   }
 
+  /** The directory. Names that begin with a dot are free for other files. */
+  public Path directory() {
+    return directory;
+  }
+
   /** Whether the archive holds nothing. Call it before the archive is in use. */
   public boolean isEmpty() {
     return last == 0;

@@ -49,7 +49,13 @@ public final class Authentication {
 
   /** The run of a process that starts now. */
   public static Run newRun() {
-    return new Run(Math.max(1, Platform.current().currentTimeMillis()), unique());
+    return newRun(0);
+  }
+
+  /** The same with a given epoch; 0 stands for the wall clock. */
+  public static Run newRun(long epoch) {
+    long chosen = epoch == 0 ? Platform.current().currentTimeMillis() : epoch;
+    return new Run(Math.max(1, Math.min(chosen, Run.EPOCH_MAX)), unique());
   }
 
   /** A new nonce that begins with these parts, if any. Its other bytes are unpredictable. */

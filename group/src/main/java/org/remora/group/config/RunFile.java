@@ -1,0 +1,46 @@
+package org.remora.group.config;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.remora.memory.Run;
+import org.remora.memory.files.DurableFiles;
+import org.remora.memory.platform.Platform;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The file {@code .run} in a replica's store: the format's version, and the epoch of the last
+ * {@link Run}. With it, a restarted replica is the newer run even if its clock went back. The
+ * memories would say so too, but may answer too late, and the replica would then stop as if it had
+ * been replaced. Safety does not depend on the file. Earlier releases ignore it.
+ */
+final class RunFile {
+  private static final Pattern FORMAT = Pattern.compile("1 ([0-9]{1,18})\n");
+
+  private RunFile() {}
+
+  /** Chooses and records the epoch of a run that starts. The caller holds the store's lock. */
+  static long next(Path store) {
+    Path file = store.resolve(".run");
+    long epoch = Platform.current().currentTimeMillis();
+    try {
+      if (Files.exists(file)) {
+        Matcher last = FORMAT.matcher(Files.readString(file, ISO_8859_1));
+        if (!last.matches()) {
+          throw new IOException("it is damaged, or not of version 1; delete it");
+        }
+        epoch = Math.max(epoch, Long.parseLong(last.group(1)) + 1);
+      }
+      byte[] text = ("1 " + epoch + "\n").getBytes(ISO_8859_1);
+      DurableFiles.replace(file, store.resolve(".run.partial"), out -> out.write(text));
+    } catch (IOException e) {
+      LoggerFactory.getLogger(RunFile.class)
+          .warn("cannot record this start in {}: {}", file, e.getMessage());
+    }
+    return epoch;
+  }
+}
