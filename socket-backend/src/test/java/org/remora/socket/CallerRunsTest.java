@@ -1,6 +1,7 @@
 package org.remora.socket;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -146,11 +147,7 @@ final class CallerRunsTest {
       process.execute(heard::countDown);
       process.execute(() -> process.clock().after(1, heard::countDown));
       assertThat(heard.await(10, TimeUnit.SECONDS)).isTrue();
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-      while (polls.get() < before + 1_000 && System.nanoTime() < deadline) {
-        Thread.onSpinWait();
-      }
-      assertThat(polls.get()).isGreaterThanOrEqualTo(before + 1_000);
+      await("1,000 more polls").until(polls::get, count -> count >= before + 1_000);
     }
   }
 

@@ -3,6 +3,7 @@ package org.remora.socket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -274,9 +275,7 @@ final class DurabilityTest {
           host.memory.table.write(1, 3, 0, Value.of("shown"));
           long before = host.counts().operations();
           reading.start();
-          while (host.counts().operations() == before) {
-            Thread.onSpinWait();
-          }
+          await("the read at the host").until(() -> host.counts().operations() != before);
           assertThatThrownBy(() -> read.get(100, TimeUnit.MILLISECONDS))
               .isInstanceOf(TimeoutException.class);
         }
@@ -325,7 +324,7 @@ final class DurabilityTest {
         assertThat(write(two, i % 3, Value.of(content))).isEqualTo(Outcome.ACK);
         largest = Math.max(largest, Files.size(file));
         // Otherwise the size would depend on how long the disk takes to force the new file.
-        SocketScene.await("the compaction", () -> !Files.exists(directory.resolve("journal.new")));
+        await("the compaction").until(() -> !Files.exists(directory.resolve("journal.new")));
       }
       assertThat(write(one, 0, Value.of("no"))).isEqualTo(Outcome.NAK);
     }

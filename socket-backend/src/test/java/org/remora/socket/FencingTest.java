@@ -2,17 +2,17 @@ package org.remora.socket;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -67,14 +67,6 @@ final class FencingTest {
             .start());
   }
 
-  private static void await(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("still awaiting " + what).isLessThan(deadline);
-      LockSupport.parkNanos(50_000);
-    }
-  }
-
   private static CompletableFuture<Outcome> write(SocketProcess process, int memory, String text) {
     CompletableFuture<Outcome> ended = new CompletableFuture<>();
     process.onEnd(ended::completeExceptionally);
@@ -87,7 +79,7 @@ final class FencingTest {
   }
 
   private static void assertReplaced(SocketProcess process) {
-    await("the end of the replaced run", () -> process.failure().isPresent());
+    await("the end of the replaced run").until(() -> process.failure().isPresent());
     assertThat(process.failure().orElseThrow()).hasMessage("process 1 was replaced by a newer run");
   }
 
@@ -98,12 +90,12 @@ final class FencingTest {
     SocketProcess older = process(proxy.endpoint());
     assertThat(outcome(write(older, 1, "older"))).isEqualTo(Outcome.ACK);
     // As if it was stopped with an operation on its way.
-    proxy.stalled = true;
+    proxy.stall(true);
     CompletableFuture<Outcome> inFlight = write(older, 1, "in flight");
 
     SocketProcess newer = process(host.endpoint());
     assertThat(outcome(write(newer, 1, "newer"))).isEqualTo(Outcome.ACK);
-    proxy.stalled = false;
+    proxy.stall(false);
     assertReplaced(older);
     assertThatThrownBy(() -> outcome(inFlight))
         .isInstanceOf(ExecutionException.class)
@@ -164,13 +156,13 @@ final class FencingTest {
     RawClient.ready(two, 1, KEYS, before).close();
     Proxy slowOne = open(new Proxy(one.endpoint(), 1));
     Proxy slowTwo = open(new Proxy(two.endpoint(), 1));
-    slowOne.stalled = true;
-    slowTwo.stalled = true;
+    slowOne.stall(true);
+    slowTwo.stall(true);
     SocketProcess process = process(slowOne.endpoint(), slowTwo.endpoint(), forgetful.endpoint());
     CompletableFuture<Outcome> first = write(process, 3, "on the third");
-    await("the third", () -> forgetful.counts().admitted() > 0);
-    slowOne.stalled = false;
-    slowTwo.stalled = false;
+    await("the third").until(() -> forgetful.counts().admitted(), seen -> seen > 0);
+    slowOne.stall(false);
+    slowTwo.stall(false);
     assertThat(outcome(write(process, 1, "on the first"))).isEqualTo(Outcome.ACK);
     assertThat(outcome(write(process, 2, "on the second"))).isEqualTo(Outcome.ACK);
     assertThat(outcome(first)).isEqualTo(Outcome.ACK);
@@ -191,7 +183,7 @@ final class FencingTest {
       }
       AtomicInteger ended = new AtomicInteger();
       runs.forEach(run -> run.onEnd(why -> ended.incrementAndGet()));
-      await("the end of two", () -> ended.get() == 2);
+      await("the end of two").until(() -> ended.get(), seen -> seen == 2);
       SocketProcess left =
           runs.stream().filter(run -> run.failure().isEmpty()).findFirst().orElseThrow();
       for (int memory = 1; memory <= 3; memory++) {
@@ -215,17 +207,17 @@ final class FencingTest {
     Proxy proxy = open(new Proxy(receiver.endpoint(), 1));
     SocketProcess older = sender(proxy.endpoint());
     send(older, "older");
-    await("the first message", () -> received.contains("older"));
-    proxy.stalled = true;
+    await("the first message").until(() -> received.contains("older"));
+    proxy.stall(true);
     send(older, "in flight");
-    await("another millisecond", new LaterMillis());
+    await("another millisecond").until(new LaterMillis());
     SocketProcess newer = sender(receiver.endpoint());
     send(newer, "newer");
-    await("the second message", () -> received.contains("newer"));
-    proxy.stalled = false;
+    await("the second message").until(() -> received.contains("newer"));
+    proxy.stall(false);
     assertReplaced(older);
     send(newer, "newest");
-    await("the last message", () -> received.contains("newest"));
+    await("the last message").until(() -> received.contains("newest"));
     assertThat(received).containsExactly("older", "newer", "newest");
   }
 
@@ -253,9 +245,9 @@ final class FencingTest {
                 .links(0, Value::toString)
                 .onReceive((from, message) -> answers.add(message.asText())));
     send(older, "older");
-    await("the first answer", () -> answers.contains("older"));
-    proxy.stalled = true;
-    await("another millisecond", new LaterMillis());
+    await("the first answer").until(() -> answers.contains("older"));
+    proxy.stall(true);
+    await("another millisecond").until(new LaterMillis());
     send(sender(echo.endpoint()), "newer");
     Thread.sleep(ANSWER_MILLIS);
     assertThat(older.failure()).isEmpty();
@@ -263,11 +255,11 @@ final class FencingTest {
   }
 
   /** Without memories to ask, the wall clock alone orders two starts. */
-  private static final class LaterMillis implements BooleanSupplier {
+  private static final class LaterMillis implements Callable<Boolean> {
     private final long begun = System.currentTimeMillis();
 
     @Override
-    public boolean getAsBoolean() {
+    public Boolean call() {
       return System.currentTimeMillis() > begun;
     }
   }

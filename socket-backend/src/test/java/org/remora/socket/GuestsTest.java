@@ -2,6 +2,7 @@ package org.remora.socket;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -14,6 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -59,24 +62,20 @@ class GuestsTest extends SocketScene {
   /** Repeats a call until it is answered, as the users of a guest do. */
   private static String ask(SocketGuest guest, String request) {
     CompletableFuture<Value> answer = new CompletableFuture<>();
-    await(
-        "an answer",
-        () -> {
-          guest.execute(() -> guest.ask(1, Value.of(request), answer::complete));
-          aWhile();
-          return answer.isDone();
-        });
-    return answer.join().asText();
+    return await("an answer")
+        .ignoring(TimeoutException.class)
+        .untilReturns(
+            () -> {
+              guest.execute(() -> guest.ask(1, Value.of(request), answer::complete));
+              return answer.get(30, TimeUnit.MILLISECONDS).asText();
+            });
   }
 
   private static void awaitTrouble(SocketGuest guest, String text) {
-    await(
-        text,
-        () ->
-            CompletableFuture.supplyAsync(guest::troubles, guest::execute)
-                .join()
-                .toString()
-                .contains(text));
+    await(text)
+        .until(
+            () -> CompletableFuture.supplyAsync(guest::troubles, guest::execute).join().toString(),
+            seen -> seen.contains(text));
   }
 
   @Test
@@ -116,7 +115,7 @@ class GuestsTest extends SocketScene {
             guest.ask(1, Value.EMPTY, all::add);
           }
         });
-    await("all answers", () -> all.size() == 100);
+    await("all answers").until(() -> all.size(), seen -> seen == 100);
     assertThat(all).containsOnly(Value.of("0 ahead"));
   }
 
@@ -136,7 +135,7 @@ class GuestsTest extends SocketScene {
     SocketGuest guest = guest(KEYS);
     assertThat(ask(guest, "x".repeat(REQUEST_BYTES_MAX))).hasSize(REQUEST_BYTES_MAX);
     guest.execute(() -> guest.ask(1, Value.of(new byte[REQUEST_BYTES_MAX + 1]), answer -> {}));
-    await("the refusal", () -> process.malformedConnections() == 1);
+    await("the refusal").until(() -> process.malformedConnections(), seen -> seen == 1);
     assertThat(ask(guest, "again")).isEqualTo("again");
   }
 
@@ -161,7 +160,8 @@ class GuestsTest extends SocketScene {
             greedy.ask(1, Value.EMPTY, answer -> resumed.set(block(resume)));
           }
         });
-    await("answers up to the limit", () -> answered.get() >= Guests.BYTES_MAX / large.length());
+    await("answers up to the limit")
+        .until(() -> answered.get() >= Guests.BYTES_MAX / large.length());
     // The sockets buffer some answers, so the connection may still be open. While it is, the greedy
     // guest gets a turn between any two calls of the modest one.
     int before;
@@ -171,7 +171,7 @@ class GuestsTest extends SocketScene {
       ask(modest, "served again");
     } while (answered.get() > before);
     resume.countDown();
-    await("the greedy guest", resumed::get);
+    await("the greedy guest").until(resumed::get);
     ask(greedy, "connected again");
     assertThat(answered.get()).isLessThan(calls / 5);
   }
@@ -243,7 +243,7 @@ class GuestsTest extends SocketScene {
             });
     process.execute(calling);
     Unread single = calling.get();
-    await("all calls", () -> served.get() == crowd.size() + 1);
+    await("all calls").until(() -> served.get() == crowd.size() + 1);
     assertThat(CompletableFuture.supplyAsync(single::isClosed, process::execute).get()).isFalse();
     assertThat(crowd).anyMatch(Connection::isClosed);
     assertThat(place.get()).isLessThanOrEqualTo(3);

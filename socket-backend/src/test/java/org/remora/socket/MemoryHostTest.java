@@ -3,6 +3,7 @@ package org.remora.socket;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.Closeable;
 import java.io.FileInputStream;
@@ -20,9 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
 import javax.net.ssl.SSLContext;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
@@ -55,14 +54,6 @@ final class MemoryHostTest {
 
   private static MemoryHost.Settings settings() {
     return MemoryHost.of(1, Endpoint.tcp("127.0.0.1", 0), KEYS);
-  }
-
-  private static void await(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("still awaiting " + what).isLessThan(deadline);
-      Thread.onSpinWait();
-    }
   }
 
   private static void assertServes(MemoryHost host, int process) throws IOException {
@@ -129,7 +120,7 @@ final class MemoryHostTest {
         skipping.frame(Wire.NOTHING, 2, Value.EMPTY);
         assertThat(skipping.isClosedByHost()).isTrue();
       }
-      await("the counts", () -> host.counts().malformed() == 3);
+      await("the counts").until(() -> host.counts().malformed(), seen -> seen == 3);
       assertServes(host, 1);
     }
   }
@@ -237,7 +228,7 @@ final class MemoryHostTest {
           stream.start();
           reader.start();
           Value before = Value.ofWord(round);
-          await("the stream", () -> !host.memory.table.peek(0, 0).equals(before));
+          await("the stream").until(() -> !host.memory.table.peek(0, 0).equals(before));
           try (RawClient newer = RawClient.ready(host, 1, KEYS)) {
             Value left = newer.read(0, 0);
             for (int again = 0; again < 20; again++) {
@@ -281,7 +272,7 @@ final class MemoryHostTest {
                   }
                 });
         flood.start();
-        await("some operations", () -> host.counts().operations() > 0);
+        await("some operations").until(() -> host.counts().operations(), seen -> seen > 0);
         for (int i = 0; i < 20; i++) {
           assertServes(host, 2);
         }
@@ -351,7 +342,8 @@ final class MemoryHostTest {
         client.connect(
             new InetSocketAddress(
                 Objects.requireNonNull(host.endpoint().host()), host.endpoint().port()));
-        await("its rest", () -> thread.getState() == Thread.State.TIMED_WAITING);
+        await("its rest")
+            .until(() -> thread.getState(), seen -> seen == Thread.State.TIMED_WAITING);
       } finally {
         for (Closeable each : hoard) {
           each.close();
@@ -496,7 +488,7 @@ final class MemoryHostTest {
           reader.operation(
               Wire.READ_RANGE,
               Value.of(ByteBuffer.allocate(12).putInt(0).putInt(0).putInt(registers).array()));
-          await("the beginning of the answer", reader::hasInput);
+          await("the beginning of the answer").until(reader::hasInput);
         }
       }
       Value answer = Objects.requireNonNull(reader.next()).body();
@@ -569,7 +561,7 @@ final class MemoryHostTest {
       SocketChannel.open(
               new InetSocketAddress(InetAddress.getLoopbackAddress(), host.endpoint().port()))
           .close();
-      await("the end of the host", () -> host.failure().isPresent());
+      await("the end of the host").until(() -> host.failure().isPresent());
       assertThat(host.failure()).containsInstanceOf(IllegalStateException.class);
     }
   }

@@ -20,10 +20,10 @@ final class Proxy implements AutoCloseable {
   private final List<Socket> sockets = new ArrayList<>();
 
   /** Connections are accepted, and nothing passes. */
-  volatile boolean stalled;
+  private boolean stalled;
 
   /** Answers do not pass, requests do. */
-  volatile boolean mute;
+  private boolean mute;
 
   /** So many answers pass before {@link #mute} holds the next one back. */
   final AtomicInteger passing = new AtomicInteger();
@@ -33,6 +33,9 @@ final class Proxy implements AutoCloseable {
 
   /** One byte in so many is changed; 0 for none. */
   volatile int corruption;
+
+  /** The connections that were refused so far. */
+  final AtomicInteger refused = new AtomicInteger();
 
   private final SplittableRandom random;
 
@@ -51,12 +54,30 @@ final class Proxy implements AutoCloseable {
     target = other;
   }
 
+  synchronized void stall(boolean on) {
+    stalled = on;
+    notifyAll();
+  }
+
+  synchronized void mute(boolean on) {
+    mute = on;
+    notifyAll();
+  }
+
+  /** Blocks while data is held back. After a cut, the write that follows fails. */
+  private synchronized void hold(Socket to, boolean heldIfMute) throws InterruptedException {
+    while ((stalled || (mute && heldIfMute)) && !to.isClosed() && !listener.isClosed()) {
+      wait();
+    }
+  }
+
   /** Breaks every connection. */
   synchronized void cut() throws IOException {
     for (Socket socket : sockets) {
       socket.close();
     }
     sockets.clear();
+    notifyAll();
   }
 
   @Override
@@ -71,6 +92,7 @@ final class Proxy implements AutoCloseable {
         Socket client = listener.accept();
         if (refusing) {
           client.close();
+          refused.incrementAndGet();
           continue;
         }
         Socket server = new Socket();
@@ -105,12 +127,7 @@ final class Proxy implements AutoCloseable {
       OutputStream out = to.getOutputStream();
       for (int n = in.read(buffer); n >= 0; n = in.read(buffer)) {
         boolean passes = answers && passing.getAndUpdate(left -> Math.max(0, left - 1)) > 0;
-        while (stalled || (mute && answers && !passes)) {
-          if (from.isClosed() || to.isClosed() || listener.isClosed()) {
-            return;
-          }
-          Thread.sleep(1);
-        }
+        hold(to, answers && !passes);
         for (int i = 0; i < n && corruption > 0; i++) {
           if (chance.nextInt(corruption) == 0) {
             buffer[i] ^= (byte) (1 << chance.nextInt(8));

@@ -1,13 +1,12 @@
 package org.remora.socket;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.Value;
 import org.remora.tests.support.Integration;
@@ -42,28 +41,20 @@ final class SocketLinksTest extends SocketScene {
                       assertThat(from).isEqualTo(1);
                       received.add(message.word());
                     }));
-    Thread feeder =
-        new Thread(
-            () -> {
-              for (int i = 0; i < messages; i++) {
-                long number = i;
-                sender.execute(
-                    () -> sender.links(3, Value::toString).send(2, Value.ofWord(number)));
-                if (i % 1_000 == 0) {
-                  LockSupport.parkNanos(1_000_000);
-                }
-              }
-            });
-    feeder.start();
-    for (int cut = 0; cut < 20; cut++) {
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
-      proxy.cut();
+    for (int i = 0; i < messages; i++) {
+      long number = i;
+      sender.execute(() -> sender.links(3, Value::toString).send(2, Value.ofWord(number)));
+      if (i % 1_000 == 999) {
+        // The cut hits a working connection, while the rest of this thousand is under way.
+        await("message " + (number - 999)).until(received::size, count -> count > number - 999);
+        proxy.cut();
+      }
     }
-    feeder.join();
-    await("the messages", () -> received.size() >= messages);
-    aWhile();
+    // Any duplicate would arrive before this last message, which needs a new connection.
+    sender.execute(() -> sender.links(3, Value::toString).send(2, Value.ofWord(messages)));
+    await("the messages").until(received::size, count -> count > messages);
     List<Long> expected = new ArrayList<>();
-    for (long i = 0; i < messages; i++) {
+    for (long i = 0; i <= messages; i++) {
       expected.add(i);
     }
     assertThat(new ArrayList<>(received)).isEqualTo(expected);
@@ -92,10 +83,10 @@ final class SocketLinksTest extends SocketScene {
           other.links(1, Value::toString).onReceive((from, message) -> received.incrementAndGet());
         });
     crashing.execute(() -> crashing.links(1, Value::toString).send(2, Value.EMPTY));
-    await("a message", () -> received.get() == 1);
+    await("a message").until(() -> received.get(), seen -> seen == 1);
     assertThat(broken).isEmpty();
     crashing.close();
-    await("the news", () -> !broken.isEmpty());
+    await("the news").until(() -> !broken.isEmpty());
     assertThat(broken).containsExactly(1);
   }
 
@@ -128,7 +119,7 @@ final class SocketLinksTest extends SocketScene {
           }
           flooder.links(1, Value::toString).send(2, Value.EMPTY);
         });
-    await("the last", () -> last.get() == 1);
+    await("the last").until(() -> last.get(), seen -> seen == 1);
     AtomicInteger kept = new AtomicInteger();
     receiver.execute(
         () -> {
@@ -139,18 +130,18 @@ final class SocketLinksTest extends SocketScene {
           }
           receiver.links(1, Value::toString).send(2, Value.EMPTY);
         });
-    await("what is behind them", () -> last.get() == 2);
+    await("what is behind them").until(() -> last.get(), seen -> seen == 2);
     assertThat(kept.get()).isBetween(50, 100);
     // There is room again.
     AtomicInteger late = new AtomicInteger();
     flooder.execute(() -> flooder.links(5, Value::toString).send(2, Value.EMPTY));
     flooder.execute(() -> flooder.links(1, Value::toString).send(2, Value.EMPTY));
-    await("what is behind it", () -> last.get() == 3);
+    await("what is behind it").until(() -> last.get(), seen -> seen == 3);
     receiver.execute(
         () ->
             receiver
                 .links(5, Value::toString)
                 .onReceive((from, message) -> late.incrementAndGet()));
-    await("the late one", () -> late.get() == 1);
+    await("the late one").until(() -> late.get(), seen -> seen == 1);
   }
 }

@@ -2,6 +2,7 @@ package org.remora.socket;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -12,7 +13,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
@@ -53,23 +53,23 @@ final class SocketProcessTest extends SocketScene {
     process.define(1, SLOTS);
     assertThat(outcome(write(process, 0, Value.of("first")))).isEqualTo(Outcome.ACK);
 
-    proxy.mute = true;
+    proxy.mute(true);
     CompletableFuture<Outcome> executed = write(process, 0, Value.of("second"));
-    await("the effect", () -> host.memory.table.peek(0, 0).equals(Value.of("second")));
+    await("the effect").until(() -> host.memory.table.peek(0, 0).equals(Value.of("second")));
     proxy.refusing = true;
     proxy.cut();
     // Until the process has noticed the break, it would send the next write into it.
-    await(
-        "the break",
-        () ->
-            !CompletableFuture.supplyAsync(process.memory(1)::isReachable, process::execute)
-                .join());
+    await("the break")
+        .until(
+            () ->
+                !CompletableFuture.supplyAsync(process.memory(1)::isReachable, process::execute)
+                    .join());
     CompletableFuture<Outcome> waits = write(process, 1, Value.of("third"));
-    aWhile();
+    awaitRefusals(proxy);
     assertThat(executed).isNotDone();
     assertThat(waits).isNotDone();
 
-    proxy.mute = false;
+    proxy.mute(false);
     proxy.refusing = false;
     assertThat(outcome(executed)).isEqualTo(Outcome.UNKNOWN);
     // It had not been sent, so there is nothing unknown about it.
@@ -112,7 +112,7 @@ final class SocketProcessTest extends SocketScene {
     Region words = Region.ofWords(1, "words", 1, Permission.open(1), LegalChange.NEVER);
     process.define(1, SLOTS);
     process.defineAt(1, words).get(30, TimeUnit.SECONDS);
-    proxy.mute = true;
+    proxy.mute(true);
     ConcurrentLinkedQueue<Object> ended = new ConcurrentLinkedQueue<>();
     process.execute(
         () -> {
@@ -123,10 +123,10 @@ final class SocketProcessTest extends SocketScene {
           memory.compareAndSwap(words, 0, 0, 7, (outcome, b) -> ended.add(List.of(outcome, b)));
           memory.changePermission(SLOTS, Permission.open(2), ended::add);
         });
-    await("the effects", () -> host.memory.table.peek(1, 0).word() == 7);
+    await("the effects").until(() -> host.memory.table.peek(1, 0).word(), seen -> seen == 7);
     proxy.cut();
-    proxy.mute = false;
-    await("the ends", () -> ended.size() == 5);
+    proxy.mute(false);
+    await("the ends").until(() -> ended.size(), seen -> seen == 5);
     assertThat(ended)
         .containsExactly(
             List.of(Outcome.UNKNOWN, Value.BOTTOM),
@@ -152,13 +152,21 @@ final class SocketProcessTest extends SocketScene {
     CompletableFuture<String> done = new CompletableFuture<>();
     process.execute(() -> next(process, 0, operations, acknowledged, unknown, done));
     for (int cut = 0; cut < 15 && !done.isDone(); cut++) {
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(8));
+      int before = acknowledged.get();
+      await("writes between two cuts")
+          .until(() -> acknowledged.get() > before + 20 || done.isDone());
       proxy.cut();
     }
     assertThat(done.get(60, TimeUnit.SECONDS)).isEqualTo("done");
     assertThat(acknowledged.get() + unknown.get()).isEqualTo(operations);
     assertThat(acknowledged.get()).isPositive();
     assertThat(process.failure()).isEmpty();
+  }
+
+  /** Waits until the process has handled a refusal, as its next attempt shows. */
+  private static void awaitRefusals(Proxy proxy) {
+    int before = proxy.refused.get();
+    await("two refused connections").until(proxy.refused::get, count -> count >= before + 2);
   }
 
   private static void next(
@@ -206,9 +214,9 @@ final class SocketProcessTest extends SocketScene {
 
     MemoryHost second = host();
     proxy.retarget(second.endpoint());
-    await("the process", () -> second.counts().accepted() > 0);
+    await("the process").until(() -> second.counts().accepted(), seen -> seen > 0);
     CompletableFuture<Outcome> late = write(process, 0, Value.of("late"));
-    aWhile();
+    Thread.sleep(30); // time for a wrong answer; no event shows that none comes
     assertThat(pending).isNotDone();
     assertThat(late).isNotDone();
     assertThat(second.counts().admitted()).isZero();
@@ -233,10 +241,10 @@ final class SocketProcessTest extends SocketScene {
   void aProcessThatNamesALostIncarnationWhileItConnectsHasOneConnection() throws Exception {
     MemoryHost host = host();
     Proxy proxy = open(new Proxy(host.endpoint(), 1));
-    proxy.mute = true;
+    proxy.mute(true);
     proxy.passing.set(1); // the challenge, in which the host names its incarnation
     SocketProcess process = process(proxy.endpoint());
-    await("the host's consent", () -> host.counts().admitted() == 1);
+    await("the host's consent").until(() -> host.counts().admitted(), seen -> seen == 1);
     CompletableFuture<Outcome> written = new CompletableFuture<>();
     CompletableFuture<Boolean> same = new CompletableFuture<>();
     process.execute(
@@ -247,13 +255,13 @@ final class SocketProcessTest extends SocketScene {
         });
     assertThat(same.get(30, TimeUnit.SECONDS)).isTrue(); // before the host's consent arrives
     CompletableFuture<Void> defined = process.defineAt(1, SLOTS);
-    proxy.mute = false;
+    proxy.mute(false);
     defined.get(30, TimeUnit.SECONDS);
     CompletableFuture<Outcome> next = new CompletableFuture<>();
     process.execute(() -> writeToSuccessor(process, next));
     assertThat(outcome(next)).isEqualTo(Outcome.ACK);
     long admitted = host.counts().admitted();
-    aWhile();
+    Thread.sleep(30); // time for two connections to end each other
     assertThat(host.counts().admitted()).isEqualTo(admitted);
     assertThat(written).isNotDone();
     assertThat(process.failure()).isEmpty();
@@ -304,13 +312,11 @@ final class SocketProcessTest extends SocketScene {
 
   @Test
   void operationsWaitForAHostThatComesLate() throws Exception {
-    MemoryHost placeholder = MemoryHost.of(1, ANYWHERE, KEYS).start();
-    Endpoint endpoint = placeholder.endpoint();
-    placeholder.close();
+    Endpoint endpoint = freePort();
     SocketProcess process = process(endpoint);
     CompletableFuture<Void> defined = process.defineAt(1, SLOTS);
     CompletableFuture<Outcome> written = write(process, 0, Value.of("patient"));
-    aWhile();
+    Thread.sleep(30); // time for attempts to connect, which nothing here can observe
     assertThat(written).isNotDone();
     open(MemoryHost.of(1, endpoint, KEYS).start());
     assertThat(outcome(written)).isEqualTo(Outcome.ACK);
@@ -342,10 +348,10 @@ final class SocketProcessTest extends SocketScene {
           submitted.complete(null);
         });
     submitted.get(30, TimeUnit.SECONDS);
-    aWhile();
+    awaitRefusals(proxy);
     assertThat(ended).isEmpty();
     proxy.refusing = false;
-    await("all of them", () -> ended.size() == 1_000);
+    await("all of them").until(() -> ended.size(), seen -> seen == 1_000);
     assertThat(ended.subList(0, 9)).containsOnly(Outcome.ACK);
     assertThat(ended.subList(9, 1_000)).containsOnly(Outcome.UNKNOWN);
     assertThat(host.memory.table.peek(0, 9)).isEqualTo(Value.BOTTOM);
@@ -427,9 +433,9 @@ final class SocketProcessTest extends SocketScene {
     assertThat(isReachable(process)).isTrue();
     proxy.refusing = true;
     proxy.cut();
-    await("the break", () -> !isReachable(process));
+    await("the break").until(() -> !isReachable(process));
     proxy.refusing = false;
-    await("the next connection", () -> isReachable(process));
+    await("the next connection").until(() -> isReachable(process));
   }
 
   /** What is asked meanwhile reaches the host, and is no answer. */
@@ -439,15 +445,15 @@ final class SocketProcessTest extends SocketScene {
     Proxy proxy = open(new Proxy(host.endpoint(), 1));
     SocketProcess process = process(proxy.endpoint());
     process.defineAt(1, SLOTS).get(30, TimeUnit.SECONDS);
-    proxy.mute = true;
+    proxy.mute(true);
     CompletableFuture<Outcome> first = write(process, 1, Value.of("first"));
-    await(
-        "the end of the connection",
-        () -> {
-          process.execute(() -> process.memory(1).read(SLOTS, 1, (outcome, value) -> {}));
-          return !isReachable(process);
-        });
-    proxy.mute = false;
+    await("the end of the connection")
+        .until(
+            () -> {
+              process.execute(() -> process.memory(1).read(SLOTS, 1, (outcome, value) -> {}));
+              return !isReachable(process);
+            });
+    proxy.mute(false);
     assertThat(outcome(first)).isEqualTo(Outcome.UNKNOWN);
   }
 
@@ -468,7 +474,7 @@ final class SocketProcessTest extends SocketScene {
                     new SocketProcess.Group(List.of(ANYWHERE), List.of(host.endpoint())),
                     PreSharedKeys.ofGroup(new byte[32]))
                 .start());
-    await("the refusals", () -> host.counts().refused() > 1);
+    await("the refusals").until(() -> host.counts().refused(), seen -> seen > 1);
     assertThat(host.counts().admitted()).isZero();
     assertThat(host.counts().malformed()).isZero();
     // Both were logged, once.
@@ -543,12 +549,12 @@ final class SocketProcessTest extends SocketScene {
       proxy.corruption = 400;
       AtomicInteger ended = new AtomicInteger();
       process.execute(() -> hammer(process.memory(1), ended));
-      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(120));
+      Thread.sleep(120); // not a count of bytes: a corrupted length stalls the connection
       proxy.corruption = 0;
       proxy.cut();
       int before = ended.get();
       // If a corrupted handshake has claimed another incarnation, its proof was wrong.
-      await("operations, with seed " + seed, () -> ended.get() > before + 100);
+      await("operations, with seed " + seed).until(() -> ended.get(), seen -> seen > before + 100);
       assertThat(process.failure()).as("seed " + seed).isEmpty();
       process.close();
       proxy.close();
@@ -584,7 +590,7 @@ final class SocketProcessTest extends SocketScene {
                 .start());
     CompletableFuture<Outcome> written = write(stranger, 0, Value.of("stranger"));
     // It is the host that proves itself first, so the stranger goes away by itself.
-    await("its attempts", () -> host.counts().accepted() >= 2);
+    await("its attempts").until(() -> host.counts().accepted(), seen -> seen >= 2);
     assertThat(written).isNotDone();
     assertThat(host.counts().admitted()).isZero();
     assertThat(host.memory.table.peek(0, 0)).isEqualTo(Value.BOTTOM);
@@ -600,12 +606,12 @@ final class SocketProcessTest extends SocketScene {
     for (int i = 0; i < 200; i++) {
       CompletableFuture<Outcome> ended = write(process, i % 64, Value.of("at " + i));
       var unused = ended.thenRun(() -> ranOn.add(Thread.currentThread()));
-      await(
-          "the write",
-          () -> {
-            process.poll(1_000_000);
-            return ended.isDone();
-          });
+      await("the write")
+          .until(
+              () -> {
+                process.poll(1_000_000);
+                return ended.isDone();
+              });
     }
     assertThat(ranOn).contains(Thread.currentThread());
     // It polls no more; the process goes on.
@@ -634,10 +640,10 @@ final class SocketProcessTest extends SocketScene {
             },
             "poller");
     poller.start();
-    await("it polls", () -> polls.get() > 20);
+    await("it polls").until(() -> polls.get(), seen -> seen > 20);
     process.close();
     int before = polls.get();
-    await("it returns at once", () -> polls.get() > before + 20);
+    await("it returns at once").until(() -> polls.get(), seen -> seen > before + 20);
     assertThat(ended).isNotDone();
     ended.complete(new IllegalStateException("the end"));
     poller.join(30_000);

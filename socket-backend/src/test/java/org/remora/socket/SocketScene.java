@@ -1,13 +1,8 @@
 package org.remora.socket;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Permission;
@@ -47,20 +42,5 @@ abstract class SocketScene {
 
   static Endpoint freePort() {
     return Endpoint.tcp("127.0.0.1", Ports.reserve());
-  }
-
-  static void await(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("still awaiting " + what).isLessThan(deadline);
-      LockSupport.parkNanos(50_000);
-    }
-  }
-
-  /**
-   * Long enough for what would wrongly happen on an idle machine; too short proves nothing less.
-   */
-  static void aWhile() {
-    LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(30));
   }
 }

@@ -3,6 +3,7 @@ package org.remora.socket;
 import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.Socket;
@@ -54,11 +55,8 @@ class TlsFilesTest extends SocketScene {
     Certificate first = presented(client, at);
     Files.copy(
         OPENSSL.resolve("renewed.crt"), directory.resolve("process-1.crt"), REPLACE_EXISTING);
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (presented(client, at).equals(first)) {
-      assertThat(System.nanoTime()).as("still the first certificate").isLessThan(deadline);
-      Thread.sleep(200);
-    }
+    await("the renewed certificate")
+        .until(() -> presented(client, at), seen -> !seen.equals(first));
   }
 
   @Test

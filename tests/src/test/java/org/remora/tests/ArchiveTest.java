@@ -2,6 +2,7 @@ package org.remora.tests;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.URI;
@@ -155,10 +156,11 @@ class ArchiveTest {
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)).build();
     HttpClient kubelet = HttpClient.newHttpClient();
     // On a loaded machine the leader may change just now.
-    int code;
-    while ((code = kubelet.send(probe, BodyHandlers.discarding()).statusCode()) == 503) {
-      Thread.sleep(100);
-    }
+    int code =
+        await("the probe")
+            .until(
+                () -> kubelet.send(probe, BodyHandlers.discarding()).statusCode(),
+                seen -> seen != 503);
     assertThat(code).isEqualTo(200);
   }
 

@@ -5,12 +5,12 @@ import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.remora.tests.support.Processes;
 
 /** A program in its own JVM. The test exchanges lines of text with it, and can kill it. */
@@ -39,25 +39,13 @@ public final class Jvm implements AutoCloseable {
 
   /** Starts a program: the name of a class, or a source file. */
   public static Jvm start(String program, Object... arguments) throws IOException {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-XX:-UsePerfData",
-                "-Xmx128m",
-                "-cp",
-                System.getProperty("java.class.path")));
+    List<String> options = new ArrayList<>(List.of("-Xmx128m"));
     String card = System.getProperty("remora.rdma.address");
     if (card != null) {
-      command.add("-Dremora.rdma.address=" + card);
+      options.add("-Dremora.rdma.address=" + card);
     }
-    command.add(program);
-    for (Object argument : arguments) {
-      command.add(argument.toString());
-    }
-    return new Jvm(Processes.start(new ProcessBuilder(command)));
+    List<String> words = Stream.of(arguments).map(Object::toString).toList();
+    return new Jvm(Processes.start(Processes.java(options, program, words)));
   }
 
   private void read() {
@@ -119,10 +107,6 @@ public final class Jvm implements AutoCloseable {
 
   @Override
   public void close() {
-    try {
-      process.destroyForcibly().waitFor();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    Processes.kill(process);
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.verbs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -170,15 +171,13 @@ final class AttackScene implements AutoCloseable {
     // The leader's decision waits for two memories; the third has its value soon after.
     Region region =
         CrashAlgorithm.PROTECTED_MEMORY_PAXOS.region(instance(number), PROCESSES).orElseThrow();
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_MAX);
-    while (true) {
-      for (int register = 0; register < 2; register++) {
-        Value value = read(1, memory, region, register);
-        if (!value.isBottom() || System.nanoTime() - deadline > 0) {
-          return value;
-        }
-      }
-    }
+    return await("the value at memory " + memory)
+        .until(
+            () -> {
+              Value first = read(1, memory, region, 0);
+              return first.isBottom() ? read(1, memory, region, 1) : first;
+            },
+            value -> !value.isBottom());
   }
 
   /** What a process reads; fails if that is a nak. */

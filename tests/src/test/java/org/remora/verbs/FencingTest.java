@@ -2,6 +2,7 @@ package org.remora.verbs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -14,7 +15,6 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -87,14 +87,6 @@ class FencingTest {
         .authentication(Members.authentication(1, MEMBERS));
   }
 
-  private static void await(String what, BooleanSupplier condition) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_MAX);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("still awaiting " + what).isLessThan(deadline);
-      Thread.sleep(1);
-    }
-  }
-
   private static Outcome write(VerbsNode process, int memory, String text) throws Exception {
     CompletableFuture<Outcome> ended = new CompletableFuture<>();
     process.onEnd(ended::completeExceptionally);
@@ -135,7 +127,7 @@ class FencingTest {
             keepWriting(older.memory(1), large, written);
           }
         });
-    await("the older run to write", () -> written.get() > WRITES);
+    await("the older run to write").until(() -> written.get(), seen -> seen > WRITES);
     CountDownLatch paused = new CountDownLatch(1);
     CountDownLatch awake = new CountDownLatch(1);
     older.execute(
@@ -154,7 +146,7 @@ class FencingTest {
       assertThat(read(newer)).isEqualTo(Value.of("newer"));
     }
     awake.countDown();
-    await("the end of the older run", () -> older.failure().isPresent());
+    await("the end of the older run").until(() -> older.failure().isPresent());
     assertThat(older.failure().orElseThrow()).hasMessage("process 1 was replaced by a newer run");
     assertThat(read(newer)).isEqualTo(Value.of("newer"));
     assertThat(newer.failure()).isEmpty();
@@ -215,7 +207,7 @@ class FencingTest {
     VerbsNode newer = open(settings(host).identity(restarted).start());
     assertThat(read(newer)).isEqualTo(Value.of("own"));
     assertThat(adopted).hasValue(log);
-    await("the end of the older run", () -> own.failure().isPresent());
+    await("the end of the older run").until(() -> own.failure().isPresent());
     assertThat(own.failure().orElseThrow()).hasMessage("process 1 was replaced by a newer run");
 
     // A process of an earlier release names no log.
@@ -258,7 +250,8 @@ class FencingTest {
     for (int i = 0; i < 3; i++) {
       runs.add(process(hosts));
     }
-    await("the end of two", () -> runs.stream().filter(r -> r.failure().isPresent()).count() == 2);
+    await("the end of two")
+        .until(() -> runs.stream().filter(r -> r.failure().isPresent()).count() == 2);
     VerbsNode left = runs.stream().filter(run -> run.failure().isEmpty()).findFirst().orElseThrow();
     for (int memory = 1; memory <= 3; memory++) {
       assertThat(write(left, memory, "left")).isEqualTo(Outcome.ACK);

@@ -1,10 +1,11 @@
 package org.remora.verbs;
 
+import static org.remora.tests.support.Await.await;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.Objects;
 import org.remora.verbs.access.WorkId;
 import org.remora.verbs.nic.Access;
 import org.remora.verbs.nic.CompletionQueue;
@@ -12,7 +13,6 @@ import org.remora.verbs.nic.ConnectionEvent;
 import org.remora.verbs.nic.Connections;
 import org.remora.verbs.nic.ProtectionDomain;
 import org.remora.verbs.nic.QueuePair;
-import org.remora.verbs.nic.Wakeup;
 
 /**
  * A man in the middle: it poses as a memory's host to one process, and as that process to the host.
@@ -55,29 +55,15 @@ final class Middleman implements AutoCloseable {
   }
 
   private static byte[] proof(CompletionQueue queue, Mailbox mailbox) throws IOException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (System.nanoTime() - deadline < 0) {
-      if (queue.poll() > 0) {
-        ByteBuffer in = mailbox.received(WorkId.index(queue.workRequest(0)), queue.bytes(0));
-        byte[] message = new byte[queue.bytes(0)];
-        in.get(message);
-        return message;
-      }
-      LockSupport.parkNanos(1_000);
-    }
-    throw new AssertionError("the process proves nothing");
+    await("the proof of the process").until(queue::poll, count -> count > 0);
+    ByteBuffer in = mailbox.received(WorkId.index(queue.workRequest(0)), queue.bytes(0));
+    byte[] message = new byte[queue.bytes(0)];
+    in.get(message);
+    return message;
   }
 
   private ConnectionEvent next() throws IOException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (System.nanoTime() - deadline < 0) {
-      ConnectionEvent event = connections.next();
-      if (event != null) {
-        return event;
-      }
-      Wakeup.await(new int[] {connections.fd()}, 1_000);
-    }
-    throw new AssertionError("nobody connects");
+    return await("a connection event").until(connections::next, Objects::nonNull);
   }
 
   @Override

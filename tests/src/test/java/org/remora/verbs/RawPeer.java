@@ -3,15 +3,18 @@ package org.remora.verbs;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.remora.memory.Permission;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.tests.support.Await;
 import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.remora.verbs.nic.Access;
@@ -22,7 +25,6 @@ import org.remora.verbs.nic.ProtectionDomain;
 import org.remora.verbs.nic.QueuePair;
 import org.remora.verbs.nic.RegisteredMemory;
 import org.remora.verbs.nic.SendList;
-import org.remora.verbs.nic.Wakeup;
 
 /**
  * A low-level client of a memory's host. It sends exactly the messages and RDMA operations that a
@@ -294,11 +296,7 @@ final class RawPeer implements AutoCloseable {
 
   /** Waits for the end of what was posted, and returns its status. */
   int awaitEnd() throws IOException {
-    long deadline = System.nanoTime() + NANOS_MAX;
-    while (ends.isEmpty()) {
-      pump();
-      check(deadline, "no end of a read or write");
-    }
+    pumpUntil("the end of a read or write", () -> !ends.isEmpty());
     return ends.remove();
   }
 
@@ -327,24 +325,16 @@ final class RawPeer implements AutoCloseable {
 
   /** The next message of the host. */
   byte[] receive() throws IOException {
-    long deadline = System.nanoTime() + NANOS_MAX;
-    while (inbox.isEmpty()) {
-      if (left) {
-        throw new IOException("the host has ended the connection");
-      }
-      pump();
-      check(deadline, "no message");
+    pumpUntil("a message", () -> !inbox.isEmpty() || left);
+    if (inbox.isEmpty()) {
+      throw new IOException("the host has ended the connection");
     }
     return inbox.remove();
   }
 
   /** Waits until the host ends the connection; whatever it says before does not matter. */
   void awaitDropped() throws IOException {
-    long deadline = System.nanoTime() + NANOS_MAX;
-    while (!left) {
-      pump();
-      check(deadline, "the host goes on with the connection");
-    }
+    pumpUntil("the host to end the connection", () -> left);
   }
 
   /** Whether the host has ended the connection by now. */
@@ -358,11 +348,16 @@ final class RawPeer implements AutoCloseable {
     deaf = true;
   }
 
-  private static void check(long deadline, String otherwise) {
-    if (System.nanoTime() - deadline > 0) {
-      throw new AssertionError(otherwise);
-    }
-    LockSupport.parkNanos(1_000);
+  private void pumpUntil(String what, Callable<Boolean> condition) {
+    Await.await(what)
+        .within(Duration.ofNanos(NANOS_MAX))
+        .until(
+            () -> {
+              if (!condition.call()) {
+                pump();
+              }
+              return condition.call();
+            });
   }
 
   private void pump() throws IOException {
@@ -394,18 +389,11 @@ final class RawPeer implements AutoCloseable {
   }
 
   private ConnectionEvent await(ConnectionEvent.Type type) throws IOException {
-    long deadline = System.nanoTime() + NANOS_MAX;
-    while (true) {
-      ConnectionEvent event = connections.next();
-      if (event == null) {
-        Wakeup.await(new int[] {connections.fd()}, 1_000);
-        check(deadline, "no " + type);
-      } else if (event.type() == type) {
-        return event;
-      } else {
-        throw new IOException("no " + type + " but " + event.type() + " " + event.status());
-      }
+    ConnectionEvent event = Await.await(type.name()).until(connections::next, Objects::nonNull);
+    if (event.type() != type) {
+      throw new IOException("no " + type + " but " + event.type() + " " + event.status());
     }
+    return event;
   }
 
   @Override

@@ -1,6 +1,7 @@
 package org.remora.verbs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -221,11 +222,7 @@ class UnknownOutcomeTest {
       other.send(
           RawPeer.message(
               Handshake.PROVE, Members.authentication(1, 3).prove(other.transcript(true))));
-      long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_MAX);
-      while (host.counts().superseded() == before) {
-        assertThat(System.nanoTime()).isLessThan(until);
-        Thread.sleep(1);
-      }
+      await("the connection to be superseded").until(() -> host.counts().superseded() != before);
     }
   }
 

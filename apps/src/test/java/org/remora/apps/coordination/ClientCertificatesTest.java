@@ -3,6 +3,7 @@ package org.remora.apps.coordination;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -20,7 +21,6 @@ import java.security.cert.Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
-import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
@@ -83,10 +83,10 @@ class ClientCertificatesTest {
         new Thread(() -> Main.run(new PrintWriter(out), new PrintWriter(err), line.split(" ")));
     thread.start();
     try {
-      while (out.toString().isEmpty()) {
-        assertThat(thread.isAlive()).as(err.toString()).isTrue();
-        LockSupport.parkNanos(1_000_000);
-      }
+      await("the start")
+          .showing(() -> err)
+          .until(() -> !out.toString().isEmpty() || !thread.isAlive());
+      assertThat(thread.isAlive()).as(err.toString()).isTrue();
       Holder client = issue("client", clients, 9);
       assertThat(served(port, client, servers)).isEqualTo(first.certificate());
       assertThat(served(port, issue("unrelated", servers, 9), servers))
@@ -97,9 +97,8 @@ class ClientCertificatesTest {
 
       Holder second = issue("second", servers, 20);
       save(keys(first, second), store, PASSWORD);
-      while (!served(port, client, servers).equals(second.certificate())) {
-        LockSupport.parkNanos(200_000_000);
-      }
+      await("the new certificate")
+          .until(() -> served(port, client, servers), second.certificate()::equals);
     } finally {
       thread.interrupt();
       thread.join();

@@ -1,6 +1,7 @@
 package org.remora.apps.coordination;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -12,7 +13,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -90,10 +90,10 @@ class CoordinationCommandTest {
     String[] line = {"coordination", "--store", "none", "--config", config.toString()};
     Thread thread = new Thread(() -> Main.run(new PrintWriter(out), new PrintWriter(err), line));
     thread.start();
-    while (out.toString().isEmpty()) {
-      assertThat(thread.isAlive()).as(err.toString()).isTrue();
-      LockSupport.parkNanos(1_000_000);
-    }
+    await("the start")
+        .showing(() -> err)
+        .until(() -> !out.toString().isEmpty() || !thread.isAlive());
+    assertThat(thread.isAlive()).as(err.toString()).isTrue();
     SSLContext client = Group.read(directory.resolve("group.yaml")).tls("client").orElseThrow();
     try (Socket socket =
         client.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port)) {
@@ -138,14 +138,15 @@ class CoordinationCommandTest {
                         new PrintWriter(err),
                         (line + " --admin 0 --four-letter-commands ruok,dirs,sysp").split(" "))));
     thread.start();
-    while (out.toString().indexOf('\n') < 0) {
-      assertThat(code).as(err.toString()).isNotDone();
-      LockSupport.parkNanos(1_000_000);
-    }
+    await("the first line")
+        .showing(() -> err)
+        .until(() -> code.isDone() || out.toString().contains("\n"));
+    assertThat(out.toString()).as(err.toString()).contains("\n");
     assertThat(ask(out, "clients", "ruok")).isEqualTo("imok");
-    while (!ask(out, "admin", "GET /health HTTP/1.0\r\n\r\n").startsWith("HTTP/1.1 200")) {
-      LockSupport.parkNanos(10_000_000);
-    }
+    await("health")
+        .until(
+            () -> ask(out, "admin", "GET /health HTTP/1.0\r\n\r\n"),
+            answer -> answer.startsWith("HTTP/1.1 200"));
     assertThat(ask(out, "admin", "GET /metrics HTTP/1.0\r\n\r\n")).contains(metric);
     assertThat(ask(out, "admin", "GET /commands/ruok HTTP/1.0\r\n\r\n"))
         .contains("\"error\" : null");

@@ -1,6 +1,7 @@
 package org.remora.apps.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -28,6 +29,7 @@ import org.remora.store.StoreSecurity;
 import org.remora.store.byzantine.ByzantineStoreClient;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Processes;
 
 /**
  * Replicas of the Byzantine log are killed, paused and restarted under load, one lies, and a memory
@@ -148,14 +150,13 @@ class ByzantineFaultsTest {
     try {
       assertThat(failures).isEmpty();
       long writes = writes();
-      long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
       Set<Long> digests = new TreeSet<>();
       for (int p : replicas) {
-        Summary summary = summary(client, p, end);
-        while (summary.commands() < writes && System.nanoTime() < end) {
-          TimeUnit.MILLISECONDS.sleep(20);
-          summary = summary(client, p, end);
-        }
+        // A replica that has just started may need longer for a handshake than one attempt waits.
+        Summary summary =
+            await(writes + " commands at replica " + p)
+                .ignoring(StoreClient.NoAnswerException.class)
+                .until(() -> client.summary(p), seen -> seen.commands() >= writes);
         assertThat(summary.commands()).as("commands of replica " + p).isEqualTo(writes);
         digests.add(summary.digest());
       }
@@ -165,29 +166,12 @@ class ByzantineFaultsTest {
     }
   }
 
-  /** A replica that has just started may need longer for a handshake than one attempt waits. */
-  private static Summary summary(ByzantineStoreClient client, int p, long end) throws Exception {
-    while (true) {
-      try {
-        return client.summary(p);
-      } catch (StoreClient.NoAnswerException e) {
-        if (System.nanoTime() - end > 0) {
-          throw e;
-        }
-        TimeUnit.MILLISECONDS.sleep(20);
-      }
-    }
-  }
-
   private void awaitWrites(long more) throws InterruptedException {
     for (Counter counter : counters) {
       long target = counter.known.get() + more;
-      long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(120);
-      while (counter.known.get() < target) {
-        assertThat(failures).isEmpty();
-        assertThat(System.nanoTime()).as("time for writes").isLessThan(end);
-        TimeUnit.MILLISECONDS.sleep(5);
-      }
+      await(target + " writes")
+          .until(counter.known::get, known -> known >= target || !failures.isEmpty());
+      assertThat(failures).isEmpty();
     }
   }
 
@@ -202,12 +186,6 @@ class ByzantineFaultsTest {
         file.clients(),
         Duration.ofSeconds(100),
         StoreSecurity.of(Access.ofClient(file)));
-  }
-
-  private static void signal(Process process, String name) throws Exception {
-    int code =
-        new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).start().waitFor();
-    assertThat(code).isZero();
   }
 
   /** More bytes than a heap holds are written while messages pile up for a killed replica. */
@@ -247,10 +225,10 @@ class ByzantineFaultsTest {
         compareDigests(reader, 1, 2, 3);
       }
       for (int p = 1; p <= ByzantineStoreGroup.MEMBERS; p++) {
-        signal(group.replica(p), "STOP");
+        Processes.pause(group.replica(p));
         TimeUnit.SECONDS.sleep(PAUSE_SECONDS);
         awaitWrites(20);
-        signal(group.replica(p), "CONT");
+        Processes.resume(group.replica(p));
         awaitWrites(20);
         compareDigests(reader, 1, 2, 3);
       }
@@ -258,9 +236,9 @@ class ByzantineFaultsTest {
         group.replica(1).destroyForcibly().waitFor();
         group.restart(1, liar.isEmpty() ? new String[0] : new String[] {"--liar", liar});
         // Without replica 3 the epochs change, so that the liar gets its turn.
-        signal(group.replica(3), "STOP");
+        Processes.pause(group.replica(3));
         TimeUnit.SECONDS.sleep(1);
-        signal(group.replica(3), "CONT");
+        Processes.resume(group.replica(3));
         awaitWrites(20);
         compareDigests(reader, 2, 3);
       }
@@ -271,11 +249,11 @@ class ByzantineFaultsTest {
 
       // Any two replicas give equal answers.
       for (int p = 1; p <= ByzantineStoreGroup.MEMBERS; p++) {
-        signal(group.replica(p), "STOP");
+        Processes.pause(group.replica(p));
         for (Counter counter : counters) {
           assertThat(reader.get(counter.key)).contains(Long.toString(counter.written.get()));
         }
-        signal(group.replica(p), "CONT");
+        Processes.resume(group.replica(p));
       }
     }
   }

@@ -1,6 +1,7 @@
 package org.remora.apps.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.URI;
@@ -81,18 +82,18 @@ class ByzantineOperationTest {
   }
 
   /** Asks replica 1 until the status and the body of its answer contain a text. */
-  private void await(String path, String text) throws Exception {
+  private void awaitPage(String path, String text) throws Exception {
     Group group = Group.read(file);
     var http = Access.ofClient(group).connections(1).get(0);
     URI uri = URI.create("https://" + AdminClient.authority(group.admin(1).orElseThrow()) + path);
-    while (true) {
-      HttpResponse<String> answer =
-          http.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString());
-      if ((answer.statusCode() + " " + answer.body()).contains(text)) {
-        return;
-      }
-      Thread.sleep(20);
-    }
+    await(text + " at " + path)
+        .until(
+            () -> {
+              HttpResponse<String> answer =
+                  http.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString());
+              return answer.statusCode() + " " + answer.body();
+            },
+            answer -> answer.contains(text));
   }
 
   @Test
@@ -131,7 +132,7 @@ class ByzantineOperationTest {
     for (String key : List.of("one", "two")) {
       client(0, "put " + key + " " + large);
     }
-    await("/backup", "400 one replica of a Byzantine group may lie");
+    awaitPage("/backup", "400 one replica of a Byzantine group may lie");
     Path backup = directory.resolve("monday.backup");
     AtomicBoolean busy = new AtomicBoolean(true);
     CompletableFuture<?> load =
@@ -164,11 +165,11 @@ class ByzantineOperationTest {
         .contains("\"countsAsFaulty\":false", "\"liars\":[]}}");
 
     memories.get(2).close();
-    await("/health", "200 DEGRADED");
-    await("/metrics", "remora_log_memories_silent{process=\"1\"} 1");
+    awaitPage("/health", "200 DEGRADED");
+    awaitPage("/metrics", "remora_log_memories_silent{process=\"1\"} 1");
     assertThat(Ran.remora("client --patience 1 status --wait-ready --group " + file).err())
         .contains("not ready in 1 s");
     memories.get(1).close();
-    await("/health", "503 CUT_OFF");
+    awaitPage("/health", "503 CUT_OFF");
   }
 }

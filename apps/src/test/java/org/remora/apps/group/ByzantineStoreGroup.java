@@ -1,11 +1,7 @@
 package org.remora.apps.group;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.URISyntaxException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,8 +11,9 @@ import org.remora.apps.Main;
 import org.remora.byzantine.keys.KeyFiles;
 import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PrivateKey;
-import org.remora.subjects.MemoryProcess;
+import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Processes;
 
 /** Three memories and three replicas of the Byzantine log, a JVM each, and the keys of a client. */
 final class ByzantineStoreGroup implements AutoCloseable {
@@ -27,8 +24,7 @@ final class ByzantineStoreGroup implements AutoCloseable {
   /** A small heap is enough for a small store. A replica that exhausts it must not go unnoticed. */
   private static final List<String> REPLICA_JVM = List.of("-Xmx64m", "-XX:+ExitOnOutOfMemoryError");
 
-  private final List<Process> memories = new ArrayList<>();
-  private final Process[] replicas = new Process[MEMBERS];
+  private final Cluster processes;
   private final List<Integer> doors = new ArrayList<>();
   private final Path file;
   private int compilerLevel = 1;
@@ -36,11 +32,17 @@ final class ByzantineStoreGroup implements AutoCloseable {
   /** Starts the group, with all its files in this directory. */
   ByzantineStoreGroup(Path directory) throws Exception {
     this(directory, "");
-    startAll();
+    try {
+      startAll();
+    } catch (IOException | AssertionError e) {
+      close();
+      throw e;
+    }
   }
 
   /** Only writes the files of a group, with more lines in the section {@code byzantine}. */
   ByzantineStoreGroup(Path directory, String lines) throws Exception {
+    processes = new Cluster(directory);
     Files.writeString(directory.resolve("password"), "remora\n");
     Files.copy(certificate("client"), directory.resolve("client.p12"));
     StringBuilder text =
@@ -85,18 +87,15 @@ final class ByzantineStoreGroup implements AutoCloseable {
   }
 
   void startAll() throws IOException {
-    memories.clear(); // those of an earlier start have ended
     for (int m = 1; m <= MEMBERS; m++) {
-      memories.add(run(MEMORY_JVM, "memory", "--number", String.valueOf(m)));
+      run("m" + m, MEMORY_JVM, "memory", "--number", String.valueOf(m));
     }
     for (int p = 1; p <= MEMBERS; p++) {
       start(p);
     }
-    for (Process memory : memories) {
-      awaitStart(memory);
-    }
-    for (Process replica : replicas) {
-      awaitStart(replica);
+    for (int number = 1; number <= MEMBERS; number++) {
+      processes.awaitReady("m" + number);
+      processes.awaitReady("p" + number);
     }
   }
 
@@ -111,24 +110,23 @@ final class ByzantineStoreGroup implements AutoCloseable {
   }
 
   Process memory(int m) {
-    return memories.get(m - 1);
+    return processes.process("m" + m);
   }
 
   Process replica(int p) {
-    return replicas[p - 1];
+    return processes.process("p" + p);
   }
 
   /** Starts replica p again, and waits until it serves clients. */
   void restart(int p, String... options) throws IOException {
     start(p, options);
-    awaitStart(replica(p));
+    processes.awaitReady("p" + p);
   }
 
   /** Kills memory m and starts it again. It has no store, so it is empty then. */
-  void emptyMemory(int m) throws IOException, InterruptedException {
-    memory(m).destroyForcibly().waitFor();
-    memories.set(m - 1, run(MEMORY_JVM, "memory", "--number", String.valueOf(m)));
-    awaitStart(memory(m));
+  void emptyMemory(int m) throws IOException {
+    processes.restart("m" + m);
+    processes.awaitReady("m" + m);
   }
 
   private void start(int p, String... options) throws IOException {
@@ -136,21 +134,16 @@ final class ByzantineStoreGroup implements AutoCloseable {
         new ArrayList<>(
             List.of("replica", "--until-input-ends", "--faults=byzantine", "--number=" + p));
     all.addAll(List.of(options));
-    replicas[p - 1] = run(REPLICA_JVM, all.toArray(String[]::new));
+    run("p" + p, REPLICA_JVM, all.toArray(String[]::new));
   }
 
-  private Process run(List<String> jvm, String... arguments) throws IOException {
+  private void run(String name, List<String> jvm, String... arguments) throws IOException {
     List<String> all = new ArrayList<>(List.of(arguments));
     all.addAll(List.of("--group", file.toString()));
     List<String> options = new ArrayList<>(jvm);
     options.add("-XX:TieredStopAtLevel=" + compilerLevel);
-    return MemoryProcess.start(options, Main.class, all.toArray(String[]::new));
-  }
-
-  private static void awaitStart(Process process) throws IOException {
-    // Do not close this reader: that would close the standard output of the other process.
-    BufferedReader out = process.inputReader(StandardCharsets.UTF_8);
-    assertThat(out.readLine()).isNotNull();
+    options.add("-Djava.net.preferIPv4Stack=true");
+    processes.start(name, Processes.java(options, Main.class.getName(), all));
   }
 
   static Path certificate(String name) throws URISyntaxException {
@@ -161,11 +154,6 @@ final class ByzantineStoreGroup implements AutoCloseable {
 
   @Override
   public void close() {
-    memories.forEach(Process::destroyForcibly);
-    for (Process replica : replicas) {
-      if (replica != null) {
-        replica.destroyForcibly();
-      }
-    }
+    processes.close();
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.apps.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -15,8 +16,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -262,23 +261,17 @@ class GroupTest {
         the log is then restored from the replicas' state.
         Nothing was changed.
         """;
-    await(() -> client(group, "accept-loss --yes").equals(new Ran(1, waits, "")));
-    await(
-        () ->
-            client(group, "status")
-                .out()
-                .matches("(?s).*CUT_OFF.*\"silentMemories\":\\[2],\"emptiedMemories\":\\[1].*"));
+    await("the refusal to accept a loss")
+        .until(() -> client(group, "accept-loss --yes").equals(new Ran(1, waits, "")));
+    await("the report of both memories")
+        .until(
+            () -> client(group, "status").out(),
+            seen ->
+                seen.matches(
+                    "(?s).*CUT_OFF.*\"silentMemories\":\\[2],\"emptiedMemories\":\\[1].*"));
 
     start("memory 2", "memory --number 2 --group " + group);
     assertThat(client(group, "--patience 60 get colour").out()).isEqualTo("red\n");
-  }
-
-  private static void await(BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).isLessThan(deadline);
-      LockSupport.parkNanos(1_000_000);
-    }
   }
 
   /** Three memories and a replica. */
@@ -330,12 +323,10 @@ class GroupTest {
                     Main.run(new PrintWriter(out), new PrintWriter(err), line.split(" "))));
     thread.start();
     running.add(new Running(thread, out, code));
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (out.toString().indexOf('\n') < 0) {
-      assertThat(System.nanoTime()).isLessThan(deadline);
-      assertThat(code).as(err.toString()).isNotDone();
-      LockSupport.parkNanos(1_000_000);
-    }
+    await("the first line")
+        .showing(() -> err)
+        .until(() -> code.isDone() || out.toString().contains("\n"));
+    assertThat(out.toString()).as(err.toString()).contains("\n");
     assertThat(out.toString()).startsWith(says);
     return err;
   }

@@ -1,6 +1,7 @@
 package org.remora.apps.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -12,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.apps.Main;
@@ -120,12 +120,10 @@ final class MemoryCommandTest {
                           "--config",
                           config.toString())));
       command.start();
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-      while (out.toString().indexOf('\n') < 0) {
-        assertThat(System.nanoTime()).isLessThan(deadline);
-        assertThat(code).as(err.toString()).isNotDone();
-        LockSupport.parkNanos(1_000_000);
-      }
+      await("the first line")
+          .showing(() -> err)
+          .until(() -> code.isDone() || out.toString().contains("\n"));
+      assertThat(out.toString()).as(err.toString()).contains("\n");
       endpoint = Endpoint.parse((String) Ran.flat(out.toString()).get("listen"));
     }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.remora.apps.init.InitCommandTest.assertRefused;
+import static org.remora.tests.support.Await.await;
 
 import java.io.EOFException;
 import java.io.IOException;
@@ -18,7 +19,6 @@ import java.security.cert.Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -26,13 +26,16 @@ import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.apps.Main;
 import org.remora.apps.Ran;
 import org.remora.apps.group.LearnerFile;
 import org.remora.group.Group;
+import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Processes;
 
 /** {@code remora up}, and what operators see of certificates. ArchiveTest has the first steps. */
 class UpCommandTest {
@@ -40,12 +43,17 @@ class UpCommandTest {
 
   @TempDir Path directory;
   private Process up;
+  private Cluster processes;
+  private int runs;
+
+  @BeforeEach
+  void begin() {
+    processes = new Cluster(directory);
+  }
 
   @AfterEach
-  void stop() throws InterruptedException {
-    if (up != null) {
-      up.destroyForcibly().waitFor();
-    }
+  void stop() {
+    processes.close();
   }
 
   @Test
@@ -164,10 +172,10 @@ class UpCommandTest {
 
     // A loaded machine may read the file only after its end. The member then refuses it.
     for (int seconds = 3; !log().contains("process:1 expires"); seconds *= 2) {
+      Instant end = Instant.now().plusSeconds(seconds);
       replace("process-1", Instant.now(), Duration.ofSeconds(seconds));
-      for (int i = 0; i < 10 * seconds && !log().contains("process:1 expires"); i++) {
-        Thread.sleep(100);
-      }
+      await("the warning, or the end of the certificate")
+          .until(this::log, log -> log.contains("process:1 expires") || Instant.now().isAfter(end));
     }
     awaitLog("so new connections are refused");
     assertThat(client("get colour --patience 3").err())
@@ -194,34 +202,16 @@ class UpCommandTest {
 
   /** Starts {@code up} in another JVM, for its log. Returns its first line. */
   private String start() throws IOException {
-    up =
-        new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Main.class.getName(),
-                "up",
-                directory.toString(),
-                "--until-input-ends")
-            .redirectError(directory.resolve("log").toFile())
-            .start();
-    String line = up.inputReader(UTF_8).readLine();
-    assertThat(line).as(log()).isNotNull();
-    return line;
+    List<String> words = List.of("up", directory.toString(), "--until-input-ends");
+    up = processes.start("up-" + ++runs, Processes.java(List.of(), Main.class.getName(), words));
+    return processes.awaitReady("up-" + runs);
   }
 
   /** The answer to {@code srvr}. A ready server refuses it while a batch has waited for a tick. */
   private static String awaitStatus(InetSocketAddress server) throws Exception {
     assertThat(ask(server, "ruok")).isEqualTo("imok");
-    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
-    String status = ask(server, "srvr");
-    while (status.contains("not currently serving") && System.nanoTime() - deadline < 0) {
-      Thread.sleep(50);
-      status = ask(server, "srvr");
-    }
-    return status;
+    return await("a status")
+        .until(() -> ask(server, "srvr"), status -> !status.contains("not currently serving"));
   }
 
   private static String ask(InetSocketAddress server, String word) throws IOException {
@@ -232,15 +222,11 @@ class UpCommandTest {
   }
 
   private String log() throws IOException {
-    return Files.readString(directory.resolve("log"));
+    return processes.log("up-" + runs);
   }
 
-  private void awaitLog(String text) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
-    while (!log().contains(text)) {
-      assertThat(System.nanoTime()).as(text + " in: " + log()).isLessThan(deadline);
-      Thread.sleep(50);
-    }
+  private void awaitLog(String text) {
+    await(text).until(this::log, log -> log.contains(text));
   }
 
   private X509CertificateHolder expired(String name, SubjectPublicKeyInfo key) throws IOException {

@@ -3,6 +3,7 @@ package org.remora.apps.node;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -113,8 +114,9 @@ class NodeCommandTest {
         SparseNode second = settings(2).start()) {
       try (SparseNode fourth = settings(4).start();
           SparseNode fifth = settings(5).start()) {
-        while (first.reach().get().processes() < 4 || second.reach().get().processes() < 4) {
-          Thread.sleep(10); // the test's time limit ends this
+        for (SparseNode node : List.of(first, second)) {
+          await("four processes in reach")
+              .until(() -> node.reach().get(), reach -> reach.processes() >= 4);
         }
         var unused = second.join(2).propose(Value.of("red"));
         assertThat(first.join(2).decision().get(100, SECONDS)).isEqualTo(Value.of("red"));

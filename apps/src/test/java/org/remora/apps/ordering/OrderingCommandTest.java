@@ -2,6 +2,7 @@ package org.remora.apps.ordering;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -15,13 +16,16 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.apps.Main;
 import org.remora.apps.Ran;
+import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Processes;
 import org.snakeyaml.engine.v2.api.Load;
 import org.snakeyaml.engine.v2.api.LoadSettings;
 
@@ -33,6 +37,7 @@ class OrderingCommandTest {
   private static Map<?, ?> report;
 
   @TempDir Path directory;
+  private Cluster processes;
   private Process process;
 
   @BeforeAll
@@ -40,11 +45,14 @@ class OrderingCommandTest {
     report = init(shared, "--byzantine --hosts a,b,c --memory-hosts d,e,f");
   }
 
+  @BeforeEach
+  void begin() {
+    processes = new Cluster(directory);
+  }
+
   @AfterEach
-  void stop() throws InterruptedException {
-    if (process != null) {
-      process.destroyForcibly().waitFor();
-    }
+  void stop() {
+    processes.close();
   }
 
   @Test
@@ -163,30 +171,22 @@ class OrderingCommandTest {
 
   private static void awaitChannel(Map<?, ?> made, int number) throws Exception {
     URI metrics = URI.create("http://" + orderer(made, number).get("operations") + "/metrics");
-    while (true) {
-      try (var page = metrics.toURL().openStream()) {
-        if (new String(page.readAllBytes(), UTF_8)
-            .contains("ledger_blockchain_height{channel=\"demo\"} 1")) {
-          return;
-        }
-      }
-      Thread.sleep(50);
-    }
+    await("the channel at orderer " + number)
+        .until(
+            () -> {
+              try (var page = metrics.toURL().openStream()) {
+                return new String(page.readAllBytes(), UTF_8);
+              }
+            },
+            page -> page.contains("ledger_blockchain_height{channel=\"demo\"} 1"));
   }
 
   /** Starts the command in a process, and returns its first line. */
   private String start(String... arguments) throws IOException {
-    List<String> words = new ArrayList<>();
-    words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    words.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
-    words.addAll(List.of("-cp", System.getProperty("java.class.path"), Main.class.getName()));
-    words.addAll(List.of(arguments));
+    List<String> words = new ArrayList<>(List.of(arguments));
     words.add("--until-input-ends");
-    Path log = directory.resolve("log");
-    process = new ProcessBuilder(words).redirectError(log.toFile()).start();
-    String line = process.inputReader(UTF_8).readLine();
-    assertThat(line).as(Files.readString(log)).isNotNull();
-    return line;
+    process = processes.start("remora", Processes.java(List.of(), Main.class.getName(), words));
+    return processes.awaitReady("remora");
   }
 
   private static void assertRefused(Ran ran, String message) {

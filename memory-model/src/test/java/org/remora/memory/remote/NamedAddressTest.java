@@ -2,6 +2,7 @@ package org.remora.memory.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -41,10 +42,8 @@ class NamedAddressTest {
     }
   }
 
-  private static void await(NamedAddress address, String result) throws InterruptedException {
-    while (!use(address).equals(result)) {
-      Thread.sleep(1);
-    }
+  private static void awaitResult(NamedAddress address, String result) {
+    await(result).until(() -> use(address), result::equals);
   }
 
   @Test
@@ -55,15 +54,19 @@ class NamedAddressTest {
     }
     assertThat(lookups).hasValueLessThanOrEqualTo(1);
     answers.release(1_000_000);
-    await(address, "the name member is unknown");
+    awaitResult(address, "the name member is unknown");
     at = 1;
-    await(address, "127.0.0.1");
+    awaitResult(address, "127.0.0.1");
     at = 2;
-    await(address, "127.0.0.2");
+    awaitResult(address, "127.0.0.2");
     at = 0;
-    for (int before = lookups.get(); lookups.get() < before + 3; Thread.sleep(1)) {
-      assertThat(use(address)).isEqualTo("127.0.0.2");
-    }
+    int before = lookups.get();
+    await("three failed lookups")
+        .until(
+            () -> {
+              assertThat(use(address)).isEqualTo("127.0.0.2");
+              return lookups.get() >= before + 3;
+            });
   }
 
   @Test

@@ -1,10 +1,10 @@
 package org.remora.admin;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -173,10 +173,13 @@ class HttpPortTest {
     RawClient next = send(backup);
     assertThat(next.answer()).contains("503", "already making another backup");
     // The download renews its deadline until the sockets' buffers are full.
-    while (!next.send(backup).answer().startsWith("200")) {
-      pass(1); // too little for any deadline of the next client
-      MILLISECONDS.sleep(10);
-    }
+    await("the end of the stalled download")
+        .until(
+            () -> {
+              pass(1); // too little for any deadline of the next client
+              return next.send(backup).answer();
+            },
+            answer -> answer.startsWith("200"));
     stalled.awaitEnd(); // the body itself has no end
   }
 

@@ -1,7 +1,7 @@
 package org.remora.ordering;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.remora.ordering.Orderers.await;
+import static org.remora.tests.support.Await.await;
 
 import com.google.protobuf.ByteString;
 import java.nio.file.Path;
@@ -40,9 +40,10 @@ class MoveTest {
       owner.order(List.of(owner.update(genesis, List.of("Orderer"), "BatchTimeout", v -> timeout)));
       // Block 0 is a configuration too, and stays the newest until block 1 is signed and on disk.
       Block last =
-          await(
-              () -> user.newest("c").blocks().get(0),
-              block -> block.getHeader().getNumber() > 0 && Blocks.isConfig(block));
+          await("the configuration block")
+              .until(
+                  () -> user.newest("c").blocks().get(0),
+                  block -> block.getHeader().getNumber() > 0 && Blocks.isConfig(block));
       List<Block> chain = new ArrayList<>(all(user));
 
       // The channel's endpoints are the old orderers', so the new ones are told of each other.
@@ -67,14 +68,18 @@ class MoveTest {
       String authority = old.network.ordererOrganization().tlsAuthority();
       try (Client moved =
           new Client(next.network.endpoints().get(2), authority, old.network.user())) {
-        List<Block> fetched = await(() -> all(moved), blocks -> blocks.size() == chain.size());
+        List<Block> fetched =
+            await("the whole chain")
+                .until(() -> all(moved), blocks -> blocks.size() == chain.size());
         assertThat(fetched.stream().map(Block::getData))
             .isEqualTo(chain.stream().map(Block::getData).toList());
         for (int number = 1; number <= 3; number++) {
           old.get(number).abort();
         }
-        await(() -> moved.send("c").getStatus(), Status.SUCCESS::equals);
-        List<Block> longer = await(() -> all(moved), blocks -> blocks.size() > chain.size());
+        await("an accepted envelope")
+            .until(() -> moved.send("c").getStatus(), Status.SUCCESS::equals);
+        List<Block> longer =
+            await("a new block").until(() -> all(moved), blocks -> blocks.size() > chain.size());
         for (int number = 1; number < longer.size(); number++) {
           Block config = number < chain.size() ? genesis : last;
           BlockSignatures.verify(ChannelConfig.ofBlock(config), longer.get(number));
@@ -114,7 +119,9 @@ class MoveTest {
         Client.Delivery answer = Client.rest(early);
         if (answer.status() == Status.SERVICE_UNAVAILABLE) {
           // On a loaded machine the fetch can take longer than a seek waits.
-          answer = await(() -> moved.newest("c"), again -> again.status() == Status.SUCCESS);
+          answer =
+              await("the channel")
+                  .until(() -> moved.newest("c"), again -> again.status() == Status.SUCCESS);
         }
         assertThat(answer.blocks()).map(Block::getHeader).containsExactly(last.getHeader());
       }

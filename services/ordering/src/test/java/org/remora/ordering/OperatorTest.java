@@ -3,7 +3,7 @@ package org.remora.ordering;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.remora.ordering.Orderers.await;
+import static org.remora.tests.support.Await.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -141,7 +141,8 @@ class OperatorTest {
   @Test
   void aChannelIsJoinedRemovedAndCreatedAgainUnderItsName() throws Exception {
     start(1);
-    await(() -> get(CHANNELS), "200 {\"systemChannel\":null,\"channels\":null}"::equals);
+    await("an empty list of channels")
+        .until(() -> get(CHANNELS), "200 {\"systemChannel\":null,\"channels\":null}"::equals);
     ByteString first = orderers.genesis("c").toByteString();
     String named = "\"name\":\"c\",\"url\":\"" + CHANNELS + "/c\"";
     String info =
@@ -170,7 +171,8 @@ class OperatorTest {
     orderers.get(1).abort();
     orderers.startAll(false).awaitChannel("c");
     Client again = orderers.client(1);
-    await(() -> get(CHANNELS + "/c"), text -> text.endsWith("\"active\",\"height\":2}"));
+    await("height 2")
+        .until(() -> get(CHANNELS + "/c"), text -> text.endsWith("\"active\",\"height\":2}"));
     Client.Delivery all = again.deliver("c", Client.seek(Client.at(0), Client.NEWEST));
     assertThat(all.envelopes()).containsExactly(second.getData().getData(0), sent.get(0));
   }
@@ -191,7 +193,8 @@ class OperatorTest {
     assertThat(get(CHANNELS + "/No%22")).startsWith("400 {\"error\":\"invalid channel ID");
     assertThat(get("/participation/v2")).startsWith("404 {\"error\":");
     assertThat(ask(admin, to(1, CHANNELS).DELETE())).startsWith("405 {\"error\":");
-    await(() -> get(CHANNELS), text -> text.contains("\"channels\":null"));
+    await("the removal of the channel")
+        .until(() -> get(CHANNELS), text -> text.contains("\"channels\":null"));
   }
 
   @Test
@@ -205,7 +208,9 @@ class OperatorTest {
     assertThat(get(CHANNELS)).startsWith("503").contains("has not reached the others");
     orderers.start(2, orderers.settings(2, false));
     orderers.start(3, orderers.settings(3, false));
-    await(() -> get(CHANNELS), text -> text.startsWith("200") && text.contains("\"name\":\"c\""));
+    await("the channel in the list")
+        .until(
+            () -> get(CHANNELS), text -> text.startsWith("200") && text.contains("\"name\":\"c\""));
   }
 
   @Test
@@ -217,9 +222,14 @@ class OperatorTest {
     Client.take(client.follow("c", 1), 3);
     client.send("invented");
     // The event loop counts a cut after it has passed the block to the ledger.
-    await(() -> get("/metrics"), text -> text.contains("blockcutter_block_fill_duration_count"));
+    await("the metrics of a block")
+        .until(
+            () -> get("/metrics"), text -> text.contains("blockcutter_block_fill_duration_count"));
     HttpClient monitor = withoutCertificate();
-    await(() -> ask(monitor, to(1, "/healthz")), text -> text.startsWith("200 {\"status\":\"OK\""));
+    await("health")
+        .until(
+            () -> ask(monitor, to(1, "/healthz")),
+            text -> text.startsWith("200 {\"status\":\"OK\""));
     assertThat(ask(monitor, to(1, "/version"))).startsWith("200 {\"Version\":\"remora-");
     assertThat(ask(monitor, to(1, "/metrics"))).startsWith("401");
     assertThat(ask(monitor, to(1, "/logspec"))).startsWith("401");
@@ -234,7 +244,7 @@ class OperatorTest {
               "remora_certificate_warnings 0")
           .doesNotContain("invented");
     }
-    await(() -> remora("/health"), "200 UP"::equals);
+    await("health").until(() -> remora("/health"), "200 UP"::equals);
     assertThat(remora("/status")).contains("\"leads\":true");
 
     var made = LoggerFactory.getLogger("org.remora.chatty.Made");
@@ -252,7 +262,7 @@ class OperatorTest {
   @Test
   void theHealthCheckFailsWhileTheLogDoesNotAnswer() throws Exception {
     start(1);
-    await(() -> get("/healthz"), text -> text.startsWith("200"));
+    await("health").until(() -> get("/healthz"), text -> text.startsWith("200"));
     CompletableFuture<Boolean> released = new CompletableFuture<>();
     LeadershipListener blocking =
         new LeadershipListener() {
@@ -266,7 +276,9 @@ class OperatorTest {
         };
     try {
       orderers.get(1).member().log().watchLeadership(blocking);
-      assertThat(await(() -> get("/healthz"), text -> text.contains("its log does not answer")))
+      assertThat(
+              await("the report of a silent log")
+                  .until(() -> get("/healthz"), text -> text.contains("its log does not answer")))
           .startsWith("503");
     } finally {
       released.complete(true);
@@ -301,12 +313,13 @@ class OperatorTest {
     var peer = connected.follow("c", 1);
     Enrollment brief = renew(Instant.now().plus(Duration.ofDays(29)));
     String health =
-        await(
-            () -> get("/healthz"),
-            text ->
-                text.startsWith("200")
-                    && text.contains("signcerts")
-                    && text.contains("server.crt"));
+        await("the warnings about certificates")
+            .until(
+                () -> get("/healthz"),
+                text ->
+                    text.startsWith("200")
+                        && text.contains("signcerts")
+                        && text.contains("server.crt"));
     assertThat(health).contains("\"warnings\":[", "expires at");
     assertThat(get("/metrics")).contains("remora_certificate_warnings 2");
 
@@ -322,7 +335,8 @@ class OperatorTest {
         .isEqualTo(Client.certificate(brief.tlsCertificate()));
 
     renew(Instant.now().plus(Duration.ofDays(31)));
-    await(() -> get("/healthz"), text -> text.startsWith("200") && !text.contains("warnings"));
+    await("the end of the warnings")
+        .until(() -> get("/healthz"), text -> text.startsWith("200") && !text.contains("warnings"));
   }
 
   @Test
@@ -333,16 +347,18 @@ class OperatorTest {
     for (int seconds = 3; !remora("/health").contains("expired at"); seconds *= 2) {
       Instant until = Instant.now().plusSeconds(seconds);
       renew(until);
-      await(
-          () -> remora("/health"),
-          text -> text.contains("expired at") || Instant.now().isAfter(until.plusSeconds(3)));
+      await("the expiry of the certificate")
+          .until(
+              () -> remora("/health"),
+              text -> text.contains("expired at") || Instant.now().isAfter(until.plusSeconds(3)));
     }
-    await(() -> remora("/health"), text -> text.startsWith("503 WAITING"));
+    await("the state WAITING")
+        .until(() -> remora("/health"), text -> text.startsWith("503 WAITING"));
     assertThatThrownBy(() -> Orderer.start(orderers.group.member(1), orderers.settings(1, false)))
         .hasMessageContaining("signcerts: the signing certificate expired at");
 
     renew(Instant.now().plus(Duration.ofDays(90)));
-    await(() -> remora("/health"), "200 UP"::equals);
+    await("health").until(() -> remora("/health"), "200 UP"::equals);
     assertThat(orderers.client(1).send("c").getStatus()).isEqualTo(Status.SUCCESS);
   }
 
@@ -361,7 +377,7 @@ class OperatorTest {
             1, orderers.settings(1, false).withReserveBytes(1L << 60).withOperations(plain));
 
     Client again = orderers.client(1);
-    await(() -> again.newest("c").envelopes(), sent::equals);
+    await("the envelopes").until(() -> again.newest("c").envelopes(), sent::equals);
     var answer = again.send("c");
     assertThat(answer.getStatus()).isEqualTo(Status.SERVICE_UNAVAILABLE);
     assertThat(answer.getInfo()).contains("blocks-1 is nearly full");
@@ -375,7 +391,8 @@ class OperatorTest {
     assertThat(ask(admin, HttpRequest.newBuilder(health)))
         .startsWith("503")
         .contains("{\"component\":\"ledger\",\"reason\":\"the disk of ");
-    await(() -> remora("/health"), text -> text.startsWith("503 WAITING: the disk of "));
+    await("the report of a full disk")
+        .until(() -> remora("/health"), text -> text.startsWith("503 WAITING: the disk of "));
   }
 
   @Test
@@ -389,7 +406,9 @@ class OperatorTest {
                 genesis, List.of("Orderer"), "ConsensusType", OperatorTest::withoutFirst)));
     String cause =
         "not a consenter of channel c: configuration 1 does not list its TLS certificate";
-    assertThat(await(() -> get(CHANNELS + "/c"), text -> text.contains("follower")))
+    assertThat(
+            await("the state of a follower")
+                .until(() -> get(CHANNELS + "/c"), text -> text.contains("follower")))
         .contains(cause);
     Client removed = orderers.client(1);
     var answer = removed.send("c");
@@ -399,7 +418,7 @@ class OperatorTest {
 
     Client kept = orderers.client(2);
     List<ByteString> sent = kept.order(kept.messages("c", 1, 10));
-    await(() -> removed.newest("c").envelopes(), sent::equals);
+    await("the envelopes").until(() -> removed.newest("c").envelopes(), sent::equals);
   }
 
   @Test
@@ -409,13 +428,15 @@ class OperatorTest {
     Client owner = orderers.client(2, orderers.network.ordererAdmin());
     owner.order(List.of(owner.update(config, List.of("Orderer"), withoutThird(config))));
     String cause = "configuration 1 does not list its signing certificate";
-    assertThat(await(() -> ask(admin, to(3, CHANNELS + "/c")), text -> text.contains("follower")))
+    assertThat(
+            await("the state of a follower")
+                .until(() -> ask(admin, to(3, CHANNELS + "/c")), text -> text.contains("follower")))
         .contains(cause);
     Client removed = orderers.client(3);
     assertThat(removed.send("c").getInfo()).contains(cause);
     Client kept = orderers.client(2);
     List<ByteString> sent = kept.order(kept.messages("c", 1, 10));
-    await(() -> removed.newest("c").envelopes(), sent::equals);
+    await("the envelopes").until(() -> removed.newest("c").envelopes(), sent::equals);
 
     Block second = orderers.genesis("c");
     assertThat(ask(admin, to(1, CHANNELS + "/c").DELETE())).isEqualTo("204 ");

@@ -2,7 +2,7 @@ package org.remora.ordering;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.remora.ordering.Orderers.await;
+import static org.remora.tests.support.Await.await;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
@@ -85,7 +85,8 @@ class OrdererTest {
       assertThat(client.deliver("c", anyway).blocks()).hasSize(1);
 
       orderers.start(2, orderers.settings(2, false));
-      await(() -> client.send("c").getStatus(), Status.SUCCESS::equals);
+      await("an accepted envelope")
+          .until(() -> client.send("c").getStatus(), Status.SUCCESS::equals);
     }
   }
 

@@ -1,6 +1,6 @@
 package org.remora.ordering;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import com.google.common.net.InetAddresses;
 import java.io.IOException;
@@ -11,8 +11,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
-import java.util.function.Predicate;
 import org.hyperledger.fabric.protos.common.Block;
 import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
@@ -122,7 +120,7 @@ final class Orderers implements AutoCloseable {
   void awaitChannel(String name) throws Exception {
     for (int number : running.keySet()) {
       Client client = client(number, network.ordererAdmin());
-      await(() -> client.newest(name), answer -> !answer.blocks().isEmpty());
+      await("the channel").until(() -> client.newest(name), answer -> !answer.blocks().isEmpty());
     }
   }
 
@@ -144,18 +142,6 @@ final class Orderers implements AutoCloseable {
             network.endpoints().get(number - 1), network.ordererOrganization().tlsAuthority(), who);
     clients.add(client);
     return client;
-  }
-
-  /** Asks until the answer is the expected one. */
-  static <T> T await(Callable<T> question, Predicate<T> expected) throws Exception {
-    long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
-    T answer = question.call();
-    while (!expected.test(answer) && System.nanoTime() - deadline < 0) {
-      Thread.sleep(20);
-      answer = question.call();
-    }
-    assertThat(answer).matches(expected);
-    return answer;
   }
 
   @Override

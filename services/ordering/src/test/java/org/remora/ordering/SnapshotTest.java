@@ -1,7 +1,7 @@
 package org.remora.ordering;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.remora.ordering.Orderers.await;
+import static org.remora.tests.support.Await.await;
 
 import com.google.protobuf.ByteString;
 import java.io.File;
@@ -50,7 +50,7 @@ class SnapshotTest {
         sent.addAll(client.order(client.messages("c", 3, 100)));
       }
       if (needsSnapshots) {
-        await(() -> hasSnapshot(1) && hasSnapshot(2), Boolean::booleanValue);
+        await("two snapshots").until(() -> hasSnapshot(1) && hasSnapshot(2));
       }
       Client last = orderers.client(1);
       sent.addAll(last.order(last.messages("c", 3, 100)));
@@ -60,9 +60,10 @@ class SnapshotTest {
       orderers.startAll(false);
       for (int number : List.of(3, 1)) {
         Client client = orderers.client(number);
-        await(
-            () -> client.deliver("c", Client.seek(Client.at(1), Client.at(1))).status(),
-            this::isOk);
+        await("block 1")
+            .until(
+                () -> client.deliver("c", Client.seek(Client.at(1), Client.at(1))).status(),
+                this::isOk);
         assertThat(Client.take(client.follow("c", 1), sent.size()).equals(sent)).isTrue();
       }
     }

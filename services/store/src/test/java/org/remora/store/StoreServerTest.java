@@ -2,6 +2,7 @@ package org.remora.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -296,14 +297,11 @@ class StoreServerTest {
   @Test
   void healthIsACodeAndAWord() throws Exception {
     client(1).set("k", "1");
-    var health = send("GET", 1, "/health", "");
     // A replica that has led for a moment knows no leader until its successor reports.
-    long start = System.nanoTime();
-    while (health.body().equals("NO_LEADER")
-        && System.nanoTime() - start < TimeUnit.SECONDS.toNanos(20)) {
-      Thread.sleep(10);
-      health = send("GET", 1, "/health", "");
-    }
+    var health =
+        await("a leader")
+            .until(
+                () -> send("GET", 1, "/health", ""), answer -> !answer.body().equals("NO_LEADER"));
     assertThat(health.statusCode()).isEqualTo(200);
     assertThat(health.body()).isEqualTo("UP");
   }

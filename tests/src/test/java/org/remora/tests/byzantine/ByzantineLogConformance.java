@@ -1,6 +1,7 @@
 package org.remora.tests.byzantine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.util.ArrayList;
@@ -45,7 +46,7 @@ public abstract class ByzantineLogConformance {
       List<ByzantineReplica> replicas = install(machine);
       append(replicas, 50);
       for (ByzantineReplica replica : replicas) {
-        await(replica, 150);
+        awaitSum(replica, 150);
         assertThat(replica.findings().get(SECONDS_MAX, TimeUnit.SECONDS)).isEmpty();
       }
     }
@@ -59,8 +60,8 @@ public abstract class ByzantineLogConformance {
       machine.crashProcess(1);
       machine.crashMemory(2);
       append(replicas.subList(1, 3), 5);
-      await(replicas.get(1), 25);
-      await(replicas.get(2), 25);
+      awaitSum(replicas.get(1), 25);
+      awaitSum(replicas.get(2), 25);
     }
   }
 
@@ -78,11 +79,10 @@ public abstract class ByzantineLogConformance {
     }
   }
 
-  private static void await(ByzantineReplica replica, long sum) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_MAX);
-    while (replica.readStale(Value.EMPTY).get(SECONDS_MAX, TimeUnit.SECONDS).word() != sum) {
-      assertThat(System.nanoTime()).as("the sum " + sum).isLessThan(deadline);
-      Thread.sleep(1);
-    }
+  private static void awaitSum(ByzantineReplica replica, long sum) throws Exception {
+    await("the sum " + sum)
+        .until(
+            () -> replica.readStale(Value.EMPTY).get(SECONDS_MAX, TimeUnit.SECONDS).word(),
+            seen -> seen == sum);
   }
 }

@@ -1,11 +1,13 @@
 package org.remora.tests.byzantine;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -13,7 +15,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -33,6 +34,7 @@ import org.remora.socket.MemoryHost;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.SocketTransport;
+import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Integration;
 
 /**
@@ -175,7 +177,9 @@ class ReplicasWithFilesTest {
       start(1);
       start(2);
       append(1, 45);
-      await(() -> hasSnapshot(1) && hasSnapshot(2));
+      await("two snapshots")
+          .within(Duration.ofSeconds(SECONDS_MAX))
+          .until(() -> hasSnapshot(1) && hasSnapshot(2));
       stop(1);
       stop(2);
 
@@ -184,7 +188,9 @@ class ReplicasWithFilesTest {
       Running third = start(3);
       append(3, 2);
       assertThat(third.counter.restored).isPositive();
-      await(third.replica::hasRejoined);
+      await("replica 3 to rejoin")
+          .within(Duration.ofSeconds(SECONDS_MAX))
+          .until(third.replica::hasRejoined);
       stop(2);
       stop(3);
 
@@ -198,7 +204,9 @@ class ReplicasWithFilesTest {
       append(2, 1);
       Files.move(folder.resolve("replica-2"), folder.resolve("gone"));
       append(1, 12);
-      await(() -> second.failure().isPresent());
+      await("replica 2 to fail")
+          .within(Duration.ofSeconds(SECONDS_MAX))
+          .until(() -> second.failure().isPresent());
       assertThat(second.failure().orElseThrow()).hasMessageContaining("is full or has failed");
     }
 
@@ -243,12 +251,6 @@ class ReplicasWithFilesTest {
                     && file.toFile().length() > (long) HEAP_MIB << 20);
       } catch (IOException e) {
         throw new AssertionError(e);
-      }
-    }
-
-    private static void await(BooleanSupplier condition) throws InterruptedException {
-      while (!condition.getAsBoolean()) { // The parent ends this JVM if that takes too long.
-        Thread.sleep(10);
       }
     }
   }

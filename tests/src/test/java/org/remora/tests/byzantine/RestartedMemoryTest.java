@@ -2,6 +2,7 @@ package org.remora.tests.byzantine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -106,14 +106,6 @@ class RestartedMemoryTest {
         .word();
   }
 
-  private static void await(BooleanSupplier condition) throws InterruptedException {
-    long end = System.nanoTime() + WAIT.toNanos();
-    while (!condition.getAsBoolean()) {
-      assertThat(end - System.nanoTime()).as("the time left to wait").isPositive();
-      Thread.sleep(10);
-    }
-  }
-
   private FaultStatus.Report report() {
     return replicas.get(0).asLog().feature(FaultStatus.class).orElseThrow().report().join();
   }
@@ -122,11 +114,11 @@ class RestartedMemoryTest {
   void eachMemoryRestartsWhenTheStatusAllowsIt() throws Exception {
     start();
     for (int memory = 1; memory <= 3; memory++) {
-      await(() -> report().summary().health() == Health.UP);
+      await("health").until(() -> report().summary().health(), seen -> seen == Health.UP);
       restartMemory(memory);
       assertThat(add(memory)).isEqualTo(1 + memory);
     }
-    await(() -> report().summary().health() == Health.UP);
+    await("health").until(() -> report().summary().health(), seen -> seen == Health.UP);
     hosts.get(0).close();
     assertThat(add(2)).isEqualTo(5);
   }
@@ -140,7 +132,10 @@ class RestartedMemoryTest {
     }
     startReplicas(log);
     var lost = replicas.get(0).append(Value.ofWord(1));
-    await(() -> report().summary().detail().startsWith("memories [1, 2, 3] have lost"));
+    await("the report of the loss")
+        .until(
+            () -> report().summary().detail(),
+            seen -> seen.startsWith("memories [1, 2, 3] have lost"));
     assertThat(report().summary().health()).isEqualTo(Health.CUT_OFF);
     assertThat(report().emptiedMemories()).containsExactly(1, 2, 3);
     assertThat(lost).isNotDone();
@@ -153,7 +148,7 @@ class RestartedMemoryTest {
     ByzantineLog other = log.withRun(Value.of("other"));
     startReplicas(other);
     for (ByzantineReplica replica : replicas) {
-      await(() -> replica.failure().isPresent());
+      await("the replica to fail").until(() -> replica.failure().isPresent());
       assertThat(replica.failure().orElseThrow())
           .hasMessageContainingAll("another log", log.region().name(), other.region().name());
     }
@@ -161,6 +156,7 @@ class RestartedMemoryTest {
 
     // The memories still prove the first command, which these replicas do not have.
     startReplicas(log);
-    await(() -> report().summary().health() == Health.BEHIND);
+    await("the state BEHIND")
+        .until(() -> report().summary().health(), seen -> seen == Health.BEHIND);
   }
 }

@@ -6,6 +6,7 @@ import static org.remora.tests.fabric.Messages.NEWEST;
 import static org.remora.tests.fabric.Messages.OLDEST;
 import static org.remora.tests.fabric.Messages.at;
 import static org.remora.tests.fabric.Messages.range;
+import static org.remora.tests.support.Await.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
@@ -95,14 +96,10 @@ final class Channel implements AutoCloseable {
 
   /** Waits until an orderer serves the channel and has a block. */
   void awaitBlock(Client orderer, long number) throws InterruptedException {
-    long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
     Envelope seek = seek(range(at(number), at(number)));
-    for (Status status; (status = orderer.deliver(seek).status()) != Status.SUCCESS; ) {
-      assertThat(System.nanoTime() - deadline)
-          .withFailMessage("an orderer still answers %s for block %d", status, number)
-          .isNegative();
-      Thread.sleep(100);
-    }
+    await("block " + number)
+        .within(Client.TIMEOUT)
+        .until(() -> orderer.deliver(seek).status(), Status.SUCCESS::equals);
   }
 
   /** Waits until an orderer accepts an envelope. Only 503 and a broken stream are tried again. */
@@ -118,21 +115,25 @@ final class Channel implements AutoCloseable {
     return sendUntilAccepted(orderer, () -> transaction(1));
   }
 
-  private static Envelope sendUntilAccepted(Client orderer, Supplier<Envelope> attempts)
-      throws InterruptedException {
-    long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
-    while (true) {
-      Envelope envelope = attempts.get();
-      var answers = orderer.broadcast(List.of(envelope));
-      if (!answers.isEmpty() && answers.get(0).getStatus() != Status.SERVICE_UNAVAILABLE) {
-        assertThat(answers).allMatch(answer -> answer.getStatus() == Status.SUCCESS);
-        return envelope;
-      }
-      assertThat(System.nanoTime() - deadline)
-          .withFailMessage("an orderer still accepts nothing: %s", answers)
-          .isNegative();
-      Thread.sleep(100);
-    }
+  private static Envelope sendUntilAccepted(Client orderer, Supplier<Envelope> attempts) {
+    record Attempt(Envelope envelope, List<Status> answers) {}
+    Attempt last =
+        await("an orderer to accept an envelope")
+            .within(Client.TIMEOUT)
+            .until(
+                () -> {
+                  Envelope envelope = attempts.get();
+                  return new Attempt(
+                      envelope,
+                      orderer.broadcast(List.of(envelope)).stream()
+                          .map(answer -> answer.getStatus())
+                          .toList());
+                },
+                seen ->
+                    !seen.answers().isEmpty()
+                        && seen.answers().get(0) != Status.SERVICE_UNAVAILABLE);
+    assertThat(last.answers()).containsOnly(Status.SUCCESS);
+    return last.envelope();
   }
 
   /** Submits envelopes on one stream, and returns the new blocks up to the last envelope. */

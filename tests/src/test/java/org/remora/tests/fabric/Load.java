@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.remora.tests.fabric.Messages.FOREVER;
 import static org.remora.tests.fabric.Messages.NEWEST;
 import static org.remora.tests.fabric.Messages.range;
+import static org.remora.tests.support.Await.await;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
@@ -21,7 +22,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.BlockHeader;
 import org.hyperledger.fabric.protos.common.Envelope;
@@ -113,13 +113,14 @@ final class Load implements AutoCloseable {
     for (Client orderer : at) {
       int before = counts.get(orderer).get();
       allowMore();
-      await(
-          () -> counts.get(orderer).get() >= before + 2 * BURST,
-          "orderer " + (channel.orderers().indexOf(orderer) + 1) + " accepts no envelopes");
+      awaitCount(
+          "envelopes that orderer " + (channel.orderers().indexOf(orderer) + 1) + " accepts",
+          counts.get(orderer)::get,
+          before + 2 * BURST);
     }
     int blocks = shown.size();
     allowMore();
-    await(() -> shown.size() > blocks, "no orderer shows a new block");
+    awaitCount("blocks", shown::size, blocks + 1);
     allowMore();
   }
 
@@ -127,14 +128,15 @@ final class Load implements AutoCloseable {
     counts.forEach((orderer, count) -> limits.put(orderer, count.get() + ALLOWANCE));
   }
 
-  private void await(BooleanSupplier condition, String otherwise)
-      throws InterruptedException, ExecutionException {
-    long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
-    while (!condition.getAsBoolean()) {
-      rethrowFailures();
-      assertThat(System.nanoTime() - deadline).withFailMessage(otherwise).isNegative();
-      Thread.sleep(20);
-    }
+  private void awaitCount(String what, Callable<Integer> count, int wanted) {
+    await(wanted + " " + what)
+        .within(Client.TIMEOUT)
+        .until(
+            () -> {
+              rethrowFailures();
+              return count.call();
+            },
+            seen -> seen >= wanted);
   }
 
   private void rethrowFailures() throws InterruptedException, ExecutionException {

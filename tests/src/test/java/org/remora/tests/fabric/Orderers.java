@@ -1,18 +1,19 @@
 package org.remora.tests.fabric;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.remora.tests.support.Cluster;
+import org.remora.tests.support.Processes;
 
 /** The three orderer processes of a new network. Each hosts a memory, and writes a log file. */
 final class Orderers implements AutoCloseable {
@@ -23,12 +24,13 @@ final class Orderers implements AutoCloseable {
 
   final Network network;
   private final String remora;
-  private final Map<Integer, Process> running = new TreeMap<>();
+  private final Cluster processes;
 
   /** Generates the network with {@code remora init}, and starts nothing. */
   Orderers(String remora, Path directory, boolean byzantine)
       throws IOException, InterruptedException, GeneralSecurityException {
     this.remora = remora;
+    processes = new Cluster(directory);
     List<String> command =
         new ArrayList<>(
             List.of(remora, "init", directory.toString(), "--service", "ordering", "--json"));
@@ -60,50 +62,41 @@ final class Orderers implements AutoCloseable {
     Path directory = network.directory();
     start(
         number,
-        List.of(
-            remora,
-            "ordering",
-            "--group=" + directory.resolve("group.yaml"),
-            "--number=" + number,
-            "--with-memory",
-            "--join=" + directory.resolve(CHANNEL + ".block"),
-            "--until-input-ends"));
+        program(
+            List.of(
+                remora,
+                "ordering",
+                "--group=" + directory.resolve("group.yaml"),
+                "--number=" + number,
+                "--with-memory",
+                "--join=" + directory.resolve(CHANNEL + ".block"),
+                "--until-input-ends")));
   }
 
   /** Starts a {@link LyingOrderer} in that mode. */
   void startLiar(int number, String mode) throws IOException {
     start(
         number,
-        List.of(
-            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-            QUICK_START,
-            "-XX:+UseSerialGC",
-            "-cp",
-            System.getProperty("java.class.path"),
+        Processes.java(
+            List.of(),
             LyingOrderer.class.getName(),
-            mode,
-            network.directory().toString(),
-            CHANNEL,
-            String.valueOf(number),
-            network.ports().stream().map(String::valueOf).collect(Collectors.joining(","))));
+            List.of(
+                mode,
+                network.directory().toString(),
+                CHANNEL,
+                String.valueOf(number),
+                network.ports().stream().map(String::valueOf).collect(Collectors.joining(",")))));
   }
 
-  private void start(int number, List<String> command) throws IOException {
-    running.put(
-        number,
-        program(command)
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(logFile(number).toFile()))
-            .start());
+  private void start(int number, ProcessBuilder program) throws IOException {
+    processes.start(name(number), program.redirectErrorStream(true));
   }
 
   /** Sends SIGKILL to all of them, and then waits for their ends. */
-  void kill(int... numbers) throws InterruptedException {
+  void kill(int... numbers) {
+    processes.kill(IntStream.of(numbers).mapToObj(Orderers::name).toArray(String[]::new));
     for (int number : numbers) {
-      running.get(number).toHandle().destroyForcibly();
-    }
-    for (int number : numbers) {
-      assertThat(running.remove(number).waitFor())
+      assertThat(processes.process(name(number)).exitValue())
           .as("the exit code of orderer %d, which was to be killed", number)
           .isEqualTo(128 + 9);
     }
@@ -119,36 +112,32 @@ final class Orderers implements AutoCloseable {
     awaitCount(number, prefix, 1);
   }
 
-  private void awaitCount(int number, String prefix, long wanted)
-      throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
-    while (countLines(number, prefix) < wanted) {
-      assertThat(running.get(number).isAlive() && System.nanoTime() - deadline < 0)
-          .withFailMessage("orderer %d does not print '%s'", number, prefix)
-          .isTrue();
-      Thread.sleep(50);
-    }
+  private void awaitCount(int number, String prefix, long wanted) {
+    String what = wanted + " lines '" + prefix + "' of orderer " + number;
+    long count =
+        await(what)
+            .within(Client.TIMEOUT)
+            .until(
+                () -> countLines(number, prefix),
+                seen -> seen >= wanted || !processes.runs(name(number)));
+    assertThat(count).as("%s, which has ended", what).isGreaterThanOrEqualTo(wanted);
   }
 
   private long countLines(int number, String prefix) throws IOException {
-    return Files.readString(logFile(number)).lines().filter(l -> l.startsWith(prefix)).count();
+    return processes.log(name(number)).lines().filter(l -> l.startsWith(prefix)).count();
   }
 
-  private Path logFile(int number) {
-    return network.directory().resolve("orderer-" + number + ".log");
+  private static String name(int number) {
+    return "orderer-" + number;
   }
 
   /** Prints the last lines of each orderer. */
-  void printLogs() throws IOException {
-    for (int number = 1; number <= 3; number++) {
-      List<String> lines = Files.readAllLines(logFile(number));
-      System.out.println("The end of " + logFile(number) + ":");
-      lines.stream().skip(Math.max(0, lines.size() - 30)).forEach(System.out::println);
-    }
+  void printLogs() {
+    System.out.println(processes.logs());
   }
 
   @Override
   public void close() {
-    running.values().forEach(process -> process.destroyForcibly().onExit().join());
+    processes.close();
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.tests.fabric;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -106,17 +107,13 @@ public final class ShortRun {
 
   /** A join is refused until the log has begun. */
   private static void join(Orderer orderer, Block genesis) throws Exception {
-    long deadline = System.nanoTime() + Client.TIMEOUT.toNanos();
-    while (true) {
-      try {
-        orderer.join(genesis.toByteArray());
-        return;
-      } catch (TimeoutException notYet) {
-        if (System.nanoTime() - deadline > 0) {
-          throw notYet;
-        }
-        Thread.sleep(200);
-      }
-    }
+    await("the join")
+        .within(Client.TIMEOUT)
+        .ignoring(TimeoutException.class)
+        .until(
+            () -> {
+              orderer.join(genesis.toByteArray());
+              return true;
+            });
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.util.Arrays;
 import java.util.concurrent.CountDownLatch;
@@ -92,7 +93,8 @@ class AwayReplicaTest {
                 });
       }
       append(replicas[1], 1, 1_000, null);
-      await(() -> status(replicas[3]).applied() >= 1_000);
+      await("entry 1,000 at replica 3")
+          .until(() -> status(replicas[3]).applied(), seen -> seen >= 1_000);
 
       CountDownLatch back = new CountDownLatch(1);
       CountDownLatch away = new CountDownLatch(1);
@@ -140,10 +142,12 @@ class AwayReplicaTest {
       load.start();
       long returned = System.nanoTime();
       back.countDown();
-      await(() -> status(replicas[3]).applied() >= passed);
+      await("replica 3 to catch up")
+          .until(() -> status(replicas[3]).applied(), seen -> seen >= passed);
       double caughtUp = (System.nanoTime() - returned) / 1e9;
       long then = status(replicas[1]).applied();
-      await(() -> status(replicas[3]).applied() >= then);
+      await("replica 3 to catch up")
+          .until(() -> status(replicas[3]).applied(), seen -> seen >= then);
       enough.countDown();
       load.join(TimeUnit.SECONDS.toMillis(SECONDS_MAX));
 
@@ -152,7 +156,7 @@ class AwayReplicaTest {
       long end = status(replicas[1]).applied();
       for (int p = 2; p <= 3; p++) {
         Replica replica = replicas[p];
-        await(() -> status(replica).applied() >= end);
+        await("the last entry").until(() -> status(replica).applied(), seen -> seen >= end);
         assertThat(replica.readStale(Value.EMPTY).get(SECONDS_MAX, TimeUnit.SECONDS))
             .isEqualTo(replicas[1].readStale(Value.EMPTY).get(SECONDS_MAX, TimeUnit.SECONDS));
         assertThat(machine.failure(p)).isEmpty();
@@ -183,17 +187,5 @@ class AwayReplicaTest {
 
   private static ReplicaStatus status(Replica replica) throws Exception {
     return replica.status().get(SECONDS_MAX, TimeUnit.SECONDS);
-  }
-
-  private interface Condition {
-    boolean holds() throws Exception;
-  }
-
-  private static void await(Condition condition) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_MAX);
-    while (!condition.holds()) {
-      assertThat(System.nanoTime()).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(1);
-    }
   }
 }

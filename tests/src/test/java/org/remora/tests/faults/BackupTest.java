@@ -1,6 +1,7 @@
 package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.nio.file.Path;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
 import org.remora.store.backup.StoreBackup;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Processes;
 
 /**
  * A backup is made while the store changes. Then everything else is lost, and a new group restores
@@ -32,12 +34,12 @@ class BackupTest {
       client.set("kept", "ключ");
       AtomicInteger written = new AtomicInteger();
       CompletableFuture<?> load = CompletableFuture.runAsync(() -> write(cluster, written));
-      StoreCluster.await("some changes", () -> written.get() >= 20);
+      await("some changes").until(() -> written.get(), seen -> seen >= 20);
 
       int before = written.get();
       client.backup(backup, bytes -> {});
       int after = written.get();
-      StoreCluster.await("further changes", () -> written.get() > after || load.isDone());
+      await("further changes").until(() -> written.get() > after || load.isDone());
       written.set(-1);
       load.join();
       assertThat(StoreBackup.open(backup).check().keys()).isEqualTo(3);
@@ -67,7 +69,7 @@ class BackupTest {
       // A log that goes on takes no other backup.
       Path newer = directory.resolve("newer");
       another.backup(newer, bytes -> {});
-      StoreCluster.kill(cluster.replica(2));
+      Processes.kill(cluster.replica(2));
       cluster.replicaOptions(2, "--restore", newer.toString());
       cluster.launchReplica(2);
       assertThat(cluster.replica(2).waitFor()).isEqualTo(2);

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.byzantine.log.Liar;
+import org.remora.tests.support.Processes;
 import org.remora.tests.support.Seeds;
 
 /**
@@ -141,9 +142,9 @@ public abstract class ByzantineCampaign {
 
   /** Beside the liar the log may stand still meanwhile, so the pause cannot wait for answers. */
   private void pause(String member) throws Exception {
-    StoreCluster.stop(cluster.process(member));
+    Processes.pause(cluster.process(member));
     TimeUnit.MILLISECONDS.sleep(random.nextInt(1_500));
-    StoreCluster.resume(cluster.process(member));
+    Processes.resume(cluster.process(member));
   }
 
   private void addClient() throws Exception {

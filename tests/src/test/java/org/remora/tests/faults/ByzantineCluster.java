@@ -1,21 +1,20 @@
 package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.remora.admin.Access;
@@ -27,6 +26,8 @@ import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.store.StoreSecurity;
 import org.remora.store.byzantine.ByzantineStoreClient;
+import org.remora.tests.support.Cluster;
+import org.remora.tests.support.Processes;
 
 /**
  * A Byzantine store with three memories and three replicas, each in its own process. They are named
@@ -38,21 +39,15 @@ final class ByzantineCluster implements StoreLoad.Store, AutoCloseable {
   static final List<String> CORRECT = List.of("p2", "p3");
   static final List<String> MEMORIES = List.of("m1", "m2", "m3");
 
-  /** A replica of a small store must run in this heap. The other flags make a start cheap. */
-  private static final List<String> JVM =
-      List.of(
-          "-Xmx64m",
-          "-XX:+ExitOnOutOfMemoryError",
-          "-XX:+UseSerialGC",
-          "-XX:TieredStopAtLevel=1",
-          "-XX:-UsePerfData");
+  /** A replica of a small store must run in this heap. */
+  private static final List<String> JVM = List.of("-Xmx64m", "-XX:+ExitOnOutOfMemoryError");
 
   private final Path file;
   private final GroupFile group;
   private final Duration patience;
   private final Supplier<Liar> liars;
   private final AdminClient admin;
-  private final Map<String, Process> processes = new LinkedHashMap<>();
+  private final Cluster processes;
   private final Map<Integer, ByzantineStoreClient> clients = new ConcurrentHashMap<>();
 
   /**
@@ -65,6 +60,7 @@ final class ByzantineCluster implements StoreLoad.Store, AutoCloseable {
     this.file = file;
     this.patience = patience;
     this.liars = liars;
+    processes = new Cluster(file.toAbsolutePath().getParent());
     group = GroupFile.read(file);
     admin = new AdminClient(group.admins(), 1, patience, Access.ofClient(group), true);
   }
@@ -80,49 +76,41 @@ final class ByzantineCluster implements StoreLoad.Store, AutoCloseable {
   /** Starts members at the same time, and waits until all of them listen. */
   void start(List<String> members) throws IOException {
     for (String member : members) {
-      String number = member.substring(1);
-      List<String> command = new ArrayList<>(JVM);
-      command.add(0, Path.of(System.getProperty("java.home"), "bin", "java").toString());
-      if (group.journalOf(1) == null) {
-        command.add("-XX:MaxDirectMemorySize=512m"); // for the buffers of an RDMA card
-      }
-      command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-      if (member.equals(LIAR)) {
-        Liar liar = liars.get();
-        System.out.println("  the liar is " + liar);
-        command.addAll(List.of(LyingReplica.class.getName(), file.toString(), number, liar.name()));
-      } else {
-        command.add(Main.class.getName());
-        command.addAll(
+      processes.start(member, program(member));
+    }
+    for (String member : members) {
+      processes.awaitReady(member);
+    }
+  }
+
+  private ProcessBuilder program(String member) {
+    String number = member.substring(1);
+    List<String> options = new ArrayList<>(JVM);
+    if (group.journalOf(1) == null) {
+      options.add("-XX:MaxDirectMemorySize=512m"); // for the buffers of an RDMA card
+    }
+    if (member.equals(LIAR)) {
+      Liar liar = liars.get();
+      System.out.println("  the liar is " + liar);
+      return Processes.java(
+          options, LyingReplica.class.getName(), List.of(file.toString(), number, liar.name()));
+    }
+    List<String> words =
+        new ArrayList<>(
             MEMORIES.contains(member)
                 ? List.of("memory")
                 : List.of("replica", "--until-input-ends"));
-        command.addAll(List.of("--group=" + file, "--number=" + number));
-      }
-      processes.put(
-          member,
-          new ProcessBuilder(command)
-              .redirectError(ProcessBuilder.Redirect.appendTo(log(member).toFile()))
-              .start());
-    }
-    for (String member : members) {
-      String first = process(member).inputReader(StandardCharsets.UTF_8).readLine();
-      assertThat(first).as(Files.readString(log(member))).isNotNull();
-    }
-  }
-
-  private Path log(String member) {
-    return file.resolveSibling(member + ".log");
+    words.addAll(List.of("--group=" + file, "--number=" + number));
+    return Processes.java(options, Main.class.getName(), words);
   }
 
   Process process(String member) {
-    return Objects.requireNonNull(processes.get(member));
+    return processes.process(member);
   }
 
   /** Sends SIGKILL to all of them before it waits for any. */
   void kill(List<String> members) {
-    members.forEach(member -> process(member).destroyForcibly());
-    members.forEach(member -> process(member).onExit().join());
+    processes.kill(members.toArray(String[]::new));
   }
 
   /** Deletes the journal of a memory that does not run, if it has one. */
@@ -192,20 +180,23 @@ final class ByzantineCluster implements StoreLoad.Store, AutoCloseable {
 
   /** Waits for a condition. No process may end meanwhile, such as for lack of memory. */
   @Override
-  public void waitFor(String what, StoreCluster.Condition condition) throws InterruptedException {
-    long deadline = System.nanoTime() + patience.toNanos();
-    while (!condition.holds()) {
-      processes.forEach((name, each) -> assertThat(each.isAlive()).as(name + " runs").isTrue());
-      if (System.nanoTime() - deadline > 0) {
-        throw new AssertionError("still awaiting " + what + ": " + statuses());
-      }
-      TimeUnit.MILLISECONDS.sleep(20);
-    }
+  public void waitFor(String what, Callable<Boolean> condition) {
+    await(what)
+        .within(patience)
+        .showing(this::statuses)
+        .until(
+            () -> {
+              if (condition.call()) {
+                return true;
+              }
+              processes.assertAllRun();
+              return false;
+            });
   }
 
   @Override
   public void close() {
     clients.values().forEach(ByzantineStoreClient::close);
-    kill(List.copyOf(processes.keySet()));
+    processes.close();
   }
 }

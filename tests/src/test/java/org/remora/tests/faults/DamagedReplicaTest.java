@@ -1,6 +1,7 @@
 package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import org.remora.group.StoreReport;
 import org.remora.memory.Value;
 import org.remora.store.StoreClient;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Processes;
 
 /** The only replica of a group, as a real process, finds a flipped bit in its snapshot. */
 @Integration
@@ -34,14 +36,14 @@ final class DamagedReplicaTest {
       StoreClient client = cluster.client(0, PATIENCE);
       for (int i = 0; i < KEYS; i++) {
         if (i == KEYS - 10) {
-          StoreCluster.kill(cluster.replica(1));
+          Processes.kill(cluster.replica(1));
           cluster.startReplica(1);
         }
         client.set("key" + i, "value" + i);
       }
       Path store = directory.resolve("replica-1.store");
-      StoreCluster.await("a snapshot", () -> !snapshots(store).isEmpty());
-      StoreCluster.end(cluster.replica(1));
+      await("a snapshot").until(() -> !snapshots(store).isEmpty());
+      Processes.terminate(cluster.replica(1));
 
       Path snapshot = store.resolve(snapshots(store).get(0));
       byte[] intact = Files.readAllBytes(snapshot);

@@ -2,6 +2,7 @@ package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Processes;
 import org.remora.tests.support.Seeds;
 
 /**
@@ -113,7 +115,7 @@ class FaultCampaignTest {
         witness = watching;
         files =
             new WrongFiles(directory, cluster, load, witness, random, this::store, id("2d") + LOG);
-        StoreCluster.kill(cluster.memory(spareMemory));
+        Processes.kill(cluster.memory(spareMemory));
         load.saveProcessorTime();
         load.awaitAnswers(20);
         List<Fault> faults = new ArrayList<>();
@@ -169,40 +171,40 @@ class FaultCampaignTest {
     System.out.println(round + ": " + fault + which);
     switch (fault) {
       case REPLICA_KILLED -> {
-        StoreCluster.kill(cluster.replica(replica));
+        Processes.kill(cluster.replica(replica));
         load.awaitAnswers(random.nextInt(100));
         cluster.startReplica(replica);
       }
       case REPLICA_STOPPED -> {
-        StoreCluster.stop(cluster.replica(replica));
+        Processes.pause(cluster.replica(replica));
         load.awaitAnswers(random.nextInt(500));
-        StoreCluster.resume(cluster.replica(replica));
+        Processes.resume(cluster.replica(replica));
       }
       case REPLICA_WITH_ANOTHER_RING -> restartWithAnotherRing(replica);
       case REPLICA_REPLACED -> replace(replica);
       case MEMORY_KILLED -> {
-        StoreCluster.kill(cluster.memory(memory));
+        Processes.kill(cluster.memory(memory));
         load.awaitAnswers(random.nextInt(100));
         cluster.startMemory(memory);
       }
       case MEMORY_STOPPED -> {
-        StoreCluster.stop(cluster.memory(memory));
+        Processes.pause(cluster.memory(memory));
         // Sometimes longer than a process waits before it breaks the connection off.
         TimeUnit.MILLISECONDS.sleep(random.nextInt(5_000));
-        StoreCluster.resume(cluster.memory(memory));
+        Processes.resume(cluster.memory(memory));
       }
       case MEMORY_EMPTIED -> {
-        StoreCluster.kill(cluster.memory(memory));
+        Processes.kill(cluster.memory(memory));
         load.awaitAnswers(random.nextInt(100));
         StoreFiles.delete(store(memory));
         cluster.startMemory(memory);
       }
       case MEMORY_EMPTIED_AND_FILLED_AGAIN -> {
-        StoreCluster.kill(cluster.memory(memory));
+        Processes.kill(cluster.memory(memory));
         cluster.memoryOptions(memory);
         cluster.startMemory(memory);
         load.awaitAnswers(random.nextInt(500));
-        StoreCluster.kill(cluster.memory(memory));
+        Processes.kill(cluster.memory(memory));
         keepContents(memory);
         cluster.startMemory(memory);
       }
@@ -210,16 +212,16 @@ class FaultCampaignTest {
       case DISK_FULL -> fillDisk();
       case ALL_REPLICAS_ENDED -> {
         for (int member : members) {
-          StoreCluster.end(cluster.replica(member));
+          Processes.terminate(cluster.replica(member));
         }
         startReplicas();
       }
       case EVERYTHING_KILLED -> {
         for (int member : members) {
-          StoreCluster.kill(cluster.replica(member));
+          Processes.kill(cluster.replica(member));
         }
         for (int m : memories) {
-          StoreCluster.kill(cluster.memory(m));
+          Processes.kill(cluster.memory(m));
         }
         startMemories();
         startReplicas();
@@ -269,7 +271,7 @@ class FaultCampaignTest {
   private void addMemoryThatIsDown(int memory) throws Exception {
     StoreClient operator = cluster.client(0, Duration.ofSeconds(60));
     operator.change("add-memory", spareMemory);
-    StoreCluster.kill(cluster.memory(memory));
+    Processes.kill(cluster.memory(memory));
     witness.write();
     load.awaitAnswers(random.nextInt(100));
     operator.change("remove-memory", spareMemory);
@@ -279,7 +281,7 @@ class FaultCampaignTest {
   /** Each of these changes would leave no live majority. */
   private void changeMemoriesWhileDown(int memory) throws Exception {
     StoreClient operator = cluster.client(0, Duration.ofSeconds(60));
-    StoreCluster.kill(cluster.memory(memory));
+    Processes.kill(cluster.memory(memory));
     int other = memoryAfter(memory, 1);
     assertThatThrownBy(() -> operator.change("remove-memory", other))
         .hasMessageContaining("cannot remove memory " + other);
@@ -291,7 +293,7 @@ class FaultCampaignTest {
 
   /** It must not take part: it would look for entries where the others do not write them. */
   private void restartWithAnotherRing(int replica) throws Exception {
-    StoreCluster.end(cluster.replica(replica));
+    Processes.terminate(cluster.replica(replica));
     cluster.launchReplica(replica, id("1d") + OTHER_LOG);
     assertThat(cluster.replica(replica).waitFor(120, TimeUnit.SECONDS)).isTrue();
     assertThat(cluster.replica(replica).exitValue()).isEqualTo(1);
@@ -308,7 +310,7 @@ class FaultCampaignTest {
     StoreClient operator = cluster.client(replica - 1, Duration.ofSeconds(60));
     cluster.change(operator, "remove-replica", replica);
     load.awaitAnswers(random.nextInt(100));
-    StoreCluster.kill(cluster.replica(replica));
+    Processes.kill(cluster.replica(replica));
     cluster.forget(replica);
     if (random.nextBoolean()) {
       StoreFiles.delete(directory.resolve("replica-" + spare + ".store"));
@@ -321,7 +323,7 @@ class FaultCampaignTest {
   /** By the one that is no member, which begins with its old contents or with none. */
   private void replaceMemory(int memory) throws Exception {
     StoreClient operator = cluster.client(0, Duration.ofSeconds(60));
-    StoreCluster.kill(cluster.memory(memory));
+    Processes.kill(cluster.memory(memory));
     cluster.change(operator, "remove-memory", memory);
     load.awaitAnswers(random.nextInt(100));
     if (random.nextBoolean()) {
@@ -349,18 +351,18 @@ class FaultCampaignTest {
     // The journal has some room left, for which large values are needed.
     StoreClient writer = cluster.client(0, Duration.ofSeconds(60));
     String large = "x".repeat(15_000);
-    StoreCluster.await(
-        "memory " + MEMORY_ON_SMALL_DISK + " to be silent",
-        () -> {
-          write(writer, large);
-          int leader = cluster.leader().orElse(0);
-          return leader != 0
-              && cluster
-                  .status(leader)
-                  .map(StoreCluster.Status::health)
-                  .orElse("")
-                  .equals("DEGRADED");
-        });
+    await("memory " + MEMORY_ON_SMALL_DISK + " to be silent")
+        .until(
+            () -> {
+              write(writer, large);
+              int leader = cluster.leader().orElse(0);
+              return leader != 0
+                  && cluster
+                      .status(leader)
+                      .map(StoreCluster.Status::health)
+                      .orElse("")
+                      .equals("DEGRADED");
+            });
     load.awaitAnswers(random.nextInt(500));
     Files.delete(filler);
   }

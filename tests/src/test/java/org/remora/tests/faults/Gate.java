@@ -9,7 +9,6 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /** A proxy between a process and a memory or another process, which simulates network faults. */
@@ -37,8 +36,9 @@ public final class Gate implements AutoCloseable {
     shut = true;
   }
 
-  public void open() {
+  public synchronized void open() {
     shut = false;
+    notifyAll();
   }
 
   void delay(long nanos) {
@@ -51,6 +51,7 @@ public final class Gate implements AutoCloseable {
       socket.close();
     }
     sockets.clear();
+    notifyAll();
   }
 
   @Override
@@ -93,9 +94,7 @@ public final class Gate implements AutoCloseable {
         if (delay > 0) {
           LockSupport.parkNanos(delay);
         }
-        while (shut && listener.isOpen() && from.isOpen() && to.isOpen()) {
-          LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
-        }
+        holdWhileShut(to);
         buffer.flip();
         while (buffer.hasRemaining()) {
           to.write(buffer);
@@ -104,6 +103,14 @@ public final class Gate implements AutoCloseable {
       }
     } catch (IOException e) {
       // severed
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private synchronized void holdWhileShut(SocketChannel to) throws InterruptedException {
+    while (shut && listener.isOpen() && to.isOpen()) {
+      wait();
     }
   }
 

@@ -9,6 +9,7 @@ import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Processes;
 import org.remora.tests.support.Seeds;
 
 /**
@@ -31,7 +32,7 @@ class KilledLeaderTest {
       try (StoreLoad load = new StoreLoad(cluster, 2, 2, System.nanoTime())) {
         load.awaitAnswers(20);
         int leader = cluster.awaitLeader();
-        StoreCluster.kill(cluster.replica(leader));
+        Processes.kill(cluster.replica(leader));
         cluster.launchReplica(leader);
         load.awaitAnswers(20);
         cluster.awaitStart(leader);
@@ -57,7 +58,7 @@ class KilledLeaderTest {
           int leader = cluster.awaitLeader();
           load.awaitAnswers(20 + random.nextInt(100));
           load.takeLongestGapNanos();
-          StoreCluster.kill(cluster.replica(leader));
+          Processes.kill(cluster.replica(leader));
           cluster.launchReplica(leader);
           load.awaitAnswers(20);
           long gap = load.takeLongestGapNanos();

@@ -1,6 +1,7 @@
 package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -17,6 +18,7 @@ import org.remora.memory.Value;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Processes;
 
 /**
  * Measures how long an append takes with all memories, and while a minority of them is gone. The
@@ -75,21 +77,22 @@ class LostMemoryLatencyTest {
       measure(replica, "warm-up");
       measure(replica, "warm-up");
       measure(replica, "all memories");
-      StoreCluster.stop(cluster.memory(2));
+      Processes.pause(cluster.memory(2));
       measure(replica, "memory 2 stopped");
-      StoreCluster.resume(cluster.memory(2));
-      StoreCluster.await(
-          "memory 2 to be back",
-          () -> {
-            ReplicaStatus status = replica.status().join();
-            return status.acknowledgedAt().get(1) == status.decided();
-          });
+      Processes.resume(cluster.memory(2));
+      await("memory 2 to be back")
+          .until(
+              () -> {
+                ReplicaStatus status = replica.status().join();
+                return status.acknowledgedAt().get(1) == status.decided();
+              });
       measure(replica, "all memories");
-      StoreCluster.kill(cluster.memory(3));
+      Processes.kill(cluster.memory(3));
       measure(replica, "memory 3 killed");
-      StoreCluster.await(
-          "the silence to be told",
-          () -> replica.status().join().health() == ReplicaStatus.Health.DEGRADED);
+      await("the silence to be told")
+          .until(
+              () -> replica.status().join().health(),
+              seen -> seen == ReplicaStatus.Health.DEGRADED);
       ReplicaStatus status = replica.status().get(60, TimeUnit.SECONDS);
       assertThat(status.silentMemories()).containsExactly(3);
       assertThat(status.applied()).isGreaterThanOrEqualTo(6L * APPENDS);

@@ -2,6 +2,7 @@ package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.Processes;
 
 /**
  * Tests incidents in the operation of a running group, such as replaced members, restarts, and full
@@ -45,14 +47,14 @@ class OperatorFaultsTest {
       cluster.startReplica(1);
       cluster.client(0, PATIENCE).set("colour", "red");
       Process paused = cluster.replica(1);
-      StoreCluster.stop(paused);
+      Processes.pause(paused);
       StoreClient ofPaused = cluster.replaceReplica(1, Duration.ofSeconds(2));
       StoreClient client = cluster.client(0, PATIENCE);
       assertThat(client.set("colour", "blue").before()).isEqualTo("red");
 
       CompletableFuture<List<String>> late =
           CompletableFuture.supplyAsync(() -> writeWhileAnswered(ofPaused));
-      StoreCluster.resume(paused);
+      Processes.resume(paused);
       for (int i = 0; !late.isDone(); i++) {
         client.set("shape", Integer.toString(i));
       }
@@ -101,19 +103,19 @@ class OperatorFaultsTest {
       operator.change("add-memory", 3);
       while (cluster.awaitLeader() != 1) {
         // Only a leader that knows the memories can take them in.
-        StoreCluster.end(cluster.replica(2));
+        Processes.terminate(cluster.replica(2));
         cluster.startReplica(2);
       }
       awaitMemories(cluster, 1);
       awaitMemories(cluster, 2);
 
       // The other two are a majority.
-      StoreCluster.stop(cluster.memory(1));
+      Processes.pause(cluster.memory(1));
       for (int i = 0; i < 20; i++) {
         client.set("colour", "blue-" + i);
       }
-      StoreCluster.kill(cluster.replica(1));
-      StoreCluster.resume(cluster.memory(1));
+      Processes.kill(cluster.replica(1));
+      Processes.resume(cluster.memory(1));
 
       // Replica 2 reaches memory 1 alone, which lacks these changes.
       CompletableFuture<String> read =
@@ -125,9 +127,9 @@ class OperatorFaultsTest {
   }
 
   private static void awaitMemories(StoreCluster cluster, int p) throws InterruptedException {
-    StoreCluster.await(
-        "all three memories to be members for replica " + p,
-        () -> cluster.status(p).map(StoreCluster.Status::memories).orElse("").equals("1,2,3"));
+    await("all three memories to be members for replica " + p)
+        .until(
+            () -> cluster.status(p).map(StoreCluster.Status::memories).orElse("").equals("1,2,3"));
   }
 
   private static String get(StoreClient client, String key) {
@@ -152,8 +154,8 @@ class OperatorFaultsTest {
               Nothing was changed.
               """);
 
-      StoreCluster.kill(cluster.replica(2));
-      StoreCluster.kill(cluster.memory(1));
+      Processes.kill(cluster.replica(2));
+      Processes.kill(cluster.memory(1));
       cluster.startMemory(1);
       cluster.launchReplica(2);
       cluster.awaitHealth(1, "CUT_OFF");
@@ -201,15 +203,15 @@ class OperatorFaultsTest {
         client.set("large", written++ + "x".repeat(7_000));
         assertThat(written).isLessThan(5_000);
       }
-      StoreCluster.await("replica 2 to lead", () -> cluster.leader().orElse(0) == 2);
+      await("replica 2 to lead").until(() -> cluster.leader().orElse(0), seen -> seen == 2);
 
       Files.delete(filler);
       while (!cluster.logged("p1").contains("replica 1 can write to its store on disk again")) {
         client.set("large", written++ + "x");
         assertThat(written).isLessThan(500_000);
       }
-      StoreCluster.kill(cluster.replica(1));
-      StoreCluster.kill(cluster.replica(2));
+      Processes.kill(cluster.replica(1));
+      Processes.kill(cluster.replica(2));
       cluster.launchReplica(1);
       cluster.startReplica(2);
       assertThat(get(client, "large")).isEqualTo(written - 1 + "x");
@@ -230,8 +232,8 @@ class OperatorFaultsTest {
       cluster.memoryOptions(1, "--store", disk.resolve("store").toString());
       cluster.startAll();
       cluster.client(0, PATIENCE).set("colour", "red");
-      StoreCluster.kill(cluster.replica(1));
-      StoreCluster.kill(cluster.memory(1));
+      Processes.kill(cluster.replica(1));
+      Processes.kill(cluster.memory(1));
       int logged = cluster.logged("m1").length();
 
       assertThat(run("mount", "-o", "remount,ro", disk.toString())).isZero();
@@ -281,7 +283,7 @@ class OperatorFaultsTest {
       int follower = 3 - cluster.awaitLeader();
       cluster.awaitCaughtUp(follower);
 
-      StoreCluster.end(cluster.replica(follower));
+      Processes.terminate(cluster.replica(follower));
       cluster.startReplica(follower);
 
       cluster.awaitHealth(follower, "UP");
@@ -303,7 +305,7 @@ class OperatorFaultsTest {
       client.awaitReady();
       for (int restart = 0; restart < 4; restart++) {
         int memory = 1 + restart % 3;
-        StoreCluster.kill(cluster.memory(memory));
+        Processes.kill(cluster.memory(memory));
         cluster.launchMemory(memory);
         if (restart % 2 == 0) {
           cluster.awaitMemory(memory);

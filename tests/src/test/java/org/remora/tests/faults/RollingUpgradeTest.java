@@ -1,6 +1,7 @@
 package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.File;
 import java.io.IOException;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Processes;
 import org.remora.tests.support.Seeds;
 import org.remora.tests.upgrade.CoordinationUpgrade;
 
@@ -132,9 +134,9 @@ class RollingUpgradeTest {
 
   /** All stores name one log, and a replica that has lost its store gets that name again. */
   private void checkIdentity(StoreCluster cluster) throws Exception {
-    StoreCluster.await("an identity", () -> !cluster.awaitSame(1, 2, 3).log().isEmpty());
+    await("an identity").until(() -> !cluster.awaitSame(1, 2, 3).log().isEmpty());
     String log = cluster.awaitSame(1, 2, 3).log();
-    StoreCluster.kill(cluster.replica(2));
+    Processes.kill(cluster.replica(2));
     Files.move(directory.resolve("replica-2.store"), directory.resolve("lost"));
     cluster.startReplica(2);
     cluster.client(0, Duration.ofMinutes(2)).awaitReady();
@@ -152,9 +154,9 @@ class RollingUpgradeTest {
     load.takeLongestGapNanos();
     Process process = member > 0 ? cluster.memory(member) : cluster.replica(-member);
     if (random.nextBoolean()) {
-      StoreCluster.end(process);
+      Processes.terminate(process);
     } else {
-      StoreCluster.kill(process);
+      Processes.kill(process);
     }
     load.awaitAnswers(100);
     cluster.release(classPath);

@@ -1,8 +1,8 @@
 package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
-import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -24,12 +24,10 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.remora.apps.Main;
 import org.remora.socket.Endpoint;
 import org.remora.socket.PreSharedKeys;
@@ -37,7 +35,9 @@ import org.remora.socket.Security;
 import org.remora.socket.SocketProcess;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
+import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Processes;
 
 /**
  * {@code remora memory} and {@code remora replica}, each in its own process. If wanted, there is a
@@ -45,7 +45,6 @@ import org.remora.tests.support.Ports;
  */
 final class StoreCluster implements StoreLoad.Store, AutoCloseable {
   private static final String SECRET = "00112233445566778899aabbccddeeff";
-  private static final long PATIENCE_SECONDS = 120;
 
   private final Path directory;
   private final int memories;
@@ -53,11 +52,7 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
   private final int spareReplicas;
   private final boolean gated;
   private final String log;
-  private final List<@Nullable Process> memoryProcesses;
-  private final List<@Nullable Process> replicaProcesses;
-
-  /** Replicas that others have replaced, and that may still run. */
-  private final List<@Nullable Process> replaced = new ArrayList<>();
+  private final Cluster processes;
 
   /** Where the replicas listen for clients. */
   private final List<InetSocketAddress> doors;
@@ -97,8 +92,7 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
     this.spareReplicas = spareReplicas;
     this.gated = gated;
     this.log = log;
-    memoryProcesses = new ArrayList<>(Collections.nCopies(this.memories, null));
-    replicaProcesses = new ArrayList<>(Collections.nCopies(this.replicas, null));
+    processes = new Cluster(directory);
     memoryOptions = new ArrayList<>(Collections.nCopies(this.memories, List.of()));
     replicaOptions = new ArrayList<>(Collections.nCopies(this.replicas, List.of()));
     doors = new ArrayList<>(freePorts(this.replicas));
@@ -225,11 +219,8 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
 
   /** Kills everybody, and deletes what the replicas have kept. */
   void wipe() throws IOException, InterruptedException {
-    for (int m = 1; m <= memories; m++) {
-      kill(memory(m));
-    }
+    processes.killAll();
     for (int p = 1; p <= replicas; p++) {
-      kill(replica(p));
       Path store = directory.resolve("replica-" + p + ".store");
       try (Stream<Path> files = Files.list(store)) {
         for (Path file : files.toList()) {
@@ -272,7 +263,7 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
 
   void startMemory(int m) throws IOException {
     launchMemory(m);
-    assertThat(firstLine(memory(m))).startsWith("memory " + m + " listens");
+    assertThat(processes.awaitReady("m" + m)).startsWith("memory " + m + " listens");
   }
 
   /** Starts memory m without waiting until it listens. */
@@ -281,7 +272,7 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
         new ArrayList<>(
             List.of("memory", "--group", group(0).toString(), "--number", Integer.toString(m)));
     arguments.addAll(memoryOptions.get(m - 1));
-    memoryProcesses.set(m - 1, java("m" + m, arguments));
+    java("m" + m, arguments);
   }
 
   void startReplica(int p) throws IOException {
@@ -314,7 +305,7 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
                 Integer.toString(p),
                 "--until-input-ends"));
     arguments.addAll(replicaOptions.get(p - 1));
-    replicaProcesses.set(p - 1, java("p" + p, arguments));
+    java("p" + p, arguments);
   }
 
   /**
@@ -326,7 +317,6 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
   StoreClient replaceReplica(int p, Duration patience) throws IOException {
     InetSocketAddress door = doors.get(p - 1);
     StoreClient ofFirst = clientOf(p, patience);
-    replaced.add(replica(p));
     doors.set(p - 1, freePorts(1).get(0));
     Files.writeString(
         group(p),
@@ -340,12 +330,12 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
   }
 
   void awaitStart(int p) throws IOException {
-    assertThat(firstLine(replica(p))).startsWith("replica " + p + " at");
+    assertThat(processes.awaitReady("p" + p)).startsWith("replica " + p + " at");
   }
 
-  static @Nullable String firstLine(Process process) throws IOException {
-    BufferedReader out = process.inputReader(StandardCharsets.UTF_8);
-    return out.readLine();
+  /** Waits for the start of a launched process; false if it refuses to start. */
+  boolean starts(String name) throws IOException {
+    return processes.nextLine(name).isPresent();
   }
 
   private Path group(int p) {
@@ -353,22 +343,9 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
   }
 
   private Process java(String name, List<String> arguments) throws IOException {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx192m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:-UsePerfData",
-                "-cp",
-                classPath,
-                Main.class.getName()));
-    command.addAll(1, javaOptions);
-    command.addAll(arguments);
-    return new ProcessBuilder(command)
-        .redirectError(ProcessBuilder.Redirect.appendTo(directory.resolve(name + ".log").toFile()))
-        .start();
+    List<String> options = new ArrayList<>(javaOptions);
+    options.addAll(List.of("-Xmx192m", "-cp", classPath));
+    return processes.start(name, Processes.java(options, Main.class.getName(), arguments));
   }
 
   /** Runs {@code remora client}, which must end with this code, and returns what it prints. */
@@ -382,41 +359,16 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
   }
 
   Process replica(int p) {
-    return Objects.requireNonNull(replicaProcesses.get(p - 1));
+    return processes.process("p" + p);
   }
 
   /** Whether the process of replica p is alive. Any thread may ask; the answer may be old. */
   boolean runs(int p) {
-    Process process = replicaProcesses.get(p - 1);
-    return process != null && process.isAlive();
+    return processes.runs("p" + p);
   }
 
   Process memory(int m) {
-    return Objects.requireNonNull(memoryProcesses.get(m - 1));
-  }
-
-  static void kill(Process process) throws InterruptedException {
-    process.destroyForcibly().waitFor();
-  }
-
-  /** Ends a process as an operator would, with SIGTERM. */
-  static void end(Process process) throws InterruptedException {
-    process.destroy();
-    process.waitFor();
-  }
-
-  static void stop(Process process) throws Exception {
-    signal(process, "STOP");
-  }
-
-  static void resume(Process process) throws Exception {
-    signal(process, "CONT");
-  }
-
-  private static void signal(Process process, String name) throws Exception {
-    int code =
-        new ProcessBuilder("kill", "-" + name, Long.toString(process.pid())).start().waitFor();
-    assertThat(code).isZero();
+    return processes.process("m" + m);
   }
 
   /** All ways between replica p and everybody else. */
@@ -555,8 +507,7 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
   OptionalInt leader() throws InterruptedException {
     int found = 0;
     for (int p = 1; p <= replicas; p++) {
-      Process process = replicaProcesses.get(p - 1);
-      if (process != null && process.isAlive() && status(p).map(Status::leads).orElse(false)) {
+      if (runs(p) && status(p).map(Status::leads).orElse(false)) {
         if (found != 0) {
           return OptionalInt.empty();
         }
@@ -566,16 +517,8 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
     return found == 0 ? OptionalInt.empty() : OptionalInt.of(found);
   }
 
-  int awaitLeader() throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-    while (System.nanoTime() < deadline) {
-      OptionalInt leader = leader();
-      if (leader.isPresent()) {
-        return leader.getAsInt();
-      }
-      TimeUnit.MILLISECONDS.sleep(5);
-    }
-    throw new AssertionError("no leader in " + PATIENCE_SECONDS + " s");
+  int awaitLeader() {
+    return await("a single leader").until(this::leader, OptionalInt::isPresent).getAsInt();
   }
 
   /** Waits until replica p has applied all that the others have at the time of the call. */
@@ -585,37 +528,33 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
       most = Math.max(most, q == p ? 0 : status(q).map(Status::applied).orElse(0L));
     }
     long target = most;
-    await(
-        "replica " + p + " to have entry " + target,
-        () -> {
-          Optional<Status> status = status(p);
-          return status.isPresent() && status.get().applied() >= target;
-        });
+    await("replica " + p + " to have entry " + target)
+        .until(() -> status(p), seen -> seen.isPresent() && seen.get().applied() >= target);
   }
 
   /** Once nobody asks anything any more: all of these end in the same state, and tell it. */
   @Override
   public Status awaitSame(int... those) throws InterruptedException {
     List<Status> last = new ArrayList<>();
-    await(
-        "the same state at all",
-        () -> {
-          last.clear();
-          for (int p : those) {
-            status(p).ifPresent(last::add);
-          }
-          return last.size() == those.length
-              && last.stream().map(Status::applied).distinct().count() == 1;
-        });
+    await("the same state at all")
+        .showing(() -> last)
+        .until(
+            () -> {
+              last.clear();
+              for (int p : those) {
+                status(p).ifPresent(last::add);
+              }
+              return last.size() == those.length
+                  && last.stream().map(Status::applied).distinct().count() == 1;
+            });
     assertThat(last.stream().map(Status::digest).distinct()).as("%s", last).hasSize(1);
     return last.get(0);
   }
 
   /** Waits until replica p says that it is well. */
   void awaitHealth(int p, String health) throws InterruptedException {
-    await(
-        "replica " + p + " to be " + health,
-        () -> status(p).map(Status::health).orElse("").matches(health));
+    await("replica " + p + " to be " + health)
+        .until(() -> status(p), seen -> seen.map(Status::health).orElse("").matches(health));
   }
 
   /**
@@ -627,72 +566,43 @@ final class StoreCluster implements StoreLoad.Store, AutoCloseable {
       throws StoreClient.NoAnswerException, InterruptedException {
     operator.change(kind, number);
     String members = kind.endsWith("memory") ? "memories" : "replicas";
-    await(
-        kind + " " + number,
-        () -> {
-          int leader = leader().orElse(0);
-          Optional<Status> status = leader == 0 ? Optional.empty() : status(leader);
-          return status.isPresent()
-              && List.of(status.get().list(members).split(",", -1))
-                      .contains(Integer.toString(number))
-                  == kind.startsWith("add");
-        });
+    await(kind + " " + number)
+        .until(
+            this::leaderStatus,
+            status ->
+                status.isPresent()
+                    && List.of(status.get().list(members).split(",", -1))
+                            .contains(Integer.toString(number))
+                        == kind.startsWith("add"));
   }
 
   /** Waits until memory m has what the leader had written at the time of the call. */
   void awaitMemory(int m) throws InterruptedException {
-    long[] target = {-1};
-    await(
-        "memory " + m + " to have what was written",
-        () -> {
-          int leader = leader().orElse(0);
-          Optional<Status> status = leader == 0 ? Optional.empty() : status(leader);
-          if (status.isEmpty()) {
-            return false;
-          }
-          target[0] = target[0] < 0 ? status.get().applied() : target[0];
-          return status.get().acknowledgedAt(m) >= target[0];
-        });
+    long target =
+        await("a single leader")
+            .until(this::leaderStatus, Optional::isPresent)
+            .orElseThrow()
+            .applied();
+    await("memory " + m + " to have entry " + target)
+        .until(
+            this::leaderStatus, seen -> seen.isPresent() && seen.get().acknowledgedAt(m) >= target);
   }
 
-  /** A condition that may block. */
-  interface Condition {
-    boolean holds() throws InterruptedException;
-  }
-
-  static void await(String what, Condition condition) throws InterruptedException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS);
-    while (!condition.holds()) {
-      assertThat(System.nanoTime()).as("still awaiting " + what).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(2);
-    }
+  private Optional<Status> leaderStatus() throws InterruptedException {
+    int leader = leader().orElse(0);
+    return leader == 0 ? Optional.empty() : status(leader);
   }
 
   /** What a process has logged. */
   String logged(String name) throws IOException {
-    return Files.readString(directory.resolve(name + ".log"));
+    return processes.log(name);
   }
 
   @Override
   public void close() throws IOException {
-    for (List<@Nullable Process> all : List.of(replaced, replicaProcesses, memoryProcesses)) {
-      for (Process process : all) {
-        if (process != null) {
-          process.destroyForcibly();
-        }
-      }
-      for (Process process : all) {
-        if (process != null) {
-          process.onExit().join();
-        }
-      }
-    }
-    for (Gate[] row : gates) {
-      for (Gate gate : row) {
-        if (gate != null) {
-          gate.close();
-        }
-      }
+    processes.close();
+    for (Gate gate : allGates()) {
+      gate.close();
     }
   }
 }

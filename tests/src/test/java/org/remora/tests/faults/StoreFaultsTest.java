@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.remora.store.StoreClient;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Processes;
 import org.remora.tests.support.Seeds;
 
 /**
@@ -75,11 +76,11 @@ class StoreFaultsTest {
             load.nextRound();
             int leader = cluster.awaitLeader();
             load.takeLongestGapNanos();
-            StoreCluster.stop(cluster.replica(leader));
+            Processes.pause(cluster.replica(leader));
             load.awaitAnswers(50);
             gap("leader " + leader + " stopped", load);
             // It believes that it leads when it goes on, and is refused.
-            StoreCluster.resume(cluster.replica(leader));
+            Processes.resume(cluster.replica(leader));
             load.awaitAnswers(20);
             cluster.awaitHealth(leader, "UP");
           }
@@ -97,12 +98,12 @@ class StoreFaultsTest {
           for (int m = 1; m <= 3; m++) {
             load.nextRound();
             load.takeLongestGapNanos();
-            StoreCluster.stop(cluster.memory(m));
+            Processes.pause(cluster.memory(m));
             // Longer than a process waits before it breaks the connection off.
             TimeUnit.SECONDS.sleep(4);
             load.awaitAnswers(50);
             gap("memory " + m + " stopped", load);
-            StoreCluster.resume(cluster.memory(m));
+            Processes.resume(cluster.memory(m));
             cluster.awaitMemory(m);
           }
         });
@@ -118,12 +119,12 @@ class StoreFaultsTest {
         (cluster, load) -> {
           for (int i = 0; i < 3; i++) {
             load.nextRound();
-            StoreCluster.stop(cluster.memory(1));
-            StoreCluster.stop(cluster.memory(2 + i % 2));
+            Processes.pause(cluster.memory(1));
+            Processes.pause(cluster.memory(2 + i % 2));
             TimeUnit.SECONDS.sleep(1 + i);
             load.takeLongestGapNanos();
-            StoreCluster.resume(cluster.memory(1));
-            StoreCluster.resume(cluster.memory(2 + i % 2));
+            Processes.resume(cluster.memory(1));
+            Processes.resume(cluster.memory(2 + i % 2));
             load.awaitAnswers(20);
             gap("a majority back", load);
           }
@@ -218,7 +219,7 @@ class StoreFaultsTest {
             for (int m = 1; m <= 3; m++) {
               load.nextRound();
               load.takeLongestGapNanos();
-              StoreCluster.kill(cluster.memory(m));
+              Processes.kill(cluster.memory(m));
               load.awaitAnswers(50);
               gap("memory " + m + " killed", load);
               cluster.startMemory(m);
@@ -243,7 +244,7 @@ class StoreFaultsTest {
             int m = 1 + i % 3;
             load.nextRound();
             load.takeLongestGapNanos();
-            StoreCluster.kill(cluster.memory(m));
+            Processes.kill(cluster.memory(m));
             load.awaitAnswers(50);
             cluster.startMemory(m);
             cluster.awaitMemory(m);
@@ -253,7 +254,7 @@ class StoreFaultsTest {
             cluster.awaitHealth(leader, "UP");
             if (i == 3) {
               // One that begins with nothing, and so does a memory that it sees.
-              StoreCluster.kill(cluster.replica(leader));
+              Processes.kill(cluster.replica(leader));
               load.awaitAnswers(20);
               cluster.startReplica(leader);
               cluster.awaitCaughtUp(leader);
@@ -278,9 +279,9 @@ class StoreFaultsTest {
               load.nextRound();
               load.awaitAnswers(500);
               for (int member = 1; member <= 3; member++) {
-                StoreCluster.kill(cluster.replica(member));
+                Processes.kill(cluster.replica(member));
                 if (i % 2 == 0) {
-                  StoreCluster.kill(cluster.memory(member));
+                  Processes.kill(cluster.memory(member));
                 }
               }
               load.takeLongestGapNanos();
@@ -319,7 +320,7 @@ class StoreFaultsTest {
             int spared = 1 + i % 3;
             for (int m = 1; m <= 3; m++) {
               if (m != spared || i == 2) {
-                StoreCluster.kill(cluster.memory(m));
+                Processes.kill(cluster.memory(m));
               }
             }
             load.takeLongestGapNanos();
@@ -345,7 +346,7 @@ class StoreFaultsTest {
         0,
         false,
         (cluster, load) -> {
-          StoreCluster.kill(cluster.memory(2));
+          Processes.kill(cluster.memory(2));
           load.awaitAnswers(50);
           StoreClient operator = cluster.client(0, Duration.ofSeconds(30));
           cluster.change(operator, "remove-memory", 2);
@@ -354,7 +355,7 @@ class StoreFaultsTest {
           cluster.change(operator, "add-memory", 4);
           cluster.awaitMemory(4);
           // With the new one, a minority may be lost again.
-          StoreCluster.kill(cluster.memory(3));
+          Processes.kill(cluster.memory(3));
           load.nextRound();
           load.awaitAnswers(50);
         });
@@ -373,7 +374,7 @@ class StoreFaultsTest {
           cluster.change(operator, "remove-replica", leader);
           load.nextRound();
           load.awaitAnswers(50);
-          StoreCluster.kill(cluster.replica(leader));
+          Processes.kill(cluster.replica(leader));
           cluster.forget(leader);
           load.awaitAnswers(50);
           cluster.change(operator, "add-replica", 4);
@@ -398,7 +399,7 @@ class StoreFaultsTest {
         load.awaitAnswers(50);
         cluster.spares(StoreCluster.Spares.ADDED);
         for (int p = 1; p <= 2; p++) {
-          StoreCluster.end(cluster.replica(p));
+          Processes.terminate(cluster.replica(p));
           cluster.startReplica(p);
           cluster.awaitHealth(p, "UP");
         }
@@ -411,9 +412,9 @@ class StoreFaultsTest {
         load.nextRound();
         load.awaitAnswers(50);
         // The new ones go on alone, and with a memory that they have to tell of the log.
-        StoreCluster.kill(cluster.replica(1));
-        StoreCluster.kill(cluster.replica(2));
-        StoreCluster.kill(cluster.memory(1));
+        Processes.kill(cluster.replica(1));
+        Processes.kill(cluster.replica(2));
+        Processes.kill(cluster.memory(1));
         cluster.startMemory(1);
         cluster.awaitMemory(1);
         load.awaitAnswers(50);

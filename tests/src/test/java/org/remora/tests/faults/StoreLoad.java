@@ -1,6 +1,7 @@
 package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,6 +14,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -47,9 +49,8 @@ final class StoreLoad implements AutoCloseable {
     StoreCluster.Status awaitSame(int... replicas) throws InterruptedException;
 
     /** Waits for a condition, and fails if that takes too long. */
-    default void waitFor(String what, StoreCluster.Condition condition)
-        throws InterruptedException {
-      StoreCluster.await(what, condition);
+    default void waitFor(String what, Callable<Boolean> condition) {
+      await(what).until(condition);
     }
   }
 

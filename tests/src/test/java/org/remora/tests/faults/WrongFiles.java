@@ -1,6 +1,7 @@
 package org.remora.tests.faults;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,6 +17,7 @@ import org.remora.group.StoreReport;
 import org.remora.memory.Value;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreCommand;
+import org.remora.tests.support.Processes;
 
 /**
  * The moves of the {@link FaultCampaignTest} that give a member damaged, old or foreign files. The
@@ -76,14 +78,14 @@ final class WrongFiles {
     }
 
     private void kill() throws InterruptedException {
-      StoreCluster.kill(process());
+      Processes.kill(process());
     }
 
     private void killOrEnd() throws InterruptedException {
       if (random.nextBoolean()) {
         kill();
       } else {
-        StoreCluster.end(process());
+        Processes.terminate(process());
       }
     }
 
@@ -104,7 +106,7 @@ final class WrongFiles {
       } else {
         cluster.launchMemory(number);
       }
-      return StoreCluster.firstLine(process()) != null;
+      return cluster.starts((isReplica ? "p" : "m") + number);
     }
 
     private void start() throws Exception {
@@ -185,13 +187,13 @@ final class WrongFiles {
   /** Copies the stores of running parts at one moment, as a snapshot of their machine does. */
   private void snapshot(List<Part> parts, IntFunction<Path> to) throws Exception {
     for (Part part : parts) {
-      StoreCluster.stop(part.process());
+      Processes.pause(part.process());
     }
     for (int i = 0; i < parts.size(); i++) {
       StoreFiles.copy(parts.get(i).store, to.apply(i));
     }
     for (Part part : parts) {
-      StoreCluster.resume(part.process());
+      Processes.resume(part.process());
     }
   }
 
@@ -220,9 +222,9 @@ final class WrongFiles {
     assertThat(before.log()).isNotEmpty().isNotEqualTo(ours);
     if (part.starts() && !part.isReplica) {
       // Without an id in the group file, a memory cannot know that it is the wrong one.
-      StoreCluster.await("a line with both logs", () -> namesBoth(before.log(), ours));
+      await("a line with both logs").until(() -> namesBoth(before.log(), ours));
       goOn(RING_ANSWERS);
-      StoreCluster.end(part.process());
+      Processes.terminate(part.process());
     } else {
       part.awaitRefusal("belongs to log " + before.log());
     }
@@ -309,7 +311,7 @@ final class WrongFiles {
     String warning = "memory " + memory.number + " went back";
     int known = replicasLogged().split(warning, -1).length;
     memory.start();
-    StoreCluster.await(warning, () -> replicasLogged().split(warning, -1).length > known);
+    await(warning).until(() -> replicasLogged().split(warning, -1).length > known);
     killAll(third);
     startAll(down);
     startAll(machine.subList(1, machine.size()));

@@ -5,13 +5,13 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
@@ -174,7 +174,7 @@ abstract class LogConformance {
       member.log().watchLeadership(member);
     }
     for (Member member : members) {
-      await("health", () -> summary(member).health() == Health.UP);
+      await("health").until(() -> summary(member).health(), seen -> seen == Health.UP);
     }
   }
 
@@ -202,14 +202,6 @@ abstract class LogConformance {
     }
   }
 
-  private static void await(String what, Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + SECONDS.toNanos(SECONDS_MAX);
-    while (!condition.call()) {
-      assertThat(deadline - System.nanoTime()).as("time left for " + what).isPositive();
-      Thread.sleep(5);
-    }
-  }
-
   private static <T extends @Nullable Object> T get(CompletableFuture<T> future) throws Exception {
     return future.get(SECONDS_MAX, SECONDS);
   }
@@ -225,13 +217,13 @@ abstract class LogConformance {
 
   private Member leader() throws Exception {
     List<Member> leaders = new ArrayList<>();
-    await(
-        "one leader",
-        () -> {
-          leaders.clear();
-          members.stream().filter(Member::leads).forEach(leaders::add);
-          return leaders.size() == 1;
-        });
+    await("one leader")
+        .until(
+            () -> {
+              leaders.clear();
+              members.stream().filter(Member::leads).forEach(leaders::add);
+              return leaders.size() == 1;
+            });
     return leaders.get(0);
   }
 
@@ -342,7 +334,7 @@ abstract class LogConformance {
         .isInstanceOf(OverloadedException.class);
     IntStream.range(0, 5).forEach(i -> sent.add(member.log().append(COUNT, Long.MAX_VALUE)));
     CompletableFuture<Value> read = member.log().read(COUNT);
-    await("the report", () -> !summary(member).health().serves());
+    await("the report").until(() -> !summary(member).health().serves());
 
     member.gates.forEach(Gate::open);
     assertThat(get(read).word()).isBetween(0L, (long) sent.size());
@@ -418,7 +410,7 @@ abstract class LogConformance {
     for (ThrowingCallable wait : waits) {
       assertThrowsOnTheLoop(member, wait);
     }
-    await("both commands", () -> count(member) == 2);
+    await("both commands").until(() -> count(member), seen -> seen == 2);
     assertThrowsOnTheLoop(member, () -> log.close().join());
   }
 
@@ -448,7 +440,7 @@ abstract class LogConformance {
               }
             });
     old.gates.forEach(Gate::shut);
-    await("the end of the leadership", () -> !old.leads());
+    await("the end of the leadership").until(() -> !old.leads());
     assertThat(old.last().why).isEqualTo(Reason.CUT_OFF);
     LogStatus status = summary(old);
     assertThat(status.health()).isEqualTo(Health.CUT_OFF);
@@ -457,13 +449,13 @@ abstract class LogConformance {
 
     old.gates.forEach(Gate::open);
     get(old.log().append(COUNT));
-    await("health", () -> summary(old).health() == Health.UP);
+    await("health").until(() -> summary(old).health(), seen -> seen == Health.UP);
   }
 
   @Test
   void aFollowerThatIsCutOffDoesNotLookHealthy() throws Exception {
     Member follower = other(leader());
     follower.gates.forEach(Gate::shut);
-    await("the report", () -> summary(follower).health() == Health.CUT_OFF);
+    await("the report").until(() -> summary(follower).health(), seen -> seen == Health.CUT_OFF);
   }
 }

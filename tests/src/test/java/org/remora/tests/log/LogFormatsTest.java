@@ -1,6 +1,7 @@
 package org.remora.tests.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -148,9 +149,7 @@ class LogFormatsTest {
     Path store = directory.resolve("store");
     try (Archive archive = FileArchive.open(store, false)) {
       contents.accept(archive);
-      while (archive.kept() < 1) {
-        TimeUnit.MILLISECONDS.sleep(1);
-      }
+      await("the first entry on disk").until(archive::kept, kept -> kept >= 1);
     }
     Map<String, Value> before = files(store);
     assertThat(before).isNotEmpty();

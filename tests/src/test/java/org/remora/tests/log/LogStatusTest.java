@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.ScriptedOmega;
@@ -24,6 +25,7 @@ import org.remora.memory.Value;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
 import org.remora.socket.LocalMachine;
+import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
 
 /**
@@ -192,6 +194,7 @@ class LogStatusTest {
             LogSettings.of(1));
     two.get(0).append(Value.ofWord(1)).get(60, TimeUnit.SECONDS);
     ConcurrentLinkedQueue<CompletableFuture<?>> asked = new ConcurrentLinkedQueue<>();
+    AtomicInteger rounds = new AtomicInteger();
     AtomicBoolean goesOn = new AtomicBoolean(true);
     List<Thread> threads = new ArrayList<>();
     for (Replica replica : two) {
@@ -202,15 +205,20 @@ class LogStatusTest {
                   asked.add(replica.append(Value.ofWord(1)));
                   asked.add(replica.read(Value.EMPTY));
                   asked.add(replica.status());
+                  rounds.incrementAndGet();
                 }
               });
       threads.add(thread);
       thread.start();
     }
-    Thread.sleep(50);
-    machine.close();
-    Thread.sleep(10);
-    goesOn.set(false);
+    try {
+      Await.await("requests before the end").until(() -> rounds.get() >= 2_000);
+      machine.close();
+      int before = rounds.get();
+      Await.await("requests after the end").until(() -> rounds.get() >= before + 100);
+    } finally {
+      goesOn.set(false);
+    }
     for (Thread thread : threads) {
       thread.join();
     }

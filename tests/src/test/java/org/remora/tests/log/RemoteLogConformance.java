@@ -3,6 +3,7 @@ package org.remora.tests.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
+import static org.remora.tests.support.Await.await;
 
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -165,34 +166,35 @@ public abstract class RemoteLogConformance {
 
   /** Waits until the leader has a memory in its present incarnation, with all that is decided. */
   protected final void awaitMember(int memory) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_MAX);
-    while (true) {
-      for (int p = 1; p <= MEMBERS; p++) {
-        ReplicaStatus status = get(replicas[p].status());
-        List<Long> members = status.configuration().incarnations();
-        if (status.leads()
-            && !members.isEmpty()
-            && members.get(memory - 1) == hosts[memory].incarnation()
-            && status.acknowledgedAt().get(memory - 1) >= status.applied()) {
-          return;
-        }
+    await("memory " + memory + " to be a member").until(() -> isMember(memory));
+  }
+
+  private boolean isMember(int memory) throws Exception {
+    for (int p = 1; p <= MEMBERS; p++) {
+      ReplicaStatus status = get(replicas[p].status());
+      List<Long> members = status.configuration().incarnations();
+      if (status.leads()
+          && !members.isEmpty()
+          && members.get(memory - 1) == hosts[memory].incarnation()
+          && status.acknowledgedAt().get(memory - 1) >= status.applied()) {
+        return true;
       }
-      assertThat(System.nanoTime()).as("memory %s is no member", memory).isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(1);
     }
+    return false;
   }
 
   private int leader() throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_MAX);
-    while (true) {
-      for (int p = 1; p <= MEMBERS; p++) {
-        if (get(replicas[p].status()).leads()) {
-          return p;
-        }
-      }
-      assertThat(System.nanoTime()).as("no leader").isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(1);
-    }
+    return await("a leader")
+        .until(
+            () -> {
+              for (int p = 1; p <= MEMBERS; p++) {
+                if (get(replicas[p].status()).leads()) {
+                  return p;
+                }
+              }
+              return 0;
+            },
+            leader -> leader != 0);
   }
 
   @Test

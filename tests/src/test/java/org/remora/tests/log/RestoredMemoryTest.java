@@ -2,6 +2,7 @@ package org.remora.tests.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -9,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -140,14 +140,6 @@ class RestoredMemoryTest {
     return future.get(SECONDS_MAX, TimeUnit.SECONDS);
   }
 
-  private static void await(Callable<Boolean> condition) throws Exception {
-    long start = System.nanoTime();
-    while (!condition.call()) {
-      assertThat(System.nanoTime() - start).isLessThan(TimeUnit.SECONDS.toNanos(SECONDS_MAX));
-      Thread.sleep(5);
-    }
-  }
-
   private ReplicaStatus status(int replica) throws Exception {
     return get(replicas[replica].status());
   }
@@ -199,14 +191,15 @@ class RestoredMemoryTest {
     Files.move(directory.resolve("store3"), directory.resolve("lost"));
     restore(3, copy);
     CompletableFuture<Value> unanswered = replicas[1].append(Value.ofWord(OPEN));
-    await(() -> status(1).emptiedMemories().contains(3));
+    await("memory 3 to count as emptied")
+        .until(() -> status(1).emptiedMemories(), seen -> seen.contains(3));
     assertThat(unanswered).isNotDone();
     stop(1);
 
     hosts[3].close(); // the mark is on its disk
     start(2, 3);
     CompletableFuture<Value> waiting = replicas[2].append(Value.ofWord(1));
-    await(() -> status(2).cutOff());
+    await("replica 2 to be cut off").until(() -> status(2).cutOff());
     assertThat(status(2).emptiedMemories()).containsExactly(3);
     assertThat(waiting).isNotDone();
 
@@ -214,7 +207,8 @@ class RestoredMemoryTest {
     get(waiting);
     sum++;
     assertAllHaveEverything();
-    await(() -> status(2).configuration().incarnations().get(2) == hosts[3].incarnation());
+    await("the new incarnation of memory 3")
+        .until(() -> status(2).configuration().incarnations().get(2) == hosts[3].incarnation());
     stop(1);
     append(5, 2);
   }
@@ -251,12 +245,13 @@ class RestoredMemoryTest {
     append(5, 1);
     for (int round = 0; round < 2; round++) {
       restore(3, copy);
-      await(
-          () -> {
-            // The leader checks an incarnation that has returned only when it uses it again.
-            var unused = replicas[1].status();
-            return hosts[3].incarnation() != first;
-          });
+      await("the leader to check the memory")
+          .until(
+              () -> {
+                // The leader checks an incarnation that has returned only when it uses it again.
+                var unused = replicas[1].status();
+                return hosts[3].incarnation() != first;
+              });
     }
     startMemory(2);
     append(5, 1);
@@ -273,7 +268,10 @@ class RestoredMemoryTest {
     start(1, 2);
     append(5, 2);
     long log = LogIdentity.parse(status(2).log());
-    await(() -> hosts[3].counts().admitted() > 2); // one replica has come again, to name its log
+    await("connections to memory 3")
+        .until(
+            () -> hosts[3].counts().admitted(),
+            seen -> seen > 2); // one replica has come again, to name its log
     stop(1);
     get(replicas[2].close());
     stop(2);
@@ -283,11 +281,13 @@ class RestoredMemoryTest {
 
     startMemory(2);
     start(1);
-    await(() -> get(replicas[1].loss()).loss() == LossReport.Loss.LOG);
+    await("the report of the loss")
+        .until(() -> get(replicas[1].loss()).loss(), seen -> seen == LossReport.Loss.LOG);
     assertThat(status(1).applied()).isZero();
 
     startReplica(2);
-    await(() -> status(1).applied() > 0 && status(1).applied() == status(2).applied());
+    await("the same entry at both replicas")
+        .until(() -> status(1).applied() > 0 && status(1).applied() == status(2).applied());
     replicas[1].acceptLoss(status(2).applied()); // replica 1 may have answered more
     replicas[2].acceptLoss(status(2).applied());
     append(1, 1);
@@ -309,10 +309,11 @@ class RestoredMemoryTest {
 
     for (int memory = 2; memory <= 3; memory++) {
       startMemory(memory);
-      await(processes[1].memory(memory)::isReachable);
+      await("a connection to the memory").until(processes[1].memory(memory)::isReachable);
       assertThat(get(replica.change(new Change(Change.Kind.ADD_MEMORY, memory)))).isTrue();
     }
-    await(() -> get(replica.members()).deciding().size() == 3);
+    await("three deciding memories")
+        .until(() -> get(replica.members()).deciding().size(), seen -> seen == 3);
     stop(3);
     assertThatThrownBy(() -> get(replica.change(new Change(Change.Kind.REMOVE_MEMORY, 2))))
         .hasMessageContaining("cannot remove memory 2")

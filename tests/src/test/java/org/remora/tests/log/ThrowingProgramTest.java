@@ -1,6 +1,7 @@
 package org.remora.tests.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -171,11 +172,7 @@ class ThrowingProgramTest {
     }
     start(3);
     replicas[3].await("ready");
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!Files.exists(directory.resolve("refused"))) {
-      assertThat(System.nanoTime()).as("no snapshot was asked for").isLessThan(deadline);
-      TimeUnit.MILLISECONDS.sleep(1);
-    }
+    await("the request for a snapshot").until(() -> Files.exists(directory.resolve("refused")));
     for (int p = 1; p <= 2; p++) {
       assertThat(ask(p, "1")).isEqualTo(Integer.toString(++sum));
       assertThat(ask(p, "")).isEqualTo(Integer.toString(sum));

@@ -1,10 +1,8 @@
 package org.remora.tests.socket;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
-import java.io.BufferedReader;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
@@ -12,8 +10,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.apps.Main;
@@ -25,6 +21,7 @@ import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
+import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
 import org.remora.tests.support.Processes;
@@ -42,32 +39,30 @@ final class KilledHostTest {
   void whatADurableHostAcknowledgedIsThereAfterItWasKilled() throws Exception {
     Files.writeString(directory.resolve("key"), SECRET);
     Endpoint endpoint = Endpoint.tcp("127.0.0.1", Ports.reserve());
-    Process killed = start(endpoint);
-    try (SocketProcess process =
-        SocketProcess.of(
-                1,
-                new SocketProcess.Group(List.of(Endpoint.tcp("127.0.0.1", 0)), List.of(endpoint)),
-                PreSharedKeys.ofGroup(HexFormat.of().parseHex(SECRET)))
-            .start()) {
+    try (Cluster host = new Cluster(directory);
+        SocketProcess process =
+            SocketProcess.of(
+                    1,
+                    new SocketProcess.Group(
+                        List.of(Endpoint.tcp("127.0.0.1", 0)), List.of(endpoint)),
+                    PreSharedKeys.ofGroup(HexFormat.of().parseHex(SECRET)))
+                .start()) {
+      host.start("memory", program(endpoint));
+      assertThat(host.awaitReady("memory")).isEqualTo("memory 1 listens at " + endpoint);
       process.define(1, SLOTS);
       AtomicLong acknowledged = new AtomicLong();
       AtomicLong unknown = new AtomicLong();
       process.execute(() -> writeOn(process, 1, acknowledged, unknown));
-      await("some writes", () -> acknowledged.get() > 200);
-      killed.destroyForcibly().waitFor();
+      await("some writes").until(() -> acknowledged.get(), seen -> seen > 200);
+      host.kill("memory");
       long before = acknowledged.get();
-      Process again = start(endpoint);
-      try {
-        await("further writes", () -> acknowledged.get() > before + 100);
-        assertThat(unknown.get()).isLessThanOrEqualTo(1);
-        long known = acknowledged.get();
-        assertThat(read(process)).isGreaterThanOrEqualTo(known);
-        assertThat(process.failure()).isEmpty();
-      } finally {
-        again.destroyForcibly().waitFor();
-      }
-    } finally {
-      killed.destroyForcibly().waitFor();
+      host.restart("memory");
+      assertThat(host.awaitReady("memory")).isEqualTo("memory 1 listens at " + endpoint);
+      await("further writes").until(() -> acknowledged.get(), seen -> seen > before + 100);
+      assertThat(unknown.get()).isLessThanOrEqualTo(1);
+      long known = acknowledged.get();
+      assertThat(read(process)).isGreaterThanOrEqualTo(known);
+      assertThat(process.failure()).isEmpty();
     }
   }
 
@@ -107,37 +102,21 @@ final class KilledHostTest {
     return ended.get(60, TimeUnit.SECONDS).word();
   }
 
-  private Process start(Endpoint endpoint) throws Exception {
-    Process host =
-        Processes.start(
-            new ProcessBuilder(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx128m",
-                "-cp",
-                System.getProperty("java.class.path"),
-                Main.class.getName(),
-                "memory",
-                "--number",
-                "1",
-                "--listen",
-                endpoint.toString(),
-                "--key-file",
-                directory.resolve("key").toString(),
-                "--store",
-                directory.resolve("store").toString(),
-                "--fsync",
-                "none"));
-    BufferedReader out =
-        new BufferedReader(new InputStreamReader(host.getInputStream(), StandardCharsets.UTF_8));
-    assertThat(out.readLine()).isEqualTo("memory 1 listens at " + endpoint);
-    return host;
-  }
-
-  private static void await(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("still awaiting " + what).isLessThan(deadline);
-      LockSupport.parkNanos(100_000);
-    }
+  private ProcessBuilder program(Endpoint endpoint) {
+    return Processes.java(
+        List.of("-Xmx128m"),
+        Main.class.getName(),
+        List.of(
+            "memory",
+            "--number",
+            "1",
+            "--listen",
+            endpoint.toString(),
+            "--key-file",
+            directory.resolve("key").toString(),
+            "--store",
+            directory.resolve("store").toString(),
+            "--fsync",
+            "none"));
   }
 }

@@ -80,7 +80,7 @@ final class RestartedProcessTest {
             decide(ALGORITHMS.get(i), i + 1, memories, EarlierRuns.valueOf(args[0]), args[1]);
         System.out.println("decided " + decision);
       }
-      Thread.sleep(Long.MAX_VALUE);
+      System.in.readAllBytes(); // until the test kills this JVM, or ends itself
     }
   }
 

@@ -2,9 +2,11 @@ package org.remora.tests.sparse;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -96,9 +98,9 @@ class HundredNodesTest {
     List<SparseNode> survivors = nodes.stream().filter(node -> node.number() > count).toList();
     for (SparseNode node : survivors) {
       SparseNode.Reach all = new SparseNode.Reach(cluster.graph().size(node.number()), NODES);
-      while (!node.reach().get().equals(all)) {
-        Thread.sleep(100); // the test's time limit ends this
-      }
+      await("all in reach of node " + node.number())
+          .within(Duration.ofMinutes(10))
+          .until(() -> node.reach().get(), all::equals);
     }
     for (Jvm victim : victims) {
       victim.kill();

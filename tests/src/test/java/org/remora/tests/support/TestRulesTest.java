@@ -20,6 +20,9 @@ import org.junit.jupiter.params.provider.ValueSource;
  * without a seed, no second attempt, and no test that Surefire would overlook.
  */
 class TestRulesTest {
+  /** Lower it when a sleep goes. */
+  private static final int SLEEPS_MAX = 58;
+
   private static final String CLOCK = "(?:nanoTime|currentTimeMillis|\\.now|\\.millis)\\(\\)";
 
   /** Keys and secrets are no choices, so {@code SecureRandom} may fill an array. */
@@ -49,6 +52,15 @@ class TestRulesTest {
   @Test
   void noTestHasChanceWithoutASeed() throws IOException {
     assertThat(findings(TEST_SOURCES, UNSEEDED)).as("use Seeds.SEED").isEmpty();
+  }
+
+  /** The remaining sleeps give a fault its length, pace a load, or show that nothing happens. */
+  @Test
+  void sleepsStayFew() throws IOException {
+    Pattern sleep = Pattern.compile("\\b(?:sleep|sleepUninterruptibly|parkNanos|parkUntil)\\(");
+    assertThat(findings(TEST_SOURCES + "|.*/tests/support/.*\\.java", sleep))
+        .as("sleeps; wait for a condition with Await")
+        .hasSizeLessThanOrEqualTo(SLEEPS_MAX);
   }
 
   @Test

@@ -2,7 +2,6 @@ package org.remora.tests.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -56,19 +55,15 @@ public final class CoordinationUpgrade {
    *
    * @param old the classes of the earlier release
    */
-  public static void run(Path directory, Path old) throws Throwable {
+  public static void run(Path directory, Path old) throws Exception {
     Files.writeString(directory.resolve("group.key"), "ab".repeat(32));
     Files.writeString(directory.resolve("group.yaml"), GROUP);
     try (Jvms jvms = new Jvms(directory)) {
-      try {
-        new CoordinationUpgrade(jvms).upgrade(old, directory);
-      } catch (IOException | AssertionError failure) {
-        jvms.fail(failure);
-      }
+      new CoordinationUpgrade(jvms).upgrade(old, directory);
     }
   }
 
-  private void upgrade(Path old, Path today) throws IOException {
+  private void upgrade(Path old, Path today) throws Exception {
     for (int number = 1; number <= 3; number++) {
       servers[number] = jvms.remora(old, SERVER + number);
     }
@@ -85,7 +80,7 @@ public final class CoordinationUpgrade {
     restart(3, today);
   }
 
-  private void restart(int number, Path classes) throws IOException {
+  private void restart(int number, Path classes) throws Exception {
     servers[number].stop();
     running.remove(number);
     workAndCompare();
@@ -94,7 +89,7 @@ public final class CoordinationUpgrade {
     workAndCompare();
   }
 
-  private void workAndCompare() throws IOException {
+  private void workAndCompare() throws Exception {
     for (InetSocketAddress server : running.values()) {
       try (ZooClient client = ZooClient.await(server, ZooClient.NEW_SESSION)) {
         sessions.add(client.session());

@@ -13,8 +13,6 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.disk.StateFile;
@@ -30,9 +28,6 @@ class EarlierGroupsTest {
 
   @TempDir private Path directory;
   private Jvms jvms;
-
-  @RegisterExtension
-  final TestExecutionExceptionHandler showErrors = (test, failure) -> jvms.fail(failure);
 
   @BeforeEach
   void begin() {

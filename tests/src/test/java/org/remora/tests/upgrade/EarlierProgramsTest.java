@@ -16,8 +16,6 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -36,9 +34,6 @@ class EarlierProgramsTest {
 
   @TempDir private Path directory;
   private Jvms jvms;
-
-  @RegisterExtension
-  final TestExecutionExceptionHandler showErrors = (test, failure) -> jvms.fail(failure);
 
   @BeforeEach
   void begin() {

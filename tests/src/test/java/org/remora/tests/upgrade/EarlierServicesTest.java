@@ -16,8 +16,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,9 +35,6 @@ class EarlierServicesTest {
   @TempDir private Path directory;
   private Jvms jvms;
   private GroupDirectory group;
-
-  @RegisterExtension
-  final TestExecutionExceptionHandler showErrors = (test, failure) -> jvms.fail(failure);
 
   @BeforeEach
   void begin() {

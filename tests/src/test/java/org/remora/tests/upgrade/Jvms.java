@@ -7,25 +7,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.File;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.remora.tests.support.Cluster;
+import org.remora.tests.support.Processes;
 
-/** The child JVMs of a test. Their standard error goes to files, which failures show. */
+/** Runs programs of this or an earlier release in a {@link Cluster}. */
 final class Jvms implements AutoCloseable {
   private final Path directory;
-  private final List<Jvm> started = new CopyOnWriteArrayList<>();
+  private final Cluster processes;
+  private int started;
 
   /** The JVMs run in this directory. */
   Jvms(Path directory) {
     this.directory = directory;
+    processes = new Cluster(directory);
   }
 
   /** Starts the {@code remora} command. The arguments are separated by spaces. */
@@ -40,42 +40,22 @@ final class Jvms implements AutoCloseable {
 
   /** Starts a main class. Its class path is that of this JVM, and {@code classes}. */
   Jvm start(Path classes, String main, String... arguments) throws IOException {
-    List<String> command =
-        new ArrayList<>(
-            List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx128m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                classes + File.pathSeparator + System.getProperty("java.class.path"),
-                main));
-    command.addAll(List.of(arguments));
-    Path errors = Files.createTempFile(directory, "jvm-", ".stderr");
-    ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile());
-    Jvm jvm = new Jvm(builder.redirectError(errors.toFile()).start(), errors);
-    started.add(jvm);
-    return jvm;
-  }
-
-  /** Throws a test's failure again, with the standard error of all JVMs. */
-  void fail(Throwable failure) throws Throwable {
-    String errors = started.stream().map(Jvm::errors).collect(joining());
-    failure.addSuppressed(new AssertionError("standard error of the child JVMs:\n" + errors));
-    throw failure;
+    String path = classes + File.pathSeparator + System.getProperty("java.class.path");
+    ProcessBuilder program =
+        Processes.java(List.of("-Xmx128m", "-cp", path), main, List.of(arguments));
+    String name = "jvm-" + ++started;
+    return new Jvm(processes, name, processes.start(name, program.directory(directory.toFile())));
   }
 
   @Override
   public void close() {
-    started.forEach(Jvm::kill);
+    processes.close();
   }
 
   /** One child JVM. */
-  record Jvm(Process process, Path errorFile) {
+  record Jvm(Cluster cluster, String name, Process process) {
     String readLine() throws IOException {
-      String line = process.inputReader(UTF_8).readLine();
-      assertThat(line).as("the next line of a child JVM").isNotNull();
-      return line;
+      return cluster.nextLine(name).orElseThrow(() -> new AssertionError(name + " has ended"));
     }
 
     void writeLine(String line) {
@@ -104,21 +84,16 @@ final class Jvms implements AutoCloseable {
     }
 
     /** Sends SIGTERM, and waits for the end. */
-    void stop() {
-      process.toHandle().destroy();
-      process.onExit().join();
+    void stop() throws InterruptedException {
+      Processes.terminate(process);
     }
 
     void kill() {
-      process.destroyForcibly().onExit().join();
+      cluster.kill(name);
     }
 
-    String errors() {
-      try {
-        return Files.readString(errorFile);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
+    String errors() throws IOException {
+      return cluster.log(name);
     }
   }
 }

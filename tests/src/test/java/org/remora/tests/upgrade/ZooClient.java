@@ -12,8 +12,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import org.remora.tests.support.Await;
 
 /** A minimal client for ZooKeeper's protocol. It shares no code with the service. */
 final class ZooClient implements AutoCloseable {
@@ -45,19 +44,18 @@ final class ZooClient implements AutoCloseable {
    * connections, which it does until the log answers.
    */
   static ZooClient await(InetSocketAddress server, String session) throws IOException {
-    long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
-    while (true) {
-      Socket socket = new Socket(server.getAddress(), server.getPort());
-      try {
-        return new ZooClient(socket, session);
-      } catch (IOException closed) {
-        socket.close();
-        if (System.nanoTime() - deadline > 0) {
-          throw closed;
-        }
-        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
-      }
-    }
+    return Await.await("a session at " + server)
+        .ignoring(IOException.class)
+        .untilReturns(
+            () -> {
+              Socket socket = new Socket(server.getAddress(), server.getPort());
+              try {
+                return new ZooClient(socket, session);
+              } catch (IOException closed) {
+                socket.close();
+                throw closed;
+              }
+            });
   }
 
   private ZooClient(Socket socket, String session) throws IOException {

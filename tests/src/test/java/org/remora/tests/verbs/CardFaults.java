@@ -2,6 +2,7 @@ package org.remora.tests.verbs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -182,6 +183,7 @@ class CardFaults {
               }
               first.memory(1).write(SLOTS, 0, older, written::complete);
             });
+        // No pause: the newer write must arrive before the older one is posted again.
         while (!read(machine, 2, SLOTS).equals(older)) {
           Thread.onSpinWait();
         }
@@ -232,9 +234,7 @@ class CardFaults {
                         .write(OWNED, 0, Value.of("late"), late::complete));
         assertThat(get(late)).isEqualTo(Outcome.NAK);
       }
-      while (PlayedCard.unread() > 0) { // the test's time limit ends this
-        Thread.onSpinWait();
-      }
+      await("the card's events to be read").until(PlayedCard::unread, unread -> unread <= 0);
     }
   }
 
@@ -295,9 +295,10 @@ class CardFaults {
               "memory 1 refuses region slots: the region is defined for more processes")
           .hasMessageContaining("--processes");
       get(first.defineAt(1, Region.of(4, "own", 1, 8, Permission.open(1), LegalChange.NEVER)));
-      while (!said.toString(StandardCharsets.UTF_8).contains("process 2 cannot reach memory 1")) {
-        TimeUnit.MILLISECONDS.sleep(10); // the test's time limit ends this
-      }
+      await("the warning")
+          .until(
+              () -> said.toString(StandardCharsets.UTF_8),
+              log -> log.contains("process 2 cannot reach memory 1"));
       assertThat(second.failure()).isEmpty();
       assertThat(said.toString(StandardCharsets.UTF_8))
           .contains(
@@ -349,22 +350,18 @@ class CardFaults {
         MemoryHost.of(1, 2, address).authentication(PeerAuthentication.none()).start();
     assertThat(write(machine, 1, SLOTS, Value.of("before"))).isEqualTo(Outcome.ACK);
     PlayedCard.raise(DEVICE_FATAL);
-    while (machine.failure(1).isEmpty() || machine.failure(2).isEmpty()) {
-      Thread.onSpinWait();
-    }
+    await("both processes to fail")
+        .until(() -> machine.failure(1).isPresent() && machine.failure(2).isPresent());
     assertThat(machine.failure(1).get())
         .isInstanceOf(CardFailedException.class)
         .hasMessageContaining("the RDMA card has failed: the card reports a fatal error");
     // The host has left its address: another one can listen there.
     InetSocketAddress same = host.address();
-    while (true) {
-      try {
-        MemoryHost.of(1, 2, same).authentication(PeerAuthentication.none()).start().close();
-        break;
-      } catch (IOException taken) {
-        Thread.onSpinWait();
-      }
-    }
+    await("the free address")
+        .ignoring(IOException.class)
+        .untilReturns(
+            () -> MemoryHost.of(1, 2, same).authentication(PeerAuthentication.none()).start())
+        .close();
     host.close();
     machine.close();
   }

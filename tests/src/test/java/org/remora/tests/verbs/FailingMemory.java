@@ -1,5 +1,7 @@
 package org.remora.tests.verbs;
 
+import static org.remora.tests.support.Await.await;
+
 import org.remora.apps.Main;
 
 /** Runs {@code remora memory}, whose card fails as soon as the memory's thread runs. */
@@ -23,10 +25,11 @@ final class FailingMemory {
   }
 
   private static void fail() {
-    while (Thread.getAllStackTraces().keySet().stream()
-        .noneMatch(thread -> thread.getName().equals("remora-memory-1"))) {
-      Thread.onSpinWait(); // the test's time limit ends this
-    }
+    await("the host's thread")
+        .until(
+            () ->
+                Thread.getAllStackTraces().keySet().stream()
+                    .anyMatch(thread -> thread.getName().equals("remora-memory-1")));
     PlayedCard.raise(CardFaults.DEVICE_FATAL);
   }
 }

@@ -2,9 +2,9 @@ package org.remora.tests.verbs;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
+import java.util.Objects;
 import org.remora.memory.Value;
+import org.remora.tests.support.Await;
 import org.remora.verbs.nic.Access;
 import org.remora.verbs.nic.Card;
 import org.remora.verbs.nic.CompletionQueue;
@@ -12,7 +12,6 @@ import org.remora.verbs.nic.ConnectionEvent;
 import org.remora.verbs.nic.Connections;
 import org.remora.verbs.nic.ProtectionDomain;
 import org.remora.verbs.nic.QueuePair;
-import org.remora.verbs.nic.Wakeup;
 
 /** A connection through the RDMA card, with both ends in this JVM. */
 public final class Pair implements AutoCloseable {
@@ -30,29 +29,17 @@ public final class Pair implements AutoCloseable {
 
     /** Waits for completions, and returns the status of the first. */
     int awaitFirst() throws IOException {
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-      while (System.nanoTime() < deadline) {
-        if (queue.poll() > 0) {
-          return queue.status(0);
-        }
-        LockSupport.parkNanos(1_000); // an emulated card needs a processor, too
-      }
-      throw new AssertionError("no completion");
+      Await.await("a completion").until(queue::poll, count -> count > 0);
+      return queue.status(0);
     }
 
     /** Waits for one completion, and returns its status. */
     int awaitStatus() throws IOException {
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-      while (true) {
-        int count = queue.poll();
-        if (count == 1) {
-          return queue.status(0);
-        }
-        if (count > 1 || System.nanoTime() > deadline) {
-          throw new AssertionError(count + " completions");
-        }
-        LockSupport.parkNanos(1_000);
+      int count = Await.await("a completion").until(queue::poll, seen -> seen > 0);
+      if (count > 1) {
+        throw new AssertionError(count + " completions");
       }
+      return queue.status(0);
     }
   }
 
@@ -107,18 +94,11 @@ public final class Pair implements AutoCloseable {
   }
 
   ConnectionEvent await(ConnectionEvent.Type type) throws IOException {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (System.nanoTime() < deadline) {
-      ConnectionEvent event = connections.next();
-      if (event == null) {
-        Wakeup.await(new int[] {connections.fd()}, 1_000);
-      } else if (event.type() == type) {
-        return event;
-      } else {
-        throw new AssertionError(event.toString());
-      }
+    ConnectionEvent event = Await.await(type.name()).until(connections::next, Objects::nonNull);
+    if (event.type() != type) {
+      throw new AssertionError(event.toString());
     }
-    throw new AssertionError("no " + type);
+    return event;
   }
 
   /** Connects both ends anew, without the connection manager. */

@@ -2,6 +2,7 @@ package org.remora.tests.verbs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -10,8 +11,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
@@ -123,7 +122,8 @@ class ReconnectTest {
           MemoryHost empty = host(1, port, 1)) {
         CompletableFuture<Outcome> never = begin(node, 1, Value.of("lost"));
         // Only its proof shows that it is another one.
-        await("the empty one to be reached", () -> empty.counts().admitted() == 1);
+        await("the empty one to be reached")
+            .until(() -> empty.counts().admitted(), seen -> seen == 1);
         CompletableFuture<Outcome> norThis = begin(node, 1, Value.of("lost, too"));
         for (int i = 0; i < 50; i++) {
           assertThat(write(node, 2, Value.ofWord(i))).isEqualTo(Outcome.ACK);
@@ -158,7 +158,7 @@ class ReconnectTest {
     try (MemoryHost two = host(2, 0, 1);
         VerbsNode node = node(two.address())) {
       CompletableFuture<Outcome> never = begin(node, 1, Value.of("x"));
-      await("the host to refuse", () -> two.counts().refused() > 1);
+      await("the host to refuse").until(() -> two.counts().refused(), seen -> seen > 1);
       assertThat(never).isNotDone();
       assertThat(two.counts().admitted()).isZero();
     }
@@ -211,15 +211,5 @@ class ReconnectTest {
     assertThatThrownBy(() -> node.defineAt(memory, region).get(SECONDS_MAX, TimeUnit.SECONDS))
         .isInstanceOf(ExecutionException.class)
         .hasMessageContaining(why);
-  }
-
-  private static void await(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_MAX);
-    while (!condition.getAsBoolean()) {
-      if (System.nanoTime() > deadline) {
-        throw new AssertionError("still awaiting " + what);
-      }
-      LockSupport.parkNanos(1_000_000);
-    }
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.tests.verbs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -152,22 +153,24 @@ class ReplicaCommandTest {
   /** Waits until some more values are acknowledged. */
   private void awaitMore(CompletableFuture<String> written) throws Exception {
     int target = acknowledged.get() + STEP;
-    while (acknowledged.get() < target) {
-      assertThat(written).isNotDone();
-      TimeUnit.MILLISECONDS.sleep(5);
-    }
+    await(target + " values")
+        .within(Duration.ofMinutes(10))
+        .until(acknowledged::get, count -> count >= target || written.isDone());
+    assertThat(written).isNotDone();
   }
 
   private int leader() throws Exception {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
-    while (System.nanoTime() < deadline) {
-      for (int number = 1; number <= MEMBERS; number++) {
-        if (status(number).contains("\"leads\":true")) {
-          return number;
-        }
-      }
-    }
-    throw new AssertionError("no leader");
+    return await("a leader")
+        .until(
+            () -> {
+              for (int number = 1; number <= MEMBERS; number++) {
+                if (status(number).contains("\"leads\":true")) {
+                  return number;
+                }
+              }
+              return 0;
+            },
+            leader -> leader != 0);
   }
 
   /** The status of a replica as JSON; empty if it does not answer. */
@@ -179,19 +182,16 @@ class ReplicaCommandTest {
   private void awaitContents(int memory) throws Exception {
     Pattern applied = Pattern.compile("\"applied\":(\\d+)");
     Pattern entries = Pattern.compile("\"acknowledgedAt\":\\[([-\\d,]+)]");
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
-    long target = -1;
-    while (System.nanoTime() < deadline) {
-      String status = status(leader());
-      Matcher at = applied.matcher(status);
-      Matcher has = entries.matcher(status);
-      if (at.find() && has.find()) {
-        target = target < 0 ? Long.parseLong(at.group(1)) : target;
-        if (Long.parseLong(has.group(1).split(",", -1)[memory - 1]) >= target) {
-          return;
-        }
-      }
-    }
-    throw new AssertionError("memory " + memory + " does not take part");
+    Matcher at =
+        await("the leader's status").until(() -> applied.matcher(status(leader())), Matcher::find);
+    long target = Long.parseLong(at.group(1));
+    await("entry " + target + " at memory " + memory)
+        .until(
+            () -> status(leader()),
+            status -> {
+              Matcher has = entries.matcher(status);
+              return has.find()
+                  && Long.parseLong(has.group(1).split(",", -1)[memory - 1]) >= target;
+            });
   }
 }

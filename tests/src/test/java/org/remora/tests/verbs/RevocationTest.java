@@ -1,6 +1,7 @@
 package org.remora.tests.verbs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -108,11 +109,13 @@ class RevocationTest {
         Writer writer = new Writer(scene);
         writer.start();
         long landed = scene.bytes.getLong(0);
-        while (scene.bytes.getLong(0) == landed) {
-          assertThat(writer.failure).isNull();
-          assertThat(writer.status).as("it may write").isEqualTo(CompletionQueue.SUCCESS);
-          LockSupport.parkNanos(1_000);
-        }
+        await("a write to land")
+            .until(
+                () -> {
+                  assertThat(writer.failure).isNull();
+                  assertThat(writer.status).as("it may write").isEqualTo(CompletionQueue.SUCCESS);
+                  return scene.bytes.getLong(0) != landed;
+                });
         LockSupport.parkNanos(round * 7_919L % 100_000);
         long start = System.nanoTime();
         mechanism.revoke(scene);
@@ -197,9 +200,8 @@ class RevocationTest {
     void restart(int round) throws IOException {
       pair.restart(Access.REMOTE_ALL, 1000 * round + 1);
       // What is left of before.
-      while (pair.client.queue.poll() > 0 || pair.server.queue.poll() > 0) {
-        LockSupport.parkNanos(1_000);
-      }
+      await("empty queues")
+          .until(() -> pair.client.queue.poll() == 0 && pair.server.queue.poll() == 0);
     }
 
     @Override

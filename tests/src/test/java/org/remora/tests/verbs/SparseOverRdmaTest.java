@@ -3,11 +3,13 @@ package org.remora.tests.verbs;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -49,9 +51,9 @@ class SparseOverRdmaTest {
         nodes.add(cluster.node(number, deployment.directory()).start());
       }
       for (SparseNode node : nodes) {
-        while (!node.reach().get().equals(new SparseNode.Reach(3, NODES))) {
-          Thread.sleep(100); // the test's time limit ends this
-        }
+        await("all in reach of node " + node.number())
+            .within(Duration.ofMinutes(10))
+            .until(() -> node.reach().get(), new SparseNode.Reach(3, NODES)::equals);
       }
       decides(nodes, 1, 1, 2, 3, 4, 5, 6, 7, 8);
 

@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.remora.crash.Consensus;
@@ -121,9 +120,7 @@ class TwoCardsTest {
         // The process that reaches a majority of the memories decides, even with a rival.
         assertThat(get(its).asText()).isEqualTo("v2");
         assertThat(mine).isNotDone();
-        while (System.nanoTime() - cut < TimeUnit.SECONDS.toNanos(CUT_SECONDS)) {
-          LockSupport.parkNanos(10_000_000);
-        }
+        TimeUnit.NANOSECONDS.sleep(cut + TimeUnit.SECONDS.toNanos(CUT_SECONDS) - System.nanoTime());
         forward(true);
         assertThat(get(mine).asText()).isEqualTo("v2");
         assertThat(get(inFlight)).isIn(Outcome.ACK, Outcome.UNKNOWN);

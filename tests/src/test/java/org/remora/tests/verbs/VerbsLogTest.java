@@ -1,6 +1,7 @@
 package org.remora.tests.verbs;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -9,7 +10,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.Omega;
@@ -221,11 +221,8 @@ class VerbsLogTest {
 
   /** A decision takes two memories of three: the writes to the third may be posted later. */
   private static void settle(VerbsMachine machine, long writesMin) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_MAX);
-    while (machine.costs(1).memoryWrites() < writesMin) {
-      assertThat(System.nanoTime()).isLessThan(deadline);
-      LockSupport.parkNanos(1_000);
-    }
+    await(writesMin + " writes")
+        .until(() -> machine.costs(1).memoryWrites(), writes -> writes >= writesMin);
     workRequests(machine, 1); // what was submitted in a round is posted by the end of it
   }
 

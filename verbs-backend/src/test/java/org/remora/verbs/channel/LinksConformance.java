@@ -2,6 +2,7 @@ package org.remora.verbs.channel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -31,7 +32,6 @@ import org.remora.tests.support.Seeds;
  * transport.
  */
 public abstract class LinksConformance {
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(60);
   private static final ChannelLinks.Settings SETTINGS =
       new ChannelLinks.Settings(
           ChannelOptions.DEFAULT.withBuffers(256, 4, 3).withMessageBytesMax(20_000),
@@ -111,18 +111,6 @@ public abstract class LinksConformance {
     all.forEach(links -> links.start(addresses));
   }
 
-  private interface Condition {
-    boolean holds();
-  }
-
-  private static void until(Condition condition) throws InterruptedException {
-    long begin = System.nanoTime();
-    while (!condition.holds()) {
-      assertThat(System.nanoTime() - begin).as("still waiting").isLessThan(PATIENCE_NANOS);
-      Thread.sleep(1);
-    }
-  }
-
   /** What one process receives on one channel, by sender. */
   private static final class Received {
     final Map<Integer, List<String>> from = new ConcurrentHashMap<>();
@@ -168,7 +156,7 @@ public abstract class LinksConformance {
         List<String> expected = numbers("from " + q + " ", 200);
         List<String> got =
             received.get(p - 1).from.computeIfAbsent(q, s -> new CopyOnWriteArrayList<>());
-        until(() -> got.size() >= expected.size());
+        await("all messages").until(() -> got.size() >= expected.size());
         assertThat(got).isEqualTo(expected);
       }
     }
@@ -184,9 +172,9 @@ public abstract class LinksConformance {
     }
     all.get(0).links(2).send(2, Value.of("other"));
     Received other = new Received(all.get(1), 2);
-    until(() -> other.of(1).size() == 1);
+    await("the message").until(() -> other.of(1).size(), seen -> seen == 1);
     Received late = new Received(all.get(1), 1);
-    until(() -> late.of(1).size() == 100);
+    await("all messages").until(() -> late.of(1).size(), seen -> seen == 100);
     assertThat(late.of(1)).isEqualTo(numbers("early ", 100));
   }
 
@@ -200,7 +188,7 @@ public abstract class LinksConformance {
       if (channel % 40 == 9) { // before the sender has too much under way
         int received = last.of(1).size() + 1;
         all.get(0).links(1).send(2, Value.of("so far"));
-        until(() -> last.of(1).size() == received);
+        await("all messages").until(() -> last.of(1).size(), seen -> seen == received);
       }
     }
     AtomicInteger kept = new AtomicInteger();
@@ -208,12 +196,12 @@ public abstract class LinksConformance {
       all.get(1).links(channel).onReceive((from, message) -> kept.incrementAndGet());
     }
     all.get(1).links(1).send(2, Value.of("behind them"));
-    until(() -> last.of(2).size() == 1);
+    await("the message").until(() -> last.of(2).size(), seen -> seen == 1);
     assertThat(kept.get()).isBetween(90, (int) (SETTINGS.bytesMax() / 10_000));
     // There is room again.
     all.get(0).links(5).send(2, Value.of("late"));
     Received late = new Received(all.get(1), 5);
-    until(() -> late.of(1).size() == 1);
+    await("the message").until(() -> late.of(1).size(), seen -> seen == 1);
   }
 
   /** Connections that break, again and again, lose nothing and repeat nothing. */
@@ -251,7 +239,8 @@ public abstract class LinksConformance {
         Thread.sleep(1);
       }
     }
-    until(() -> one.of(2).size() >= messages.size() && two.of(1).size() >= messages.size());
+    await("all messages")
+        .until(() -> one.of(2).size() >= messages.size() && two.of(1).size() >= messages.size());
     assertThat(one.of(2)).as("seed %d", seed).isEqualTo(messages);
     assertThat(two.of(1)).as("seed %d", seed).isEqualTo(messages);
     assertThat(cuts.get()).isPositive();
@@ -263,16 +252,16 @@ public abstract class LinksConformance {
     List<ChannelLinks> all = group(2);
     Received before = new Received(all.get(0), 1);
     all.get(1).links(1).send(1, Value.of("one"));
-    until(() -> before.of(2).size() == 1);
+    await("the first message").until(() -> before.of(2).size(), seen -> seen == 1);
     all.get(1).close();
     ChannelLinks again = open(transport(), 2, 2, PeerAuthentication.none());
     Received after = new Received(again, 1);
     again.start(List.of(all.get(0).localAddress(), again.localAddress()));
     again.links(1).send(1, Value.of("two"));
-    until(() -> before.of(2).size() == 2);
+    await("the second message").until(() -> before.of(2).size(), seen -> seen == 2);
     assertThat(before.of(2)).containsExactly("one", "two");
     all.get(0).links(1).send(2, Value.of("three"));
-    until(() -> after.of(1).size() == 1);
+    await("the message").until(() -> after.of(1).size(), seen -> seen == 1);
     assertThat(after.of(1)).containsExactly("three");
   }
 
@@ -290,15 +279,15 @@ public abstract class LinksConformance {
     // The larger session does not count where the epochs differ.
     older.start(addresses, new Run(5, 9), ended::incrementAndGet);
     older.links(1).send(1, Value.of("older"));
-    until(() -> received.of(2).size() == 1);
+    await("the first message").until(() -> received.of(2).size(), seen -> seen == 1);
     newer.start(addresses, new Run(6, 2), () -> ended.addAndGet(100));
     newer.links(1).send(1, Value.of("newer"));
-    until(() -> received.of(2).size() == 2);
+    await("the second message").until(() -> received.of(2).size(), seen -> seen == 2);
     older.links(1).send(1, Value.of("late"));
     one.links(1).send(2, Value.of("for the newer"));
-    until(() -> ended.get() > 0);
+    await("the end of a run").until(() -> ended.get(), seen -> seen > 0);
     newer.links(1).send(1, Value.of("newest"));
-    until(() -> received.of(2).size() == 3);
+    await("the third message").until(() -> received.of(2).size(), seen -> seen == 3);
     assertThat(received.of(2)).containsExactly("older", "newer", "newest");
     assertThat(answers.of(1)).isEmpty();
     assertThat(older.connectedPeers()).isZero();
@@ -319,15 +308,16 @@ public abstract class LinksConformance {
     older.start(addresses, new Run(5, 9), ended::incrementAndGet);
     echo.start(addresses);
     older.links(1).send(2, Value.of("older"));
-    until(() -> toOlder.of(2).size() == 1);
+    await("the message to the older run").until(() -> toOlder.of(2).size(), seen -> seen == 1);
     newer.start(addresses, new Run(6, 2), () -> ended.addAndGet(100));
     newer.links(1).send(2, Value.of("newer"));
     // It may get the answer to the older one before: that has not acknowledged it yet.
-    until(() -> toNewer.of(2).contains("newer"));
+    await("the message to the newer run")
+        .until(() -> toNewer.of(2), seen -> seen.contains("newer"));
     // Without its connection to the newer run, the process tries the address that it knows.
     newer.close();
     echo.links(1).send(1, Value.of("for the newer"));
-    until(() -> ended.get() > 0);
+    await("the end of a run").until(() -> ended.get(), seen -> seen > 0);
     assertThat(toOlder.of(2)).containsExactly("older");
     assertThat(toNewer.of(2)).endsWith("newer");
     assertThat(ended).hasValue(1);
@@ -382,7 +372,7 @@ public abstract class LinksConformance {
     all.get(2).start(addresses);
     all.get(2).links(1).send(1, Value.of("true"));
     all.get(1).links(1).send(1, Value.of("too"));
-    until(() -> one.of(3).size() == 1 && one.of(2).size() == 1);
+    await("both messages").until(() -> one.of(3).size() == 1 && one.of(2).size() == 1);
     assertThat(one.of(3)).containsExactly("true");
   }
 
@@ -397,7 +387,7 @@ public abstract class LinksConformance {
     Value hello1 = LinkMessage.Hello.of(1, 2, all.get(0).currentRun()).encode();
     Value earlier1 = new LinkMessage.Hello(1, 2, 5, nonce).encode();
     all.get(0).links(1).send(2, Value.of("first"));
-    until(() -> two.of(1).size() == 1);
+    await("the first message").until(() -> two.of(1).size(), seen -> seen == 1);
     List<List<Value>> speeches =
         List.of(
             List.of(Value.EMPTY),
@@ -428,7 +418,7 @@ public abstract class LinksConformance {
     }
     // The true process 1 is heard again. It had been thrown out by whom nobody asked for a proof.
     all.get(0).links(1).send(2, Value.of("still here"));
-    until(() -> two.of(1).size() == 2);
+    await("the second message").until(() -> two.of(1).size(), seen -> seen == 2);
     assertThat(two.of(1)).containsExactly("first", "still here");
   }
 
@@ -497,14 +487,14 @@ public abstract class LinksConformance {
     Received received = new Received(one, 1);
     one.start(addresses, new Run(1, 1), replaced::incrementAndGet);
     two.start(addresses, new Run(1, 2), replaced::incrementAndGet);
-    until(() -> one.connectedPeers() == 1);
+    await("a connected peer").until(() -> one.connectedPeers(), seen -> seen == 1);
 
     foreign.start(addresses, new Run(2, 3), replaced::incrementAndGet);
     foreign.links(1).send(1, Value.of("foreign"));
-    until(() -> metByForeign.containsKey(1));
+    await("the handshake").until(() -> metByForeign.containsKey(1));
     two.links(1).send(1, Value.of("own"));
 
-    until(() -> !received.of(2).isEmpty());
+    await("a message").until(() -> !received.of(2).isEmpty());
     assertThat(received.of(2)).containsExactly("own");
     assertThat(metByForeign).containsEntry(1, 7L);
     assertThat(metByOne).doesNotContainValue(8L);
@@ -521,10 +511,10 @@ public abstract class LinksConformance {
     Received received = new Received(two, 1);
     start(List.of(one, two));
     one.links(1).send(2, Value.of("kept"));
-    until(() -> met.containsKey(1));
+    await("the handshake").until(() -> met.containsKey(1));
     assertThat(one.connectedPeers() + two.connectedPeers()).isZero();
     log.set(met.get(1));
-    until(() -> received.of(1).equals(List.of("kept")));
+    await("the kept message").until(() -> received.of(1).equals(List.of("kept")));
   }
 
   /** Links that check no log send what earlier releases send. Each end connects once. */
@@ -537,7 +527,8 @@ public abstract class LinksConformance {
       }
       all.get(checking).checkLog(() -> 7, (process, log) -> {});
       start(all);
-      until(() -> all.stream().allMatch(links -> links.connectedPeers() == 1));
+      await("all connections")
+          .until(() -> all.stream().allMatch(links -> links.connectedPeers() == 1));
     }
   }
 
@@ -554,7 +545,7 @@ public abstract class LinksConformance {
     for (int i = 1; i <= 60; i++) {
       all.get(0).links(1).send(2, Value.of("x".repeat(10_000)));
       int sent = i;
-      until(() -> received.of(1).size() == sent);
+      await("all messages").until(() -> received.of(1).size(), seen -> seen == sent);
     }
   }
 

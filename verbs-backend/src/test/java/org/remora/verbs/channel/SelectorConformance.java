@@ -2,6 +2,7 @@ package org.remora.verbs.channel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -14,6 +15,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -163,6 +165,25 @@ public abstract class SelectorConformance extends ChannelKit {
     assertThat(get(selecting)).isEqualTo(rounds);
   }
 
+  /** Waits until another thread of this test is blocked in a selection. */
+  private static void awaitSelecting() {
+    await("a blocked selection")
+        .until(
+            () ->
+                Thread.getAllStackTraces().values().stream()
+                    .anyMatch(SelectorConformance::selects));
+  }
+
+  private static boolean selects(StackTraceElement[] stack) {
+    return stack.length > 0
+        && stack[0].isNativeMethod()
+        && Stream.of(stack)
+            .anyMatch(
+                frame ->
+                    frame.getMethodName().equals("select")
+                        && frame.getClassName().startsWith(RdmaSelector.class.getPackageName()));
+  }
+
   /** An interrupt ends a wait and stays. */
   @Test
   public final void anInterruptEndsAWait() throws Exception {
@@ -179,7 +200,7 @@ public abstract class SelectorConformance extends ChannelKit {
               }
             });
     waiting.start();
-    Thread.sleep(5);
+    awaitSelecting();
     waiting.interrupt();
     waiting.join(60_000);
     assertThat(waiting.isAlive()).isFalse();
@@ -195,7 +216,7 @@ public abstract class SelectorConformance extends ChannelKit {
     for (int i = 0; i < 20; i++) {
       Future<Integer> waiting = meanwhile(() -> here.select());
       if (i % 4 == 0) {
-        Thread.sleep(2);
+        awaitSelecting();
       }
       pair.client().key().interestOps(WRITE);
       assertThat(get(waiting)).isEqualTo(1);
@@ -265,7 +286,7 @@ public abstract class SelectorConformance extends ChannelKit {
       pair.client().key().interestOps(READ);
       Future<Integer> waiting = meanwhile(() -> here.select());
       if (i % 2 == 0) {
-        Thread.sleep(2);
+        awaitSelecting();
       }
       pair.client().close();
       assertThat(ending(pair.server(), there).cause()).isEqualTo(Ending.Cause.CLOSED);
@@ -285,7 +306,7 @@ public abstract class SelectorConformance extends ChannelKit {
       pair.client().key().interestOps(READ);
       Future<Integer> waiting = meanwhile(() -> here.select());
       if (i % 2 == 0) {
-        Thread.sleep(2);
+        awaitSelecting();
       }
       Future<Void> closing =
           meanwhile(

@@ -37,6 +37,7 @@ import org.remora.memory.ValueWriter;
 import org.remora.memory.disk.FileArchive;
 import org.remora.sim.SimWorld;
 import org.remora.sim.SlowArchive;
+import org.remora.tests.support.Await;
 
 /**
  * Tests the transfer of snapshots between replicas, including large snapshots and those that the
@@ -255,9 +256,7 @@ class LogSnapshotTest {
       long until = world.now() + 40_000_000 * DELAY;
       world.run(() -> world.now() >= until, 10_000_000);
       append(again, 121, 150);
-      while (disk.kept() < 121) {
-        Thread.sleep(1);
-      }
+      Await.await("entry 121 on disk").until(disk::kept, kept -> kept >= 121);
     }
     assertThat(journal.violations()).isEmpty();
   }

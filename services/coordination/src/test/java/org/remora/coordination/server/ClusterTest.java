@@ -2,6 +2,7 @@ package org.remora.coordination.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.EOFException;
 import java.io.IOException;
@@ -114,9 +115,13 @@ class ClusterTest {
       assertThat(reconfigure(root, null, "1,2,3", -1).error()).isEqualTo(Errors.BAD_ARGUMENTS);
       assertThat(reconfigure(root, "server.4=a:1:2;3", null, -1).error())
           .isEqualTo(Errors.BAD_ARGUMENTS);
-      while (!other.get(Paths.CONFIG).contains("server.3")) {
-        other.sync();
-      }
+      await("server 3 in the configuration")
+          .until(
+              () -> {
+                other.sync();
+                return other.get(Paths.CONFIG);
+              },
+              config -> config.contains("server.3"));
       other.read(Ops.GET_DATA, Paths.CONFIG, true);
       // What is sent at the same time is answered in order.
       root.ask(Ops.CREATE, WireClient.creation("/before", "", 0, Access.OPEN));
@@ -194,14 +199,12 @@ class ClusterTest {
 
   @Test
   void aServerWithoutClientsNoticesThatItIsCutOff() throws InterruptedException {
-    while (!servers.get(1).health().join().serves()) {
-      Thread.sleep(10);
-    }
+    await("the server to serve")
+        .until(() -> servers.get(1).health().join(), health -> health.serves());
     machine.crashMemory(1);
     machine.crashMemory(2);
-    while (servers.get(1).health().join().serves()) {
-      Thread.sleep(10);
-    }
+    await("the server to notice")
+        .until(() -> servers.get(1).health().join(), health -> !health.serves());
     assertThat(servers.get(1).figures().join()).containsEntry("num_alive_connections", 0);
   }
 
@@ -270,13 +273,11 @@ class ClusterTest {
 
   /** Connects as soon as the server accepts clients. */
   private static WireClient connect(Attempt attempt) throws IOException {
-    while (true) {
-      try {
-        return attempt.connect();
-      } catch (EOFException | SocketException closed) {
-        // Its replica is busy, or gets no answer from the log.
-      }
-    }
+    // It closes connections while its replica is busy, or gets no answer from the log.
+    return await("a session")
+        .ignoring(EOFException.class)
+        .ignoring(SocketException.class)
+        .untilReturns(attempt::connect);
   }
 
   @Test

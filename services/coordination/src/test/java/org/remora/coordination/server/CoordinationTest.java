@@ -1,6 +1,7 @@
 package org.remora.coordination.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -12,7 +13,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -222,13 +222,14 @@ class CoordinationTest {
     assertThat(silent.timeoutMillis).isEqualTo(100);
     // This client's requests are its signs of life, and keep the log busy.
     client.create("/busy", "", 0);
-    await(
-        () -> {
-          for (int i = 0; i < 50; i++) {
-            client.set("/busy", "" + i, -1);
-          }
-          return client.get("/silent").startsWith("error");
-        });
+    await("the silent session to expire")
+        .until(
+            () -> {
+              for (int i = 0; i < 50; i++) {
+                client.set("/busy", "" + i, -1);
+              }
+              return client.get("/silent").startsWith("error");
+            });
     assertThat(silent.again(service.address()).session).isZero();
     assertThat(client.create("/still", "", 0).error()).isZero();
   }
@@ -255,11 +256,12 @@ class CoordinationTest {
     assertThat(client.call(Ops.CREATE_CONTAINER, container).error()).isZero();
     RecordWriter brief = WireClient.creation("/brief", "", 5, Access.OPEN).putLong(1);
     assertThat(client.call(Ops.CREATE_TTL, brief).error()).isZero();
-    await(() -> client.get("/brief").startsWith("error"));
+    await("the removal of /brief")
+        .until(() -> client.get("/brief"), seen -> seen.startsWith("error"));
     assertThat(client.get("/box")).isEmpty(); // waits for its first child
     client.create("/box/child", "", 0);
     client.delete("/box/child", -1);
-    await(() -> client.get("/box").startsWith("error"));
+    await("the removal of /box").until(() -> client.get("/box"), seen -> seen.startsWith("error"));
   }
 
   @Test
@@ -489,16 +491,5 @@ class CoordinationTest {
   private LocalCoordination stored() throws IOException {
     return LocalCoordination.start(
         ANY_PORT, directory.resolve("state"), Durability.Policy.NONE, PATIENT);
-  }
-
-  private interface Condition {
-    boolean holds() throws IOException;
-  }
-
-  /** The time-out of the test is the bound. */
-  private static void await(Condition condition) throws IOException {
-    while (!condition.holds()) {
-      LockSupport.parkNanos(5_000_000);
-    }
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.coordination.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -104,9 +105,8 @@ class PasswordsTest {
     try (WireClient during = WireClient.open(first, 40_000)) {
       assertThat(verifier(during)).isEqualTo(during.password);
       InetSocketAddress last = serve(3);
-      while (!atFirst(state -> state.hasNote(0))) {
-        Thread.sleep(10);
-      }
+      await("the note that all servers hash passwords")
+          .until(() -> atFirst(state -> state.hasNote(0)));
       try (WireClient after = WireClient.open(first);
           WireClient old = WireClient.resume(last, 1, password);
           WireClient moved = during.again(last)) {

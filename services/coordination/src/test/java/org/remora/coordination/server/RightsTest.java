@@ -3,6 +3,7 @@ package org.remora.coordination.server;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.EOFException;
 import java.io.IOException;
@@ -109,13 +110,11 @@ class RightsTest {
 
   /** Connects as soon as the server accepts clients. */
   private static WireClient connect(Server server) throws IOException {
-    while (true) {
-      try {
-        return WireClient.open(server.address(), 600_000);
-      } catch (EOFException | SocketException closed) {
-        // It has not applied the clocks or its rights yet.
-      }
-    }
+    // It closes connections until it has applied the clocks and its rights.
+    return await("a session")
+        .ignoring(EOFException.class)
+        .ignoring(SocketException.class)
+        .untilReturns(() -> WireClient.open(server.address(), 600_000));
   }
 
   private static int logIn(WireClient client, String credentials) throws IOException {
@@ -147,9 +146,8 @@ class RightsTest {
     InetSocketAddress replica = replicas().address();
     try (Socket monitor = new Socket(replica.getAddress(), replica.getPort())) {
       long connected = onLoop(referee.state::step);
-      while (onLoop(referee.state::step) < connected + 10) {
-        Thread.sleep(10);
-      }
+      await("ten more steps")
+          .until(() -> onLoop(referee.state::step), step -> step >= connected + 10);
       monitor.getOutputStream().write("ruok".getBytes(UTF_8));
       assertThat(new String(monitor.getInputStream().readAllBytes(), UTF_8)).isEqualTo("imok");
     }

@@ -3,6 +3,7 @@ package org.remora.store.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -105,7 +106,7 @@ class RestorationTest {
   void goesOnAfterTheOneThatBeganHasEnded() throws Exception {
     Path red = backup("red", "red ".repeat(100));
     CompletableFuture<String> first = restore(1, red);
-    await(3, summary -> !summary.isNew());
+    awaitState(3, summary -> !summary.isNew());
     machine.crashProcess(1);
     // It may have been done by then; else its replica's end ends it.
     first.handle((done, end) -> done).get(60, TimeUnit.SECONDS);
@@ -117,11 +118,14 @@ class RestorationTest {
     }
   }
 
-  private void await(int replica, Predicate<KeyValueStore.Summary> condition) throws Exception {
-    Value summary;
-    do {
-      summary = replicas.get(replica - 1).readStale(Value.BOTTOM).get(60, TimeUnit.SECONDS);
-    } while (!condition.test(KeyValueStore.Summary.decode(summary)));
+  private void awaitState(int replica, Predicate<KeyValueStore.Summary> condition)
+      throws Exception {
+    await("the state of replica " + replica)
+        .until(
+            () ->
+                KeyValueStore.Summary.decode(
+                    replicas.get(replica - 1).readStale(Value.BOTTOM).get(60, TimeUnit.SECONDS)),
+            condition);
   }
 
   @Test
@@ -132,7 +136,7 @@ class RestorationTest {
         .isInstanceOf(IOException.class)
         .hasMessageContaining("entry-bytes in the group file must be at least 5");
     restoration.start(replicas.get(0)).handle((done, refusal) -> done).get(60, TimeUnit.SECONDS);
-    await(1, KeyValueStore.Summary::isNew);
+    awaitState(1, KeyValueStore.Summary::isNew);
 
     Path other = folder.resolve("other");
     try (OutputStream out = Files.newOutputStream(other)) {

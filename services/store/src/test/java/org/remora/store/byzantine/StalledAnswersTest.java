@@ -2,6 +2,7 @@ package org.remora.store.byzantine;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.io.OutputStream;
@@ -106,9 +107,7 @@ class StalledAnswersTest {
         long periods = 1 + (System.nanoTime() - start) / ByzantineStoreClient.ANSWER_MAX.toNanos();
         assertThat((long) accepted.get())
             .isBetween(1L, periods * ByzantineStoreClient.EXCHANGES_MAX);
-        while (closed.get() < accepted.get()) {
-          Thread.sleep(20);
-        }
+        await("the end of all exchanges").until(() -> closed.get() >= accepted.get());
       }
     } finally {
       threads.shutdownNow();

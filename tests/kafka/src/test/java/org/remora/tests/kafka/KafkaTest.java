@@ -1,8 +1,8 @@
 package org.remora.tests.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
-import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -38,10 +38,13 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.Stat;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Outside;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Processes;
 
 /**
  * A Kafka broker in ZooKeeper mode, with its state in three servers of the coordination service.
@@ -54,8 +57,7 @@ class KafkaTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
   @TempDir private Path directory;
-  private final Process[] servers = new Process[SERVERS + 1];
-  private Process broker;
+  private Cluster processes;
 
   /** The client ports of the servers, from 1; the broker's is at 0. */
   private List<Integer> ports;
@@ -64,16 +66,14 @@ class KafkaTest {
   private final List<Future<RecordMetadata>> sent = new ArrayList<>();
   private final Set<String> messages = new HashSet<>();
 
+  @BeforeEach
+  void begin() {
+    processes = new Cluster(directory);
+  }
+
   @AfterEach
-  void end() throws InterruptedException {
-    if (broker != null) {
-      broker.destroyForcibly().waitFor();
-    }
-    for (int server = 1; server <= SERVERS; server++) {
-      if (servers[server] != null) {
-        kill(server);
-      }
-    }
+  void end() {
+    processes.close();
   }
 
   @Test
@@ -148,47 +148,39 @@ class KafkaTest {
     Files.writeString(directory.resolve("group.yaml"), group);
   }
 
-  private Process java(String output, String... arguments) throws IOException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    command.addAll(List.of("-Xmx512m", "-cp", System.getProperty("java.class.path")));
-    command.addAll(List.of(arguments));
-    File log = directory.resolve(output).toFile();
-    return new ProcessBuilder(command)
-        .redirectErrorStream(true)
-        .redirectOutput(ProcessBuilder.Redirect.appendTo(log))
-        .start();
+  private void java(String name, String main, String... arguments) throws IOException {
+    processes.start(
+        name,
+        Processes.java(List.of("-Xmx512m"), main, List.of(arguments)).redirectErrorStream(true));
   }
 
   private void start(int server) throws IOException {
-    servers[server] =
-        java(
-            "server-" + server + ".log",
-            "org.remora.apps.Main",
-            "coordination",
-            "--group",
-            directory.resolve("group.yaml").toString(),
-            "--number",
-            "" + server,
-            "--with-memory");
+    java(
+        "server-" + server,
+        "org.remora.apps.Main",
+        "coordination",
+        "--group",
+        directory.resolve("group.yaml").toString(),
+        "--number",
+        "" + server,
+        "--with-memory");
   }
 
-  private void kill(int server) throws InterruptedException {
-    servers[server].destroyForcibly().waitFor();
+  private void kill(int server) {
+    processes.kill("server-" + server);
   }
 
   /** Waits until a server leads; returns its number. */
-  private int awaitLeader() throws InterruptedException {
-    long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_MAX);
-    while (System.nanoTime() < until) {
-      for (int server = 1; server <= SERVERS; server++) {
-        if (status(server).contains("Mode: leader")) {
-          return server;
-        }
-      }
-      Thread.sleep(100);
-    }
-    throw new AssertionError("no server leads");
+  private int awaitLeader() {
+    return await("a leader")
+        .within(Duration.ofSeconds(SECONDS_MAX))
+        .until(
+            () ->
+                IntStream.rangeClosed(1, SERVERS)
+                    .filter(server -> status(server).contains("Mode: leader"))
+                    .findFirst()
+                    .orElse(0),
+            leader -> leader != 0);
   }
 
   /** The answer to {@code srvr}; empty if the server does not run. */
@@ -218,7 +210,7 @@ class KafkaTest {
             .formatted(ports.get(0), directory.resolve("broker"), connectString());
     Path file = directory.resolve("server.properties");
     Files.writeString(file, settings);
-    broker = java("broker.log", "kafka.Kafka", file.toString());
+    java("broker", "kafka.Kafka", file.toString());
   }
 
   private void create(AdminClient admin, String topic) throws Exception {
@@ -251,15 +243,10 @@ class KafkaTest {
   private Stat registration() throws Exception {
     ZooKeeper client = new ZooKeeper(connectString(), 30_000, event -> {});
     try {
-      long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS_MAX);
-      while (System.nanoTime() < until) {
-        try {
-          return client.exists("/brokers/ids/0", false);
-        } catch (KeeperException.ConnectionLossException isStarting) {
-          // The client tries another server.
-        }
-      }
-      throw new AssertionError("no server answers");
+      return await("an answer of any server")
+          .within(Duration.ofSeconds(SECONDS_MAX))
+          .ignoring(KeeperException.ConnectionLossException.class)
+          .untilReturns(() -> client.exists("/brokers/ids/0", false));
     } finally {
       client.close();
     }

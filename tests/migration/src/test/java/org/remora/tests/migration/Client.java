@@ -1,6 +1,7 @@
 package org.remora.tests.migration;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -36,16 +37,11 @@ final class Client implements AutoCloseable {
     }
   }
 
-  /** Waits until a request is answered. Throws if the session has expired. */
-  void awaitConnection() throws Exception {
-    Remora.await(
-        () -> {
-          try {
-            return zk.exists("/zookeeper", false) != null;
-          } catch (KeeperException.ConnectionLossException notYet) {
-            return false;
-          }
-        });
+  /** Waits until a request is answered. Fails if the session has expired. */
+  void awaitConnection() {
+    await("a connection")
+        .ignoring(KeeperException.ConnectionLossException.class)
+        .until(() -> zk.exists("/zookeeper", false) != null);
   }
 
   String create(String path, byte[] data, CreateMode mode)

@@ -2,6 +2,7 @@ package org.remora.tests.migration;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.File;
 import java.nio.file.Files;
@@ -68,7 +69,10 @@ class ImportTest {
       Remora forgetful = group.start(3, "--config " + config);
       assertThat(forgetful.awaitRefusal()).contains("would start empty", "--import");
       group.start(3, "--await-import --config " + config);
-      Remora.await(() -> Remora.get(group.admin(2), "/health").contains("waiting for the import"));
+      await("the server to ask for the import")
+          .until(
+              () -> Remora.get(group.admin(2), "/health"),
+              seen -> seen.contains("waiting for the import"));
       assertThat(Remora.get(group.admin(2), "/health")).startsWith("HTTP/1.1 503");
       assertThat(Remora.ask(group.port(2), "ruok")).startsWith("imok, waiting for the import");
       assertThat(Remora.ask(group.port(2), "srvr")).contains("not currently serving");
@@ -251,7 +255,10 @@ class ImportTest {
     }
     try (ahead;
         Remora server = Remora.serve("--clients %s --store none", port)) {
-      Remora.await(() -> server.log().contains("has seen transaction 0x10, but the last one"));
+      await("the refusal of the client")
+          .until(
+              () -> server.log(),
+              seen -> seen.contains("has seen transaction 0x10, but the last one"));
       assertThat(Remora.ask(port, "srvr")).contains("Zxid: 0x0\n");
     }
   }

@@ -3,15 +3,14 @@ package org.remora.tests.migration;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.zookeeper.AddWatchMode;
@@ -26,8 +25,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.apps.Main;
+import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Outside;
 import org.remora.tests.support.Ports;
+import org.remora.tests.support.Processes;
 
 /** ZooKeeper's client at the learners of a Byzantine group, whose members are processes. */
 @Outside
@@ -39,12 +40,13 @@ class LyingReplicaTest {
 
   @TempDir private Path directory;
   private Path file;
-  private final Map<String, Process> processes = new HashMap<>();
+  private Cluster processes;
   private final int first = Ports.reserve();
   private final int second = Ports.reserve();
 
   @BeforeEach
   void init() throws IOException {
+    processes = new Cluster(directory);
     Remora.run("init %s --service coordination --byzantine", directory);
     file = directory.resolve("group.yaml");
     // Frequent checkpoints, so that a restarted learner needs a state.
@@ -54,35 +56,19 @@ class LyingReplicaTest {
 
   @AfterEach
   void stop() {
-    List.copyOf(processes.keySet()).forEach(this::kill);
+    processes.close();
   }
 
   /** Starts a server in a JVM of its own, and does not wait. */
   private void start(String name, String options) throws IOException {
     List<String> line = new ArrayList<>();
-    line.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    line.addAll(List.of("-Xmx128m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp"));
-    line.addAll(List.of(System.getProperty("java.class.path"), Main.class.getName()));
     line.addAll(List.of("coordination", "--until-input-ends", "--group", file.toString()));
     line.addAll(List.of((options + OPTIONS).split(" ", -1)));
-    processes.put(
-        name,
-        new ProcessBuilder(line)
-            .redirectError(ProcessBuilder.Redirect.appendTo(directory.resolve(name).toFile()))
-            .start());
+    processes.start(name, Processes.java(List.of("-Xmx128m"), Main.class.getName(), line));
   }
 
   private void awaitStart(String name) throws IOException {
-    String line = processes.get(name).inputReader(UTF_8).readLine();
-    assertThat(line).as(said(name)).contains("accepts clients at");
-  }
-
-  private String said(String name) throws IOException {
-    return Files.readString(directory.resolve(name));
-  }
-
-  private void kill(String name) {
-    processes.remove(name).destroyForcibly().onExit().join();
+    assertThat(processes.awaitReady(name)).contains("accepts clients at");
   }
 
   /** Replica 1 leads first, and lies to the administrator, to the learners and in its commands. */
@@ -97,14 +83,10 @@ class LyingReplicaTest {
   }
 
   /** The client repeats a request that is harmless to repeat, as ZooKeeper's recipes do. */
-  private static <T> T retrying(Callable<T> request) throws Exception {
-    while (true) {
-      try {
-        return request.call();
-      } catch (KeeperException.ConnectionLossException lost) {
-        Thread.sleep(20);
-      }
-    }
+  private static <T> T retrying(Callable<T> request) {
+    return await("an answer")
+        .ignoring(KeeperException.ConnectionLossException.class)
+        .untilReturns(request);
   }
 
   /** Creates a node unless this session has done so before. Returns null if another one has it. */
@@ -143,17 +125,18 @@ class LyingReplicaTest {
       assertThat(create(rival, "/lock", CreateMode.EPHEMERAL)).isNull();
       assertThat(lock.getCtime()).isBetween(began - 60_000, System.currentTimeMillis() + 60_000);
       create(holder, "/protected", CreateMode.PERSISTENT);
-      Remora.await(() -> retrying(() -> rival.zk.exists("/liar", false)) != null);
+      await("the liar's node").until(() -> retrying(() -> rival.zk.exists("/liar", false)) != null);
       watchesSeeEachChangeOnce(holder, rival);
 
-      kill("app");
-      start("app", "--learner app --clients " + first);
+      processes.restart("app");
       awaitStart("app");
       assertThat(retrying(() -> holder.zk.exists("/lock", false))).isEqualTo(lock);
       // The liar picks a random lie for each poll, and a learner can prove only some of them.
-      Remora.await(() -> said("other").contains("replica 1 is proven Byzantine"));
+      await("the proof against the liar")
+          .until(
+              () -> processes.log("other"), seen -> seen.contains("replica 1 is proven Byzantine"));
 
-      stop();
+      processes.killAll();
       startReplicas();
       start("app", "--learner app --clients " + first);
       start("other", "--learner other");
@@ -166,8 +149,9 @@ class LyingReplicaTest {
       aLockPassesOnWithAHigherTokenWhenItsLearnerDies(rival);
     }
     administer("remove-learner other");
-    assertThat(processes.get("other").waitFor()).isEqualTo(1);
-    assertThat(said("other")).contains("learner other has stopped: the replicas refuse it");
+    assertThat(processes.process("other").waitFor()).isEqualTo(1);
+    assertThat(processes.log("other"))
+        .contains("learner other has stopped: the replicas refuse it");
   }
 
   private void watchesSeeEachChangeOnce(Client writer, Client watcher) throws Exception {
@@ -175,7 +159,8 @@ class LyingReplicaTest {
     while (true) { // again if the watcher's connection breaks, because ZooKeeper then drops events
       List<EventType> events = new CopyOnWriteArrayList<>();
       Stat before = retrying(() -> writer.zk.exists("/counter", false));
-      Remora.await(() -> before.equals(retrying(() -> watcher.zk.exists("/counter", false))));
+      await("the watcher to catch up")
+          .until(() -> before.equals(retrying(() -> watcher.zk.exists("/counter", false))));
       retrying(
           () -> {
             watcher.zk.addWatch(
@@ -187,9 +172,10 @@ class LyingReplicaTest {
         last = retrying(() -> writer.zk.setData("/counter", SECRET, -1)).getVersion();
       }
       int changes = last - before.getVersion();
-      Remora.await(() -> events.size() >= changes || events.contains(EventType.None));
+      await("all events").until(() -> events.size() >= changes || events.contains(EventType.None));
       watcher.zk.removeAllWatches("/counter", WatcherType.Any, true);
-      Remora.await(() -> events.contains(EventType.PersistentWatchRemoved));
+      await("the removal of the watch")
+          .until(() -> events.contains(EventType.PersistentWatchRemoved));
       if (!events.contains(EventType.None)) {
         List<EventType> expected =
             new ArrayList<>(Collections.nCopies(changes, EventType.NodeDataChanged));
@@ -203,12 +189,12 @@ class LyingReplicaTest {
   private void aLockPassesOnWithAHigherTokenWhenItsLearnerDies(Client rival) throws Exception {
     try (Client holder = new Client(first, 8_000, false)) {
       long token = create(holder, "/short", CreateMode.EPHEMERAL).getCzxid();
-      kill("app");
-      Remora.await(() -> create(rival, "/short", CreateMode.EPHEMERAL) != null);
+      processes.kill("app");
+      await("the lock").until(() -> create(rival, "/short", CreateMode.EPHEMERAL) != null);
       assertThat(create(rival, "/short", CreateMode.EPHEMERAL).getCzxid()).isGreaterThan(token);
       start("app", "--learner app --clients " + first);
       assertThatThrownBy(() -> retrying(() -> holder.zk.setData("/protected", null, -1)))
-          .isInstanceOf(KeeperException.SessionExpiredException.class);
+          .hasCauseInstanceOf(KeeperException.SessionExpiredException.class);
     }
   }
 
@@ -229,7 +215,8 @@ class LyingReplicaTest {
       try (Client client = new Client(first)) {
         Stat lock = create(client, "/lock", CreateMode.EPHEMERAL);
         administer("replace-replica 3");
-        Remora.await(() -> learner.said().contains("follows the replacement"));
+        await("the learner to follow")
+            .until(() -> learner.said(), seen -> seen.contains("follows the replacement"));
         assertThat(create(client, "/after", CreateMode.EPHEMERAL).getCzxid())
             .isGreaterThan(lock.getCzxid());
         assertThat(retrying(() -> client.zk.exists("/lock", false))).isEqualTo(lock);

@@ -2,6 +2,7 @@ package org.remora.tests.migration;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.io.RandomAccessFile;
@@ -59,8 +60,9 @@ class OperationTest {
   void monitorsSeeTheFollowersOfTheLeader() throws Exception {
     try (Servers group = new Servers(directory, "none")) {
       List<Remora> running = group.startAll();
-      Remora.await(() -> reporting(group, "zk_synced_followers\t2") > 0);
-      Remora.await(() -> Remora.ask(group.port(1), "conf").contains("server.3="));
+      await("two followers").until(() -> reporting(group, "zk_synced_followers\t2") > 0);
+      await("server 3 in the configuration")
+          .until(() -> Remora.ask(group.port(1), "conf"), seen -> seen.contains("server.3="));
       List<String> states = new ArrayList<>();
       for (int server : Servers.NUMBERS) {
         Map<String, String> values = readLikeSolr(group.port(server));
@@ -99,7 +101,7 @@ class OperationTest {
       assertThat(Remora.get(group.admin(leader), "/backup")).startsWith("HTTP/1.1 401");
 
       running.get(leader % 3).stop();
-      Remora.await(() -> reporting(group, "zk_synced_followers\t1") > 0);
+      await("one follower").until(() -> reporting(group, "zk_synced_followers\t1") > 0);
     }
   }
 
@@ -120,7 +122,8 @@ class OperationTest {
         }
         // The new group starts with a lower version of its members than this one has.
         Remora.run("client --group %s members remove-replica 3", group.file);
-        Remora.await(() -> !Remora.ask(group.port(1), "conf").contains("server.3="));
+        await("the removal of server 3")
+            .until(() -> !Remora.ask(group.port(1), "conf").contains("server.3="));
         tree = client.tree();
         Remora.run("client --group %s backup %s", group.file, backup);
       }
@@ -142,7 +145,8 @@ class OperationTest {
       try (Client client = new Client(group.port(3))) {
         assertThat(client.tree()).isEqualTo(tree);
       }
-      Remora.await(() -> Remora.ask(group.port(3), "conf").contains("server.3="));
+      await("server 3 in the configuration")
+          .until(() -> Remora.ask(group.port(3), "conf"), seen -> seen.contains("server.3="));
     }
     Path back = directory.resolve("back");
     assertThat(Remora.run("coordination --restore %s --export %s", backup, back))
@@ -197,17 +201,18 @@ class OperationTest {
     try (Client client = new Client(port)) {
       client.fill("/kept-", 50);
     }
-    Remora.await(
-        () -> {
-          try (Stream<Path> files = Files.list(replica)) {
-            for (Path file : files.toList()) {
-              if (Files.readString(file, ISO_8859_1).contains("/kept-49")) {
-                return true;
+    await("the data in the store")
+        .until(
+            () -> {
+              try (Stream<Path> files = Files.list(replica)) {
+                for (Path file : files.toList()) {
+                  if (Files.readString(file, ISO_8859_1).contains("/kept-49")) {
+                    return true;
+                  }
+                }
+                return false;
               }
-            }
-            return false;
-          }
-        });
+            });
   }
 
   @ParameterizedTest
@@ -242,7 +247,8 @@ class OperationTest {
       Remora first = group.start(1);
       group.start(2).awaitServing();
       group.start(3).awaitServing();
-      Remora.await(() -> first.log().contains("accept-loss"));
+      await("the report of the loss")
+          .until(() -> first.log(), seen -> seen.contains("accept-loss"));
       assertThat(Remora.get(group.admin(2), "/health")).startsWith("HTTP/1.1 503");
       Remora.run("client --group %s accept-loss --yes", group.file);
       try (Client client = new Client(group.port(2))) {

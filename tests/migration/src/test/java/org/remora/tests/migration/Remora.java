@@ -2,6 +2,7 @@ package org.remora.tests.migration;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.support.Await.await;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.Socket;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -75,14 +75,14 @@ final class Remora implements AutoCloseable {
   }
 
   String awaitRefusal() throws Exception {
-    await(() -> code.isDone() || out.toString().endsWith("\n"));
+    await("the refusal").until(() -> code.isDone() || out.toString().endsWith("\n"));
     assertThat(out.toString()).isEmpty();
     assertThat(code.join()).as(said()).isEqualTo(2);
     return said().lines().reduce("", (all, last) -> last);
   }
 
   Remora awaitServing() throws Exception {
-    await(() -> code.isDone() || out.toString().endsWith("\n"));
+    await("the start").until(() -> code.isDone() || out.toString().endsWith("\n"));
     assertThat(code).as(said()).isNotDone();
     return this;
   }
@@ -117,13 +117,6 @@ final class Remora implements AutoCloseable {
   /** The whole answer of an admin port, with its status line. */
   static String get(int port, String path) {
     return ask(port, "GET " + path + " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
-  }
-
-  /** The time-out of the test is the bound. */
-  static void await(Callable<Boolean> condition) throws Exception {
-    while (!condition.call()) {
-      Thread.sleep(20);
-    }
   }
 
   /** Stops the command in good order. */

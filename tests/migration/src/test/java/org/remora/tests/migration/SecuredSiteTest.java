@@ -3,6 +3,7 @@ package org.remora.tests.migration;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -137,7 +138,8 @@ class SecuredSiteTest {
     try (Remora server = serve(write("outdated.conf", accepting), "");
         Client client = new Client(server.port(), 60_000, true)) {
       assertThatThrownBy(() -> client.fill("/node", 1)).isInstanceOf(KeeperException.class);
-      Remora.await(() -> server.log().contains("its login failed"));
+      await("the failed login")
+          .until(() -> server.log(), seen -> seen.contains("its login failed"));
       assertThat(Remora.ask(server.port(), "mntr")).contains("zk_znode_count\t4\n");
     }
   }

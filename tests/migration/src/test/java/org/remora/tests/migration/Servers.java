@@ -1,5 +1,7 @@
 package org.remora.tests.migration;
 
+import static org.remora.tests.support.Await.await;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -67,7 +69,8 @@ final class Servers implements AutoCloseable {
   }
 
   void awaitHealth(int server) throws Exception {
-    Remora.await(() -> Remora.get(admin(server), "/health").startsWith("HTTP/1.1 200"));
+    await("health")
+        .until(() -> Remora.get(admin(server), "/health"), seen -> seen.startsWith("HTTP/1.1 200"));
   }
 
   /** Stops all servers. They can be started again. */

@@ -19,11 +19,11 @@ import java.util.function.Predicate;
  * and does not measure speed.
  */
 public final class Await {
-  private static final long FIRST_PAUSE = TimeUnit.MICROSECONDS.toNanos(200);
+  private static final long FIRST_PAUSE = TimeUnit.MICROSECONDS.toNanos(1);
   private static final long LONGEST_PAUSE = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final String what;
-  private Duration limit = Duration.ofMinutes(1);
+  private Duration limit = Duration.ofMinutes(2);
   private Predicate<Exception> ignored = e -> false;
   private Callable<?> context = () -> "";
 
@@ -36,7 +36,7 @@ public final class Await {
     return new Await(what);
   }
 
-  /** Replaces the limit of one minute. */
+  /** Replaces the limit of two minutes. */
   public Await within(Duration limit) {
     this.limit = limit;
     return this;
@@ -57,6 +57,11 @@ public final class Await {
   /** Waits until the condition holds. */
   public void until(Callable<Boolean> condition) {
     until(condition, holds -> holds);
+  }
+
+  /** Repeats an attempt until it throws no {@linkplain #ignoring ignored} exception. */
+  public <T> T untilReturns(Callable<T> attempt) {
+    return until(attempt, result -> true);
   }
 
   /** Reads a state until it is as expected, and returns that state. */

@@ -7,6 +7,7 @@
  *       TierCheck} refuses two.
  *   <li>Chance: {@link Seeds}, which {@link SeededProperties} applies to jqwik.
  *   <li>Output: {@link RepeatCommand} for a failure, {@link Processes} for other programs.
+ *   <li>{@link Await} waits for a condition, and {@link Cluster} runs a group of processes.
  *   <li>{@link Ports} for servers whose addresses must be known before they start.
  * </ul>
  */

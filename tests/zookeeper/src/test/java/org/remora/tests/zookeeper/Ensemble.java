@@ -1,6 +1,7 @@
 package org.remora.tests.zookeeper;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -13,8 +14,8 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.remora.tests.support.Cluster;
 
 /**
  * Three servers of ZooKeeper or of the coordination service, each in a process. Both systems get
@@ -31,17 +32,15 @@ final class Ensemble implements AutoCloseable {
   static final boolean BYZANTINE = Boolean.getBoolean("byzantine");
   private static final int LEARNER = SERVERS + 1;
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
-  private static final long START_NANOS_MAX = TimeUnit.MINUTES.toNanos(2);
 
-  private final Path folder;
   private final List<List<String>> commands = new ArrayList<>();
-  private final Process[] processes = new Process[LEARNER];
+  private final Cluster processes;
 
   /** Three ports for each server: for clients, and two for the other servers. */
   private final int[][] ports = new int[SERVERS][3];
 
   private Ensemble(Path folder) throws IOException {
-    this.folder = Files.createDirectories(folder);
+    processes = new Cluster(Files.createDirectories(folder));
     List<ServerSocket> held = new ArrayList<>();
     for (int i = 0; i < 3 * SERVERS; i++) {
       held.add(new ServerSocket(0, 1, LOOPBACK));
@@ -153,28 +152,25 @@ final class Ensemble implements AutoCloseable {
   }
 
   void start(int server) throws IOException {
-    ProcessBuilder builder =
-        new ProcessBuilder(commands.get(server - 1))
-            .redirectErrorStream(true)
-            .redirectOutput(ProcessBuilder.Redirect.appendTo(log(server).toFile()));
+    ProcessBuilder builder = new ProcessBuilder(commands.get(server - 1)).redirectErrorStream(true);
     builder.environment().merge("JAVA_TOOL_OPTIONS", "-Xms512m -Xmx512m", (a, b) -> b + " " + a);
-    processes[server - 1] = builder.start();
+    processes.start("server-" + server, builder);
   }
 
-  private Path log(int server) {
-    return folder.resolve(server + ".log");
+  private Process process(int server) {
+    return processes.process("server-" + server);
   }
 
   /** Sends SIGKILL, and does not wait. */
   Process kill(int server) {
-    return processes[server - 1].destroyForcibly();
+    return process(server).destroyForcibly();
   }
 
   /** The processor time of all servers so far. */
   long processorNanos() {
     long sum = 0;
-    for (Process process : processes) {
-      sum += process == null ? 0 : process.info().totalCpuDuration().orElseThrow().toNanos();
+    for (int server = 1; server <= commands.size(); server++) {
+      sum += process(server).info().totalCpuDuration().orElseThrow().toNanos();
     }
     return sum;
   }
@@ -183,27 +179,24 @@ final class Ensemble implements AutoCloseable {
    * Waits until all servers serve clients, and one of them leads. Returns its number; 1 with a
    * learner.
    */
-  int awaitLeader() throws IOException, InterruptedException {
-    for (long begin = System.nanoTime(); System.nanoTime() - begin < START_NANOS_MAX; ) {
-      int leader = 0;
-      int followers = 0;
-      for (int server = 1; server <= commands.size(); server++) {
-        if (!processes[server - 1].isAlive()) {
-          throw new IOException("a server has stopped:\n" + Files.readString(log(server)));
-        }
-        String status = status(server);
-        if (server == LEARNER && status.contains("Mode: observer")) {
-          return 1;
-        }
-        leader = status.contains("Mode: leader") ? server : leader;
-        followers += status.contains("Mode: follower") ? 1 : 0;
+  int awaitLeader() {
+    return await("a leader").showing(processes::logs).until(this::leader, number -> number != 0);
+  }
+
+  /** The leader, or 0 while a server does not serve. */
+  private int leader() {
+    processes.assertAllRun();
+    int leader = 0;
+    int followers = 0;
+    for (int server = 1; server <= commands.size(); server++) {
+      String status = status(server);
+      if (server == LEARNER && status.contains("Mode: observer")) {
+        return 1;
       }
-      if (leader != 0 && followers == SERVERS - 1) {
-        return leader;
-      }
-      Thread.sleep(100);
+      leader = status.contains("Mode: leader") ? server : leader;
+      followers += status.contains("Mode: follower") ? 1 : 0;
     }
-    throw new IOException("no server leads:\n" + Files.readString(log(1)));
+    return followers == SERVERS - 1 ? leader : 0;
   }
 
   /** The answer to {@code srvr}; empty if there is none. */
@@ -219,10 +212,6 @@ final class Ensemble implements AutoCloseable {
 
   @Override
   public void close() {
-    for (Process process : processes) {
-      if (process != null) {
-        process.destroyForcibly().onExit().join();
-      }
-    }
+    processes.close();
   }
 }
