@@ -27,16 +27,17 @@ class LateLeaderTest {
       machine
           .process(1)
           .execute(
-              () ->
-                  omegas
-                      .get(0)
-                      .onChange(
-                          () -> {
-                            named.add(omegas.get(0).leader());
-                            if (omegas.get(0).leader() == 1) {
-                              leads.countDown();
-                            }
-                          }));
+              () -> {
+                Runnable note =
+                    () -> {
+                      named.add(omegas.get(0).leader());
+                      if (omegas.get(0).leader() == 1) {
+                        leads.countDown();
+                      }
+                    };
+                omegas.get(0).onChange(note);
+                note.run(); // on a busy machine it leads already
+              });
       assertThat(leads.await(30, TimeUnit.SECONDS)).isTrue();
       named.clear();
       machine.process(1).execute(() -> LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200)));
