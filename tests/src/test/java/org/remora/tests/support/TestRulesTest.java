@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class TestRulesTest {
   /** Lower it when a sleep goes. */
-  private static final int SLEEPS_MAX = 58;
+  private static final int SLEEPS_MAX = 78;
 
   private static final String CLOCK = "(?:nanoTime|currentTimeMillis|\\.now|\\.millis)\\(\\)";
 
@@ -57,7 +57,9 @@ class TestRulesTest {
   /** The remaining sleeps give a fault its length, pace a load, or show that nothing happens. */
   @Test
   void sleepsStayFew() throws IOException {
-    Pattern sleep = Pattern.compile("\\b(?:sleep|sleepUninterruptibly|parkNanos|parkUntil)\\(");
+    // TestMachine.settle pauses on real backends, so its calls count.
+    Pattern sleep =
+        Pattern.compile("\\b(?:sleep|sleepUninterruptibly|parkNanos|parkUntil)\\(|\\.settle\\(\\)");
     assertThat(findings(TEST_SOURCES + "|.*/tests/support/.*\\.java", sleep))
         .as("sleeps; wait for a condition with Await")
         .hasSizeLessThanOrEqualTo(SLEEPS_MAX);
