@@ -235,8 +235,9 @@ public abstract class LinksConformance {
     for (String message : messages) {
       all.get(0).links(1).send(2, Value.of(message));
       all.get(1).links(1).send(1, Value.of(message));
+      // Some messages meet an idle connection, and others a backlog.
       if (message.length() % 10 == 0) {
-        Thread.sleep(1);
+        await(message).until(() -> two.of(1).contains(message));
       }
     }
     await("all messages")

@@ -159,7 +159,7 @@ public abstract class SelectorConformance extends ChannelKit {
       if (i % 3 == 0) {
         Thread.onSpinWait();
       } else if (i % 50 == 1) {
-        Thread.sleep(1);
+        awaitSelecting();
       }
     }
     assertThat(get(selecting)).isEqualTo(rounds);
