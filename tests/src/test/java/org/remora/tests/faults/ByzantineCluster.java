@@ -183,7 +183,8 @@ final class ByzantineCluster implements StoreLoad.Store, AutoCloseable {
   public void waitFor(String what, Callable<Boolean> condition) {
     await(what)
         .within(patience)
-        .showing(this::statuses)
+        .showing(
+            () -> statuses() + "; last silences: " + admin.silence(2) + ", " + admin.silence(3))
         .until(
             () -> {
               if (condition.call()) {
