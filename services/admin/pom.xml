@@ -54,7 +54,7 @@
       <groupId>org.remora</groupId>
       <artifactId>remora-consensus-byzantine</artifactId>
       <version>${project.version}</version>
-      <scope>test</scope>
+      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -87,6 +87,7 @@
                   <includes>
                     <include>org.remora:remora-memory-model</include>
                     <include>org.remora:remora-consensus-crash</include>
+                    <include>org.remora:remora-consensus-byzantine</include>
                     <include>org.remora:remora-socket-backend</include>
                     <include>org.remora:remora-group</include>
                   </includes>

@@ -20,6 +20,7 @@ module org.remora.group {
   exports org.remora.group;
   exports org.remora.group.sparse;
   exports org.remora.group.config to
+      org.remora.admin,
       org.remora.apps,
       org.remora.ordering,
       org.remora.store;

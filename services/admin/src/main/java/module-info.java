@@ -1,7 +1,7 @@
-/** The admin port of a member, its client, and the HTTP server that services add routes to. */
+/** The host of a service, its admin port, and the clients of that port. */
 // Micrometer has only automatic modules, and AdminServer takes one of its types.
-// The modules of the qualified export are compiled later.
-@SuppressWarnings({"module", "requires-automatic", "requires-transitive-automatic"})
+// The modules of the qualified exports are compiled later.
+@SuppressWarnings({"requires-automatic", "requires-transitive-automatic", "module"})
 module org.remora.admin {
   requires transitive org.remora.crash;
   requires transitive org.remora.group;
@@ -18,9 +18,16 @@ module org.remora.admin {
   requires io.netty.transport;
   requires micrometer.registry.prometheus;
   requires org.slf4j;
+  requires static org.remora.byzantine;
 
   exports org.remora.admin;
   exports org.remora.admin.text to
+      org.remora.apps,
+      org.remora.ordering;
+  exports org.remora.admin.signed to
+      org.remora.apps,
+      org.remora.store;
+  exports org.remora.admin.spi to
       org.remora.apps,
       org.remora.ordering;
 }

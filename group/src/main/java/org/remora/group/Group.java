@@ -6,9 +6,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LogSettings;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Starts;
+import org.remora.group.config.Transport;
 import org.remora.memory.Host;
 import org.remora.socket.Endpoint;
 
@@ -34,6 +37,16 @@ public interface Group {
     return GroupFile.read(file).durableByDefault();
   }
 
+  /**
+   * As {@link #read}, but as the commands for single members do: if the file says nothing of
+   * stores, the members keep nothing.
+   *
+   * @param transport {@code tcp}, {@code unix} or {@code rdma} in place of the file's; or null
+   */
+  static Group readAsWritten(Path file, @Nullable String transport) {
+    return GroupFile.read(file, transport == null ? null : Transport.parse(transport));
+  }
+
   /** Begins a group that is described in code. */
   static GroupBuilder builder() {
     return new GroupBuilder();
@@ -41,7 +54,7 @@ public interface Group {
 
   /** Prepares the start of the member that has this replica. */
   default MemberStarter member(int number) {
-    return new MemberStarter((GroupFile) this, number);
+    return new MemberStarter(GroupFile.of(this), number);
   }
 
   /**
@@ -52,7 +65,7 @@ public interface Group {
    * @throws GroupException if the group is not Byzantine
    */
   default LearnerStarter learner(int client) {
-    return new LearnerStarter((GroupFile) this, client);
+    return new LearnerStarter(GroupFile.of(this), client);
   }
 
   /**
@@ -61,7 +74,7 @@ public interface Group {
    * @throws IOException if its address or its store cannot be used
    */
   default Host startMemory(int number) throws IOException {
-    return Starts.memory((GroupFile) this, number, List.of());
+    return Starts.memory(GroupFile.of(this), number, List.of());
   }
 
   /** The addresses of the replicas for the other members, spares included. */
@@ -73,13 +86,66 @@ public interface Group {
   /** The address at which a replica serves the clients of its service, if it has one. */
   Optional<InetSocketAddress> clients(int replica);
 
+  /** The addresses of the replicas for clients. Each replica must have one. */
+  default List<InetSocketAddress> clients() {
+    return GroupFile.of(this).clients();
+  }
+
   /**
    * The address of a replica's admin port, if it has one. The key-value store serves it at the
    * address for its clients by default.
    */
   Optional<InetSocketAddress> admin(int replica);
 
-  /** The service that the {@code remora} command runs for this group, if the group names one. */
+  /** Whether the addresses of the replicas and memories are those of RDMA cards. */
+  default boolean isOverRdma() {
+    return GroupFile.of(this).isOverRdma();
+  }
+
+  /** The socket at which a replica answers learners, if that is not its address for members. */
+  default Optional<Endpoint> learners(int replica) {
+    return GroupFile.of(this).learners(replica);
+  }
+
+  /** The admin ports of the replicas. Each replica must have one. */
+  default List<InetSocketAddress> admins() {
+    return GroupFile.of(this).admins();
+  }
+
+  /** The initial members: all that are not spares. */
+  default Configuration members() {
+    return GroupFile.of(this).members();
+  }
+
+  /** The directory in which a replica keeps its state; null for none. */
+  default @Nullable Path storeOf(int replica) {
+    return GroupFile.of(this).storeOf(replica);
+  }
+
+  /** The file in which a memory keeps its contents; null for none. */
+  default @Nullable Path journalOf(int memory) {
+    return GroupFile.of(this).journalOf(memory);
+  }
+
+  /** The group file. For a group from {@link #builder}, only its directory has a meaning. */
+  default Path file() {
+    return GroupFile.of(this).file();
+  }
+
+  /**
+   * Returns the number of a member, if it is in {@code 1..most}.
+   *
+   * @throws GroupException otherwise, which calls the number by {@code name}
+   */
+  default int number(String name, int number, int most) {
+    if (number < 1 || number > most) {
+      throw new GroupException(
+          name + " is " + number + ", but " + this + " allows only 1.." + most);
+    }
+    return number;
+  }
+
+  /** The name of the group's service, if it has one. */
   Optional<String> service();
 
   /** Whether the group runs the Byzantine log, on which fewer than half of the replicas may lie. */

@@ -27,6 +27,16 @@ public final class LearnerStarter {
     this.client = client;
   }
 
+  /** The group of the learner. */
+  public Group group() {
+    return group;
+  }
+
+  /** As {@link MemberStarter#in}. */
+  public LearnerStarter in(Group successor) {
+    return callerRuns ? successor.learner(client).callerRuns() : successor.learner(client);
+  }
+
   /** As {@link MemberStarter#callerRuns}. */
   public LearnerStarter callerRuns() {
     callerRuns = true;

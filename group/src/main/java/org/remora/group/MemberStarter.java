@@ -2,10 +2,12 @@ package org.remora.group;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.LoggingListener;
@@ -43,11 +45,32 @@ public final class MemberStarter {
   private boolean forTests;
   private boolean restores;
   private @Nullable ReplicaListener listener;
+  private long heartbeatNanos;
+  private @Nullable Function<Group, ByzantineGroup.Joiner> liar;
 
   MemberStarter(GroupFile group, int number) {
     this.group = group;
     self = group.number("the number of the member", number, group.replicas().size());
     withMemory = group.hasMemoryBeside(self);
+    heartbeatNanos = group.heartbeats().periodNanos();
+  }
+
+  /** A starter with the same options, for this member in a successor of its {@link #group}. */
+  public MemberStarter in(Group successor) {
+    MemberStarter next = successor.member(self);
+    next.withMemory = withMemory;
+    next.callerRuns = callerRuns;
+    next.forTests = forTests;
+    next.restores = restores;
+    next.listener = listener;
+    next.heartbeatNanos = heartbeatNanos;
+    next.liar = liar;
+    return next;
+  }
+
+  /** Whether the member hosts a memory; see {@link #withMemory}. */
+  public boolean hostsMemory() {
+    return withMemory;
   }
 
   /** The group of the member. */
@@ -108,6 +131,29 @@ public final class MemberStarter {
    */
   public MemberStarter forRestore() {
     restores = true;
+    return this;
+  }
+
+  /** The period of the crash log's heartbeats, unless the group sets one. Give all the same. */
+  public MemberStarter defaultHeartbeat(Duration period) {
+    heartbeatNanos = period.toNanos();
+    return this;
+  }
+
+  /**
+   * Makes the replica of a Byzantine group lie, to test the others. It counts as one of the f, and
+   * its store may get entries that the group has not decided.
+   *
+   * @param behaviour a constant of {@code org.remora.byzantine.log.Liar}, in lower case with
+   *     hyphens
+   * @param twin makes a second state machine, for the behaviours that run two replicas
+   * @throws GroupException if the group is not Byzantine
+   */
+  public MemberStarter liar(String behaviour, Function<Group, StateMachine> twin) {
+    if (!group.toleratesLies()) {
+      throw new GroupException(group + " has no section 'byzantine', so no replica may lie");
+    }
+    liar = in -> ByzantineGroup.of(in).joiner(behaviour, () -> twin.apply(in));
     return this;
   }
 
@@ -181,7 +227,7 @@ public final class MemberStarter {
     }
     ReplicaStarter starter =
         ReplicatedLog.starter(node, machine, settings)
-            .heartbeats(group.heartbeats())
+            .heartbeats(group.heartbeats(heartbeatNanos))
             .members(group.members())
             .archive(archive)
             .identity(identity, restores ? "" : Ownership.foundedBefore(group))
@@ -211,7 +257,7 @@ public final class MemberStarter {
               + " the replica also controls the memory, and memories must not lie",
           self);
     }
-    ByzantineGroup.Joiner joiner = byzantine.joiner();
+    ByzantineGroup.Joiner joiner = liar == null ? byzantine.joiner() : liar.apply(group);
     var signer = byzantine.ofReplica(self);
     Archive archive = openStore(held); // first, as for the crash log
     startMemory(held);

@@ -24,6 +24,13 @@ public final class Replicated<S> extends Member {
   }
 
   /**
+   * The typed view of a member whose state machine is a {@link Service#machine} of this service.
+   */
+  public static <S> Replicated<S> of(Member member, Service<S> service) {
+    return new Replicated<>(member, service);
+  }
+
+  /**
    * Applies a command at all replicas, exactly once. Commands that are unanswered at the same time
    * are applied in any order.
    *

@@ -66,7 +66,7 @@ class ArchitectureTest {
     GROUP("group", "memory", "crash", "byzantine", "socket", "verbs", "topology", "sim"),
     BENCH("bench/harness"),
     SUBJECTS("bench/subjects", "memory", "crash", "byzantine", "socket", "group", "bench"),
-    ADMIN("services/admin", "memory", "crash", "group"),
+    ADMIN("services/admin", "memory", "crash", "byzantine", "group"),
     STORE("services/store", "memory", "crash", "byzantine", "socket", "group", "admin"),
     COORDINATION("services/coordination", "memory", "crash", "socket", "group"),
     ORDERING("services/ordering", "memory", "crash", "byzantine", "socket", "group", "admin"),
@@ -165,6 +165,7 @@ class ArchitectureTest {
    */
   private static final List<String> FACADES =
       List.of(
+          "org.remora.admin",
           "org.remora.byzantine",
           "org.remora.checking",
           "org.remora.crash",
@@ -473,6 +474,40 @@ class ArchitectureTest {
         .should()
         .dependOnClassesThat()
         .haveSimpleName("LogCore")
+        .check(HOUSE);
+  }
+
+  @Test
+  void theCommandGoesThroughGroup() {
+    noClasses()
+        .that()
+        .resideInAPackage(Room.APPS.packages())
+        .should()
+        .dependOnClassesThat()
+        .haveNameMatching("org.remora.group.config.(GroupFile|Starts)")
+        .check(HOUSE);
+  }
+
+  /** The arrows rule out their classes, but not their names. */
+  @Test
+  void groupKnowsNoServiceAboveIt() {
+    Pattern service =
+        Pattern.compile(
+            "(?i)\"(ordering|coordination)\"|remora\\.(ordering|coordination)\\.|OrderingModule");
+    assertThat(javaFiles(Room.GROUP.sources)).noneMatch(file -> service.matcher(read(file)).find());
+  }
+
+  /** The Byzantine module is optional for users of the host and the admin port. */
+  @Test
+  void onlyTheSignedPartsOfAdminUseTheByzantineLog() {
+    noClasses()
+        .that()
+        .resideInAPackage(Room.ADMIN.root())
+        .and()
+        .haveNameNotMatching(".*SignedClient.*")
+        .should()
+        .dependOnClassesThat()
+        .resideInAPackage(Room.BYZANTINE.packages())
         .check(HOUSE);
   }
 

@@ -9,13 +9,19 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import org.remora.group.config.OrderingModule;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.remora.admin.spi.OrderingModule;
 
 /**
  * Loads the ordering service from the class path, or else from {@code lib/ordering} beside the
  * command's jar. The other subcommands never open those libraries, and run without them.
  */
 public final class OrderingLoader {
+  /** It warns with a stack trace whenever a client hangs up during an answer. */
+  private static final Logger GRPC =
+      Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.NettyServerHandler");
+
   private OrderingLoader() {}
 
   /**
@@ -24,6 +30,7 @@ public final class OrderingLoader {
    * @throws BadInputException if it is not installed
    */
   public static OrderingModule load() {
+    GRPC.setLevel(Level.SEVERE);
     ClassLoader own = OrderingLoader.class.getClassLoader();
     try {
       return create(own);

@@ -1,7 +1,6 @@
 package org.remora.apps.coordination;
 
 import java.io.IOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,14 +15,14 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.Backup;
+import org.remora.admin.ServiceHost;
 import org.remora.apps.common.BadInputException;
-import org.remora.apps.common.Ending;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.JsonText;
 import org.remora.apps.common.Version;
 import org.remora.apps.group.Converters;
+import org.remora.apps.group.Hosting;
 import org.remora.apps.group.LearnerFile;
-import org.remora.apps.group.ReplicaProcess;
 import org.remora.coordination.CoordinationSettings;
 import org.remora.coordination.CoordinationState;
 import org.remora.coordination.Export;
@@ -31,10 +30,10 @@ import org.remora.coordination.LocalCoordination;
 import org.remora.coordination.Migration;
 import org.remora.crash.log.Backups;
 import org.remora.crash.log.ClosedReplicaException;
-import org.remora.crash.log.StateMachine;
+import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
-import org.remora.group.config.GroupFile;
+import org.remora.group.config.ListenAddress;
 import org.remora.group.config.MemorySettings;
 import org.remora.group.config.SettingSource;
 import org.remora.socket.Durability;
@@ -133,12 +132,7 @@ public final class CoordinationCommand implements Callable<Integer> {
               + " 'forges-everything'. The replica counts as one of the f faulty ones.")
   private List<String> liars = new ArrayList<>();
 
-  @Option(
-      names = "--with-memory",
-      description =
-          "Also hosts the memory that has this replica's number, so you need not start 'remora"
-              + " memory' for it.")
-  private boolean withMemory;
+  @Mixin private Hosting hosting;
 
   @Option(
       names = "--admin",
@@ -161,18 +155,13 @@ public final class CoordinationCommand implements Callable<Integer> {
   private boolean explain;
 
   @Option(
-      names = "--until-input-ends",
-      description =
-          "Stops the server when standard input ends, so that the server does not outlive its"
-              + " parent process.")
-  private boolean untilInputEnds;
-
-  @Option(
       names = "--json",
       description =
           "Once the server listens, prints its replica number and addresses as one JSON object."
               + " With --explain, prints the report as JSON.")
   private boolean json;
+
+  private boolean hasNamedAdminPort;
 
   CoordinationCommand() {}
 
@@ -196,23 +185,24 @@ public final class CoordinationCommand implements Callable<Integer> {
       Path export = data.export();
       if (export != null) {
         return export(new Export(export));
-      } else if (group != null && learner != null) {
-        return learn(group, learner, config);
       }
-      return group != null && file(group).toleratesLies() ? replicate(file(group)) : serve(config);
+      return serve(config);
     } catch (IOException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
     }
   }
 
   private void check() {
-    if (group == null && (number != null || withMemory)) {
+    if (group == null && (number != null || hosting.withMemory())) {
       throw new BadInputException("--number and --with-memory need --group");
+    }
+    if (group == null && hosting.hasTransport()) {
+      throw new BadInputException("--transport needs --group");
     }
     if (group == null && (learner != null || !liars.isEmpty())) {
       throw new BadInputException("--learner and --liar need --group");
     }
-    if (learner != null && (number != null || withMemory || !liars.isEmpty())) {
+    if (learner != null && (number != null || hosting.withMemory() || !liars.isEmpty())) {
       throw new BadInputException(
           "--learner cannot be combined with --number, --with-memory and --liar: a learner is no"
               + " replica");
@@ -265,11 +255,11 @@ public final class CoordinationCommand implements Callable<Integer> {
   }
 
   private void print(String line) {
-    ReplicaProcess.say(spec.commandLine().getOut(), line);
+    Hosting.say(spec.commandLine().getOut(), line);
   }
 
   private void say(String line) {
-    ReplicaProcess.say(spec.commandLine().getErr(), line);
+    Hosting.say(spec.commandLine().getErr(), line);
   }
 
   /** The directory of a single server; null for none. */
@@ -287,220 +277,97 @@ public final class CoordinationCommand implements Callable<Integer> {
     return LocalCoordination.listen(address, directory(), policy, settings);
   }
 
-  private static GroupFile file(Path path) {
-    GroupFile file = GroupFile.read(path);
-    file.requireService("coordination");
-    return file;
-  }
-
-  private int self(GroupFile file) {
-    int self = file.number("--number", Objects.requireNonNull(number), file.replicas().size());
-    if (withMemory) {
-      file.number(
-          "with --with-memory, --number also selects the memory to host; that number",
-          self,
-          file.memories().size());
-    }
-    return self;
+  private Group file(Path path) {
+    return hosting.read(path, "coordination");
   }
 
   private MemberStarter member(Path path) {
-    GroupFile file = file(path);
-    MemberStarter starter = file.member(self(file)).withMemory(withMemory);
+    MemberStarter starter = hosting.member(file(path), Objects.requireNonNull(number));
     return data.backup() == null ? starter : starter.forRestore();
   }
 
-  private CoordinationService listen(CoordinationSettings settings) throws IOException {
-    InetSocketAddress ofConfig = adminOfConfig();
-    if (group != null) {
-      CoordinationState state = new CoordinationState();
-      Member member = member(group).callerRuns().start(state);
-      return CoordinationService.listen(member, state, withMemory, settings, admin, ofConfig);
-    }
-    InetSocketAddress address =
-        options.value(
-            "clients", InetSocketAddress.class, GroupFile::door, GroupFile.door("" + PORT));
-    LocalCoordination local = alone(address, settings);
-    return CoordinationService.of(
-        local.member(), local.server(), admin == null ? ofConfig : admin, directory());
-  }
-
-  private @Nullable InetSocketAddress adminOfConfig() {
-    return options.find("admin", InetSocketAddress.class, GroupFile::door);
-  }
-
-  /** Runs a learner. Options take precedence over its file, and that over a zoo.cfg. */
-  private int learn(Path path, String name, @Nullable ZooConfig config) throws IOException {
-    GroupFile file = byzantine(path);
-    LearnerFile named = LearnerFile.read(path, name);
-    InetSocketAddress port = admin != null ? admin : named.admin();
-    LearnerFile own =
-        new LearnerFile(
-            name,
-            named.client(),
-            clients == null ? named.clients() : clients,
-            port == null ? adminOfConfig() : port);
-    CoordinationSettings settings = options.settings();
-    Migration migration = data.migration(config, true, this::say);
-    try (Ending ending = new Ending(spec)) {
-      ending.await(untilInputEnds);
-      return new LearnerProcess(file, own, settings, ending, this::say)
-          .run(
-              migration,
-              service -> {
-                sayAdminPort(service);
-                if (migration != null) {
-                  say(migration.outcome());
-                }
-                print(started(service.address(), service.adminAddress(), name));
-              });
-    }
-  }
-
-  private static GroupFile byzantine(Path path) {
-    GroupFile file = file(path);
+  private Group byzantine(Path path) {
+    Group file = file(path);
     if (!file.toleratesLies()) {
       throw new BadInputException("--learner: " + path + " has no section 'byzantine'");
     }
     return file;
   }
 
-  /** Runs a replica of a Byzantine group. It follows the replacement of any replica. */
-  private int replicate(GroupFile file) throws IOException {
-    int self = self(file);
-    Lies lies = Lies.parse(liars);
-    CoordinationSettings settings = options.settings();
-    ReplicaProcess process = new ReplicaProcess(spec, file, self);
-    InetSocketAddress port = admin != null ? admin : file.admin(self).orElse(adminOfConfig());
-    if (lies.inTheLog() != null) {
-      try (Ending ending = new Ending(spec)) {
-        ending.await(untilInputEnds);
-        return lies.run(
-            file,
-            self,
-            withMemory,
-            settings,
-            ending,
-            address -> print(json ? started(address, null, null) : process.listens(address)),
-            why -> say("replica " + self + " has stopped: " + why));
-      }
+  /** Options take precedence over the group's or the learner's file, and that over a zoo.cfg. */
+  private ServiceHost start(CoordinationService service, CoordinationSettings settings)
+      throws IOException {
+    service.admin = admin;
+    service.adminByDefault =
+        options.find("admin", InetSocketAddress.class, ListenAddress::forClients);
+    service.lies = Lies.parse(liars);
+    if (group == null) {
+      InetSocketAddress address =
+          options.value(
+              "clients",
+              InetSocketAddress.class,
+              ListenAddress::forClients,
+              ListenAddress.forClients("" + PORT));
+      return service.start(alone(address, settings), directory());
+    } else if (learner == null) {
+      return service.start(member(group), hosting.withMemory());
     }
-    ReplicaProcess.Opener opener =
-        new ReplicaProcess.Opener() {
-          private CoordinationState state = new CoordinationState();
-
-          @Override
-          public StateMachine machine(GroupFile newest) {
-            warnIfAdminMoved(newest, self); // The replacement of a replica can change its port.
-            state = CoordinationService.state(newest);
-            return state;
-          }
-
-          @Override
-          public ReplicaProcess.Door open(Member member) throws IOException {
-            CoordinationService service =
-                CoordinationService.listen(
-                    member, state, withMemory, settings, admin, adminOfConfig());
-            service.server().serve(null);
-            lies.inTheService().forEach(service.server()::lie);
-            return service;
-          }
-        };
-    return process.run(
-        opener,
-        withMemory,
-        address -> json ? started(address, port, null) : process.listens(address),
-        untilInputEnds);
-  }
-
-  /** Only warns, because the address in the group file may be forwarded to {@code --admin}. */
-  private void warnIfAdminMoved(GroupFile file, int self) {
-    InetSocketAddress own = admin;
-    InetSocketAddress called = file.admin(self).orElse(null);
-    if (own == null || called == null || own.equals(called)) {
-      return;
-    }
-    InetAddress host = own.getAddress();
-    if (own.getPort() != called.getPort() || host == null || !host.isAnyLocalAddress()) {
-      say(
-          "warning: --admin moves the port for the administrator's signed requests to "
-              + StoreClient.authority(own)
-              + ", but 'remora client' calls "
-              + StoreClient.authority(called)
-              + ", as in the group file. Forward that address, or change 'admin' in that file");
-    }
-  }
-
-  private void sayAdminPort(CoordinationService service) {
-    InetSocketAddress port = service.adminAddress();
-    if (port != null) {
-      say("/health, /metrics and /commands at http://" + StoreClient.authority(port));
-    }
+    Group file = byzantine(group);
+    LearnerFile named = LearnerFile.read(group, learner);
+    return service.start(
+        file,
+        clients == null ? named : new LearnerFile(learner, named.client(), clients, named.admin()));
   }
 
   private int serve(@Nullable ZooConfig config) throws IOException {
     CoordinationSettings settings = options.settings();
-    Migration migration = data.migration(config, group != null, this::say);
-    try (Ending ending = new Ending(spec);
-        CoordinationService service = listen(settings)) {
-      sayAdminPort(service);
-      if (data.awaits()) {
-        // This wait may never end, so it must not keep the command from stopping.
-        ending.await(untilInputEnds);
-        if (!service.serveUnlessStopped(migration, ending)) {
-          return ExitCode.HOLDS;
-        }
-      } else {
-        service.server().serve(migration);
-        ending.await(untilInputEnds);
-      }
-      if (migration != null) {
-        say(migration.outcome());
-      }
-      print(started(service));
-      while (!ending.isTold()) {
-        Optional<String> failure = service.member().failure();
-        if (failure.isPresent()) {
-          String name = group == null ? "the service" : "replica " + number;
-          say(name + " has stopped: " + failure.get());
-          return ExitCode.FAILS;
-        }
-      }
-      return ExitCode.HOLDS;
+    CoordinationService service = new CoordinationService(settings, this::say);
+    boolean isByzantine = group != null && file(group).toleratesLies();
+    if (!isByzantine || learner != null) {
+      service.migration = data.migration(config, group != null, this::say);
     }
+    ServiceHost host = start(service, settings);
+    // A wait for other members may never end, so it must not keep the command from stopping.
+    boolean waits = data.awaits() || learner != null || host.member().isEmpty();
+    return hosting.run(spec, host, () -> started(host, service), !waits);
   }
 
-  /** The line of a running server as JSON, or that of a learner. */
-  private String started(
-      InetSocketAddress address, @Nullable InetSocketAddress port, @Nullable String name) {
-    if (!json) {
-      return "learner " + name + " accepts clients at " + StoreClient.authority(address);
+  /**
+   * The line of a server; empty until it serves. The admin port is named earlier, once it is open.
+   */
+  private Optional<String> started(ServiceHost host, CoordinationService service) {
+    Optional<Member> serving = host.member().filter(member -> host.isServing());
+    Optional<String> port = host.adminAddress().map(StoreClient::authority);
+    if (port.isPresent() && !hasNamedAdminPort) {
+      hasNamedAdminPort = true;
+      say("/health, /metrics and /commands at http://" + port.get());
     }
-    return JsonText.object(
-        object -> {
-          if (name == null) {
-            object.writeNumberField("replica", number == null ? 1 : number);
-          } else {
-            object.writeStringField("learner", name);
-          }
-          object.writeStringField("clients", StoreClient.authority(address));
-          if (port != null) {
-            object.writeStringField("admin", StoreClient.authority(port));
-          }
-        });
+    return serving.map(member -> started(member, service.address(), port));
   }
 
-  private String started(CoordinationService service) {
-    Member member = service.member();
+  private String started(Member member, InetSocketAddress address, Optional<String> port) {
+    String at = StoreClient.authority(address);
     if (json) {
-      return started(service.address(), service.adminAddress(), null);
-    }
-    if (member.group() instanceof GroupFile file && group != null) {
-      return new ReplicaProcess(spec, file, member.number()).listens(service.address());
+      return JsonText.object(
+          object -> {
+            if (learner == null) {
+              object.writeNumberField("replica", member.number());
+            } else {
+              object.writeStringField("learner", learner);
+            }
+            object.writeStringField("clients", at);
+            if (port.isPresent()) {
+              object.writeStringField("admin", port.get());
+            }
+          });
+    } else if (group != null) {
+      return learner == null
+          ? Hosting.listens(member, address)
+          : "learner " + learner + " accepts clients at " + at;
     }
     Path directory = directory();
     return "coordination service at "
-        + StoreClient.authority(service.address())
+        + at
         + (directory == null ? "" : ", state in " + directory.toAbsolutePath());
   }
 
@@ -524,7 +391,8 @@ public final class CoordinationCommand implements Callable<Integer> {
       if (directory == null || !Files.isDirectory(directory.resolve("replica"))) {
         throw new BadInputException("there is nothing to export: name the data with --store DIR");
       }
-      try (LocalCoordination service = alone(GroupFile.door("0"), CoordinationSettings.DEFAULT)) {
+      try (LocalCoordination service =
+          alone(ListenAddress.forClients("0"), CoordinationSettings.DEFAULT)) {
         capture(service.member(), copy);
       }
     }

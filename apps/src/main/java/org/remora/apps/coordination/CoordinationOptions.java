@@ -20,7 +20,7 @@ import org.remora.apps.common.ParsingConverter;
 import org.remora.coordination.ClientTls;
 import org.remora.coordination.CoordinationSettings;
 import org.remora.coordination.KerberosService;
-import org.remora.group.config.GroupFile;
+import org.remora.group.config.ListenAddress;
 import org.remora.group.config.Secrets;
 import org.remora.group.config.SettingSource;
 import org.remora.socket.TlsSecurity;
@@ -297,7 +297,8 @@ final class CoordinationOptions {
   }
 
   private @Nullable ClientTls tls() {
-    InetSocketAddress address = find("tls-clients", InetSocketAddress.class, GroupFile::door);
+    InetSocketAddress address =
+        find("tls-clients", InetSocketAddress.class, ListenAddress::forClients);
     Path store = find("tls-store", Path::of);
     if (address == null) {
       if (store != null) {
@@ -357,7 +358,7 @@ final class CoordinationOptions {
   /** Parses an address for clients. */
   static final class DoorConverter extends ParsingConverter<InetSocketAddress> {
     DoorConverter() {
-      super(GroupFile::door);
+      super(ListenAddress::forClients);
     }
   }
 

@@ -22,8 +22,7 @@ final class CoordinationRoutes {
   private CoordinationRoutes() {}
 
   static AdminServer.Builder addTo(AdminServer.Builder port, CoordinationServer server) {
-    return port.waitsFor(server::obstacle)
-        .metricsText(() -> server.figures().thenApply(CoordinationRoutes::metrics))
+    return port.metricsText(() -> server.figures().thenApply(CoordinationRoutes::metrics))
         .route(Route.of("GET", "/commands", request -> command(server, "")).open())
         .route(Route.of("GET", "/commands/*", request -> command(server, request.rest())).open())
         .open("/health", "/metrics");

@@ -3,182 +3,199 @@ package org.remora.apps.coordination;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.Access;
 import org.remora.admin.AdminServer;
-import org.remora.apps.common.Ending;
+import org.remora.admin.HostedService;
+import org.remora.admin.ServiceHost;
 import org.remora.apps.group.LearnerFile;
-import org.remora.apps.group.ReplicaProcess;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.coordination.CoordinationServer;
 import org.remora.coordination.CoordinationSettings;
 import org.remora.coordination.CoordinationState;
+import org.remora.coordination.LocalCoordination;
 import org.remora.coordination.Migration;
-import org.remora.coordination.ServerRights;
-import org.remora.crash.log.ClosedReplicaException;
+import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.config.ByzantineGroup;
-import org.remora.group.config.GroupFile;
-import org.remora.log.Origin;
-import org.remora.memory.Value;
+import org.remora.memory.Names;
 import org.remora.socket.Endpoint;
-import org.remora.store.byzantine.ByzantineStoreServer;
+import org.remora.store.StoreClient;
 
-/** One server of the coordination service as the command runs it: member, server and admin port. */
-public final class CoordinationService implements ReplicaProcess.Door {
-  private static final Duration POLL = Duration.ofMillis(10);
+/** One server of the coordination service in a host: on a replica, on a learner, or alone. */
+public final class CoordinationService implements HostedService {
+  private final CoordinationSettings settings;
+  private final Consumer<String> say;
+  private CoordinationState state = new CoordinationState();
+  private @Nullable Opener opener;
+  private volatile @Nullable CoordinationServer server;
 
-  private final Member member;
-  private final CoordinationServer server;
-  private @Nullable AdminServer admin;
-  private boolean wasDenied;
+  /** The import that precedes the first clients; null for none, and once it is done. */
+  volatile @Nullable Migration migration;
 
-  private CoordinationService(Member member, CoordinationServer server) {
-    this.member = member;
-    this.server = server;
+  /** Takes precedence over the admin port of the group's or the learner's file. */
+  @Nullable InetSocketAddress admin;
+
+  /** The admin port if there is no other. */
+  @Nullable InetSocketAddress adminByDefault;
+
+  Lies lies = Lies.parse(List.of());
+
+  /** Takes the addresses of a server, which serves no clients yet. */
+  private interface Opener {
+    CoordinationServer listen(Member member, AdminServer.Builder port) throws IOException;
+  }
+
+  /** For one start. {@code say} gets lines for the operator. */
+  public CoordinationService(CoordinationSettings settings, Consumer<String> say) {
+    this.settings = settings;
+    this.say = say;
   }
 
   /** The state machine of a replica or learner of a group. */
-  static CoordinationState state(GroupFile file) {
-    ByzantineGroup byzantine = file.byzantine();
-    if (byzantine == null) {
+  static CoordinationState state(Group file) {
+
+    if (!file.toleratesLies()) {
       return new CoordinationState();
     }
-    ByzantineLog log = byzantine.log();
+    ByzantineLog log = ByzantineGroup.of(file).log();
     return new CoordinationState(log.processes(), log.administrator(), log.number());
   }
 
-  /**
-   * Starts a replica's server with the default settings, and serves clients.
-   *
-   * @param starter of a member of this group whose memory runs in this process
-   * @throws IOException if an address or a store cannot be used
-   */
-  public static CoordinationService start(GroupFile file, MemberStarter starter)
-      throws IOException {
-    CoordinationState state = state(file);
-    Member member = starter.callerRuns().start(state);
-    CoordinationService service =
-        listen(member, state, true, CoordinationSettings.DEFAULT, null, null);
-    service.server.serve(null);
-    return service;
-  }
-
-  /**
-   * Starts a learner's server with the default settings, and serves clients. Waits until the
-   * learner has the current state.
-   *
-   * @throws IOException if an address cannot be used, or the learner does not get the state in time
-   */
-  public static CoordinationService start(GroupFile file, LearnerFile learner, Duration wait)
-      throws IOException, InterruptedException {
-    CoordinationState state = state(file);
-    Member member = file.learner(learner.client()).callerRuns().start(state);
-    CoordinationService service = null;
-    try {
-      member.awaitReady(wait);
-      Value all = member.log().read(ServerRights.QUESTION).get(wait.toSeconds(), TimeUnit.SECONDS);
-      List<String> rights = ServerRights.parse(all).get(Origin.client(learner.client()));
-      service = ofLearner(member, state, learner, CoordinationSettings.DEFAULT);
-      service.server.serve(null);
-      long since = System.nanoTime();
-      service.wasDenied = rights != null && rights.isEmpty();
-      while (!service.wasDenied
-          && service.server.obstacle().isPresent()
-          && System.nanoTime() - since < wait.toNanos()) {
-        Thread.sleep(POLL.toMillis()); // The replicas have not appended their clocks yet.
-      }
-      return service;
-    } catch (ExecutionException | TimeoutException | ClosedReplicaException e) {
-      throw new IOException("learner " + learner.name() + " cannot start: " + e.getMessage(), e);
-    } finally {
-      if (service == null) {
-        member.close();
-      }
+  /** Starts a replica. {@code withMemory} says whether its memory runs in this process. */
+  public ServiceHost start(MemberStarter starter, boolean withMemory) throws IOException {
+    if (lies.inTheLog() != null) {
+      starter.liar(Names.of(lies.inTheLog()), CoordinationService::state);
     }
+    opener = (member, port) -> ofReplica(member, withMemory);
+    return ServiceHost.start(starter.callerRuns(), this);
   }
 
-  /**
-   * Takes the addresses of a learner that has the current state, but serves no clients yet. Its
-   * admin port has a key that nobody knows, so only the routes for monitors are open.
-   */
-  static CoordinationService ofLearner(
-      Member member, CoordinationState state, LearnerFile learner, CoordinationSettings settings)
-      throws IOException {
-    return of(
-        member,
-        CoordinationServer.listen(member.node(), member.log(), state, learner.clients(), settings),
-        learner.admin(),
-        null);
+  /** Starts a learner. Sessions are part of the state, so they outlast the move to a successor. */
+  public ServiceHost start(Group group, LearnerFile learner) throws IOException {
+    // A start stops any running learner with this key. If that one still had the port afterwards,
+    // this one would fail too, and none would be left.
+    Optional<String> refusal = refusalOf(learner.clients());
+    if (refusal.isPresent()) {
+      throw new IOException(
+          refusal.get() + "; if learner " + learner.name() + " runs already, stop it first");
+    }
+    opener =
+        (member, port) -> {
+          adminOr(learner.admin()).ifPresent(port::listen);
+          return CoordinationServer.listen(
+              member.node(), member.log(), state, learner.clients(), settings);
+        };
+    return ServiceHost.start(group.learner(learner.client()).callerRuns(), learner.name(), this);
   }
 
-  /**
-   * Takes the addresses of a member of a group, but serves no clients yet. Closes the member if it
-   * fails.
-   *
-   * @param admin takes precedence over the admin port of the group file
-   * @param otherwise the admin port if there is no other
-   */
-  static CoordinationService listen(
-      Member member,
-      CoordinationState state,
-      boolean withMemory,
-      CoordinationSettings settings,
-      @Nullable InetSocketAddress admin,
-      @Nullable InetSocketAddress otherwise)
-      throws IOException {
-    CoordinationService service = null;
+  /** Takes over a single server. A {@code store} gets the files for {@code remora client}. */
+  ServiceHost start(LocalCoordination local, @Nullable Path store) throws IOException {
+    byte[] key = new byte[32];
+    new SecureRandom().nextBytes(key);
+    opener =
+        (member, port) -> {
+          adminOr(null).ifPresent(port.access(Access.ofKey(key))::listen);
+          return local.server();
+        };
+    ServiceHost host = ServiceHost.adopt(local.member(), this);
     try {
-      GroupFile file = (GroupFile) member.group();
-      int self = member.number();
-      // Clients of ZooKeeper expect that server N has memory N. Only then can they change the
-      // members.
-      boolean reconfigurable = withMemory && file.memories().size() == file.replicas().size();
-      CoordinationSettings all =
-          (file.toleratesLies() ? settings : settings.withServers(servers(file), reconfigurable))
-              .withReportedStores(file.storeOf(self), withMemory ? file.journalOf(self) : null);
-      // The replica answers once it has restored its state. Until then clients must not wait here:
-      // they should connect to another server.
-      member.log().summary().join();
-      InetSocketAddress clients = file.clients().get(self - 1);
-      service =
-          new CoordinationService(
-              member, CoordinationServer.listen(member.node(), member.log(), state, clients, all));
-      InetSocketAddress at =
-          admin != null
-              ? admin
-              : file.admin(self)
-                  .filter(named -> !named.equals(clients) || file.service().isPresent())
-                  .orElse(otherwise);
-      if (at != null) {
-        AdminServer.Builder port = AdminServer.of(member).listen(at);
-        if (file.toleratesLies()) {
-          ByzantineStoreServer.addSignedRoutes(port, member);
-        }
-        service.open(port);
+      if (store != null && host.adminAddress().isPresent()) {
+        writeClientFiles(store, key, host.adminAddress().get());
       }
-      return service;
+      return host;
     } catch (IOException | RuntimeException e) {
-      if (service != null) {
-        service.close();
-      }
-      member.close();
+      host.close();
       throw e;
     }
+  }
+
+  private Optional<InetSocketAddress> adminOr(@Nullable InetSocketAddress ofFile) {
+    return Optional.ofNullable(admin != null ? admin : ofFile != null ? ofFile : adminByDefault);
+  }
+
+  @Override
+  public List<InetSocketAddress> adminAddresses(Group group, int replica) {
+    boolean isOfStore =
+        group.service().isEmpty() && group.admin(replica).equals(group.clients(replica));
+    InetSocketAddress called = isOfStore ? null : group.admin(replica).orElse(null);
+    if (group.toleratesLies() && admin != null && called != null && !covers(admin, called)) {
+      // The administrator and the other members know only the address in the group file.
+      Optional<String> refusal = refusalOf(called);
+      if (refusal.isEmpty()) {
+        return List.of(admin, called);
+      }
+      say.accept(
+          "warning: --admin is %s, but 'remora client' calls the address in the group file, and this"
+                  .formatted(StoreClient.authority(admin))
+              + " replica "
+              + refusal.get()
+              + ". Forward that address, or change 'admin' in that file");
+    }
+    return adminOr(called).stream().toList();
+  }
+
+  /** Whether a port at one address would exclude a port at the other. */
+  private static boolean covers(InetSocketAddress one, InetSocketAddress other) {
+    return one.equals(other)
+        || (one.getPort() == other.getPort()
+            && Stream.of(one, other)
+                .anyMatch(at -> !at.isUnresolved() && at.getAddress().isAnyLocalAddress()));
+  }
+
+  /** The reason why this process cannot listen at an address; empty if it can. */
+  private static Optional<String> refusalOf(InetSocketAddress address) {
+    try (ServerSocketChannel probe = ServerSocketChannel.open()) {
+      probe.socket().setReuseAddress(true);
+      probe.socket().bind(address);
+      return Optional.empty();
+    } catch (IOException e) {
+      return Optional.of(
+          "cannot listen on " + StoreClient.authority(address) + ": " + e.getMessage());
+    }
+  }
+
+  @Override
+  public StateMachine machine(Group group) {
+    state = state(group);
+    return state;
+  }
+
+  @Override
+  public void open(Member member, AdminServer.Builder port) throws IOException {
+    CoordinationServer opened = Objects.requireNonNull(opener).listen(member, port);
+    server = opened;
+    CoordinationRoutes.addTo(port, opened);
+  }
+
+  private CoordinationServer ofReplica(Member member, boolean withMemory) throws IOException {
+    Group file = member.group();
+    int self = member.number();
+    // Clients of ZooKeeper expect that server N has memory N. Only then can they change the
+    // members.
+    boolean reconfigurable = withMemory && file.memories().size() == file.replicas().size();
+    CoordinationSettings all =
+        (file.toleratesLies() ? settings : settings.withServers(servers(file), reconfigurable))
+            .withReportedStores(file.storeOf(self), withMemory ? file.journalOf(self) : null);
+    // The replica answers once it has restored its state. Until then clients must not wait here:
+    // they should connect to another server.
+    member.log().summary().join();
+    return CoordinationServer.listen(
+        member.node(), member.log(), state, file.clients().get(self - 1), all);
   }
 
   /**
@@ -186,7 +203,7 @@ public final class CoordinationService implements ReplicaProcess.Door {
    * hosts with their connect string, so a wildcard or loopback address gets the name of the
    * replica's host. A loopback address does not get that of an RDMA card, which no client uses.
    */
-  private static List<InetSocketAddress> servers(GroupFile file) throws IOException {
+  private static List<InetSocketAddress> servers(Group file) throws IOException {
     List<InetSocketAddress> servers = new ArrayList<>();
     for (InetSocketAddress at : file.clients()) {
       String host = file.replicas().get(servers.size()).host();
@@ -202,38 +219,6 @@ public final class CoordinationService implements ReplicaProcess.Door {
               : at);
     }
     return servers;
-  }
-
-  /**
-   * Takes over a server that is no replica of a group, and opens its admin port.
-   *
-   * @param admin null for no admin port
-   * @param store gets the files with which {@code remora client} reaches that port; null for none
-   */
-  static CoordinationService of(
-      Member member,
-      CoordinationServer server,
-      @Nullable InetSocketAddress admin,
-      @Nullable Path store)
-      throws IOException {
-    CoordinationService service = new CoordinationService(member, server);
-    if (admin == null) {
-      return service;
-    }
-    try {
-      byte[] key = new byte[32];
-      new SecureRandom().nextBytes(key);
-      AdminServer.Builder port = AdminServer.of(service.member.log(), admin, Access.ofKey(key));
-      service.member.metrics().ifPresent(port::metrics);
-      InetSocketAddress at = service.open(port);
-      if (store != null) {
-        writeClientFiles(store, key, at);
-      }
-      return service;
-    } catch (IOException | RuntimeException e) {
-      service.close();
-      throw e;
-    }
   }
 
   private static void writeClientFiles(Path store, byte[] key, InetSocketAddress admin)
@@ -257,71 +242,27 @@ public final class CoordinationService implements ReplicaProcess.Door {
                 .toYaml());
   }
 
-  private InetSocketAddress open(AdminServer.Builder port) throws IOException {
-    AdminServer started = CoordinationRoutes.addTo(port, server).start();
-    admin = started;
-    return started.address();
-  }
-
-  /**
-   * Serves clients. Returns false if the command must stop first. Closing the service then ends the
-   * wait.
-   */
-  boolean serveUnlessStopped(@Nullable Migration migration, Ending ending) throws IOException {
-    FutureTask<Boolean> serving =
-        new FutureTask<>(
-            () -> {
-              server.serve(migration);
-              return true;
-            });
-    new Thread(serving, "remora-await-import").start();
-    try {
-      while (!serving.isDone()) {
-        if (ending.isTold(POLL)) {
-          return false;
-        }
-      }
-      return serving.get();
-    } catch (ExecutionException e) {
-      throw new IOException(e.getCause() instanceof IOException why ? why.getMessage() : "" + e, e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return false;
-    }
-  }
-
-  /** The member. It is closed with this service. */
-  public Member member() {
-    return member;
-  }
-
-  /** Whether this is a learner that had no right to open sessions when it started. */
-  public boolean wasDenied() {
-    return wasDenied;
-  }
-
-  /** Where clients connect. */
   @Override
+  public void prepare() throws IOException {
+    CoordinationServer opened = Objects.requireNonNull(server);
+    opened.serve(migration);
+    Optional.ofNullable(migration).map(Migration::outcome).ifPresent(say);
+    migration = null;
+    lies.inTheService().forEach(opened::lie);
+  }
+
+  @Override
+  public Optional<String> obstacle() {
+    return Objects.requireNonNull(server).obstacle();
+  }
+
+  /** Where clients connect, once the service has been open. */
   public InetSocketAddress address() {
-    return server.address();
+    return Objects.requireNonNull(server).address();
   }
 
-  CoordinationServer server() {
-    return server;
-  }
-
-  /** The address of the admin port; null if there is none. */
-  @Nullable InetSocketAddress adminAddress() {
-    return admin == null ? null : admin.address();
-  }
-
-  /** Stops the member first, so that clients still get the answers to their pending writes. */
   @Override
   public void close() {
-    if (admin != null) {
-      admin.close();
-    }
-    member.close();
-    server.close();
+    Optional.ofNullable(server).ifPresent(CoordinationServer::close);
   }
 }

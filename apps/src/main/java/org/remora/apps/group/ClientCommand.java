@@ -16,14 +16,14 @@ import org.remora.admin.Access;
 import org.remora.admin.AdminClient;
 import org.remora.admin.AdminException;
 import org.remora.admin.LossJson;
+import org.remora.admin.SignedClient;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.JsonText;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Terminal;
 import org.remora.crash.log.LossReport;
-import org.remora.group.config.ByzantineGroup;
-import org.remora.group.config.GroupFile;
+import org.remora.group.Group;
 import org.remora.memory.disk.StateFile;
 import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
@@ -143,12 +143,12 @@ public final class ClientCommand implements Runnable {
    * Reads the group file. The option is not marked as required, because picocli would then demand
    * it even for {@code --help}.
    */
-  GroupFile group() {
+  Group group() {
     Path file = group;
     if (file == null) {
       throw new BadInputException("--group is needed: client --group FILE.yaml ACTION");
     }
-    return GroupFile.read(file);
+    return Group.readAsWritten(file, null);
   }
 
   private interface Action {
@@ -161,7 +161,7 @@ public final class ClientCommand implements Runnable {
 
   /** Runs an action of the key-value store, on either log. */
   private int askForKey(KeyAction action) {
-    GroupFile file = group();
+    Group file = group();
     String service = file.service().orElse("store");
     if (!service.equals("store")) {
       throw new BadInputException(
@@ -171,8 +171,7 @@ public final class ClientCommand implements Runnable {
               + service
               + "'");
     }
-    ByzantineGroup signing = file.byzantine();
-    if (signing == null) {
+    if (!file.toleratesLies()) {
       StoreClient client =
           new StoreClient(file.clients(), first(file) - 1, timeout(), security(file));
       return answered(() -> action.act(client));
@@ -183,20 +182,20 @@ public final class ClientCommand implements Runnable {
   }
 
   /** The group after all replacements of replicas that are known here or to the replicas. */
-  GroupFile newest() {
-    GroupFile file = group();
+  Group newest() {
+    Group file = group();
     return file.toleratesLies() && !OrderingLimits.appliesTo(file)
         ? ReplaceReplica.newest(file)
         : file;
   }
 
-  static StoreSecurity security(GroupFile file) {
+  static StoreSecurity security(Group file) {
     return StoreSecurity.of(Access.ofClient(file));
   }
 
   /** Runs an action that believes a single replica. */
   private int ask(Action action) {
-    GroupFile file = group();
+    Group file = group();
     if (file.toleratesLies()) {
       OrderingLimits.refuseSuccessor(file);
       throw new BadInputException(
@@ -206,7 +205,7 @@ public final class ClientCommand implements Runnable {
     return ask(file, action);
   }
 
-  private int ask(GroupFile file, Action action) {
+  private int ask(Group file, Action action) {
     AdminClient client =
         new AdminClient(
             file.admins(), first(file), timeout(), Access.ofClient(file), file.toleratesLies());
@@ -214,7 +213,7 @@ public final class ClientCommand implements Runnable {
   }
 
   /** The replica to ask first. */
-  private int first(GroupFile file) {
+  private int first(Group file) {
     if (byzantine && !file.toleratesLies()) {
       throw new BadInputException("--byzantine: " + group + " has no section 'byzantine'");
     }
@@ -345,10 +344,10 @@ public final class ClientCommand implements Runnable {
               description =
                   "The group file of the new group, which continues from this group's final state.")
           Path next) {
-    GroupFile file = newest();
+    Group file = newest();
     HandOver handOver = HandOver.of(file, next);
-    try (ByzantineStoreClient client =
-        ByzantineStoreClient.of(file, handOver.from().log().administrator(), timeout())) {
+    try (SignedClient client =
+        SignedClient.of(file, handOver.from().log().administrator(), timeout())) {
       return answered(
           () -> {
             Path state = handOver.run(file, client, timeout());
@@ -377,12 +376,10 @@ public final class ClientCommand implements Runnable {
   int members(
       @Parameters(paramLabel = "CHANGE") String change,
       @Parameters(paramLabel = "NUMBER") int number) {
-    GroupFile file = group();
+    Group file = group();
     switch (change) {
-      case "add-replica", "remove-replica" ->
-          file.number("NUMBER", number, file.group().processes().size());
-      case "add-memory", "remove-memory" ->
-          file.number("NUMBER", number, file.group().memories().size());
+      case "add-replica", "remove-replica" -> file.number("NUMBER", number, file.replicas().size());
+      case "add-memory", "remove-memory" -> file.number("NUMBER", number, file.memories().size());
       default ->
           throw new BadInputException(
               "unknown change "
@@ -525,7 +522,7 @@ public final class ClientCommand implements Runnable {
 
   /** Reads the whole backup. Returns the number of its keys if the group runs the store. */
   private Optional<Long> check(StateFile backup) throws IOException {
-    GroupFile file = group();
+    Group file = group();
     // Without 'service', only the store has its admin port at the address for clients.
     if (file.service().map("store"::equals).orElse(file.admin(1).equals(file.clients(1)))) {
       return Optional.of(StoreBackup.open(backup.path()).check().keys());
@@ -668,7 +665,7 @@ public final class ClientCommand implements Runnable {
                     + " (--patience)."
               })
           boolean waitReady) {
-    GroupFile file = newest();
+    Group file = newest();
     return ask(
         file,
         client -> {

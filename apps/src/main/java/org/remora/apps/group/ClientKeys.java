@@ -15,15 +15,16 @@ import java.util.SortedMap;
 import java.util.concurrent.Callable;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.Access;
+import org.remora.admin.AdminException;
+import org.remora.admin.SignedClient;
+import org.remora.admin.signed.Follower;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
 import org.remora.byzantine.keys.KeyFiles;
 import org.remora.byzantine.keys.PublicKey;
+import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
-import org.remora.group.config.GroupFile;
-import org.remora.store.StoreClient;
-import org.remora.store.byzantine.ByzantineStoreClient;
-import org.remora.store.byzantine.Follower;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -36,9 +37,9 @@ final class ClientKeys {
   private ClientKeys() {}
 
   /** The keys of a group that has an administrator. */
-  static ByzantineGroup administered(GroupFile file) {
+  static ByzantineGroup administered(Group file) {
     OrderingLimits.refuseSuccessor(file);
-    ByzantineGroup keys = file.byzantine();
+    ByzantineGroup keys = file.toleratesLies() ? ByzantineGroup.of(file) : null;
     if (keys == null || keys.log().administrator() == 0) {
       throw new BadInputException(
           "this action needs a Byzantine group whose file has had the setting 'administrator' since its first start; "
@@ -97,15 +98,15 @@ final class ClientKeys {
   abstract static class Action implements Callable<Integer> {
     @ParentCommand ClientCommand parent;
 
-    abstract int act(ByzantineGroup keys, ByzantineStoreClient administrator)
-        throws StoreClient.NoAnswerException, InterruptedException;
+    abstract int act(ByzantineGroup keys, SignedClient administrator)
+        throws AdminException, InterruptedException;
 
     @Override
     public Integer call() {
-      GroupFile file = parent.group();
+      Group file = parent.group();
       ByzantineGroup keys = administered(file);
-      try (ByzantineStoreClient client =
-          ByzantineStoreClient.of(file, keys.log().administrator(), parent.timeout())) {
+      try (SignedClient client =
+          SignedClient.of(file, keys.log().administrator(), parent.timeout())) {
         return parent.answered(() -> act(keys, client));
       }
     }
@@ -136,8 +137,8 @@ final class ClientKeys {
     private @Nullable Integer count;
 
     @Override
-    int act(ByzantineGroup keys, ByzantineStoreClient administrator)
-        throws StoreClient.NoAnswerException, InterruptedException {
+    int act(ByzantineGroup keys, SignedClient administrator)
+        throws AdminException, InterruptedException {
       if (count != null && (!files.isEmpty() || count < 1 || count > COUNT_MAX)) {
         throw new BadInputException(
             "--count must be from 1 to " + COUNT_MAX + ", and excludes files of keys");
@@ -194,8 +195,8 @@ final class ClientKeys {
     private int removed;
 
     @Override
-    int act(ByzantineGroup keys, ByzantineStoreClient administrator)
-        throws StoreClient.NoAnswerException, InterruptedException {
+    int act(ByzantineGroup keys, SignedClient administrator)
+        throws AdminException, InterruptedException {
       administrator.removeClient(removed);
       return parent.print(
           object -> object.writeNumberField("removed", removed),
@@ -222,8 +223,8 @@ final class ClientKeys {
     private @Nullable Path given;
 
     @Override
-    int act(ByzantineGroup keys, ByzantineStoreClient administrator)
-        throws StoreClient.NoAnswerException, InterruptedException {
+    int act(ByzantineGroup keys, SignedClient administrator)
+        throws AdminException, InterruptedException {
       Path file = given == null ? keys.keyFile("client-" + changed) : given;
       String name = "new-key-of-client-" + changed;
       Path generated = keys.keyFile(name);
@@ -231,21 +232,21 @@ final class ClientKeys {
       PublicKey key = given == null ? generate(generated) : load(file);
       try {
         administrator.rekeyClient(changed, key);
-      } catch (StoreClient.NoAnswerException e) {
+      } catch (AdminException e) {
         if (!resumes || changed != keys.log().administrator()) {
           throw e;
         }
         // The interrupted command may have ended the key with which this one has signed.
-        GroupFile group = parent.newest();
+        Group group = parent.newest();
         ByzantineGroup newest = administered(group);
-        try (ByzantineStoreClient renewed =
-            new ByzantineStoreClient(
+        try (SignedClient renewed =
+            new SignedClient(
                 newest.log(),
                 changed,
                 newest.ofClientKey(name),
                 Follower.ports(group),
                 parent.timeout(),
-                ClientCommand.security(group))) {
+                Access.ofClient(group))) {
           renewed.rekeyClient(changed, key);
         }
       }
@@ -268,8 +269,8 @@ final class ClientKeys {
       footer = {"", "Examples:", "  remora client --group demo/group.yaml clients"})
   static final class Listing extends Action {
     @Override
-    int act(ByzantineGroup keys, ByzantineStoreClient administrator)
-        throws StoreClient.NoAnswerException, InterruptedException {
+    int act(ByzantineGroup keys, SignedClient administrator)
+        throws AdminException, InterruptedException {
       SortedMap<Integer, PublicKey> clients = administrator.clients();
       return parent.print(
           object -> {

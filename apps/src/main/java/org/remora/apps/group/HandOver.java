@@ -7,18 +7,18 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import org.remora.admin.AdminException;
+import org.remora.admin.SignedClient;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.byzantine.log.FinalState;
 import org.remora.coordination.ServerRights;
+import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
-import org.remora.group.config.GroupFile;
 import org.remora.group.config.Successions;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
-import org.remora.store.StoreClient;
-import org.remora.store.byzantine.ByzantineStoreClient;
 
 /**
  * Ends a group that runs the Byzantine log, and writes its final state to a file. A new group, the
@@ -35,16 +35,16 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
    *
    * @throws BadInputException if the hand-over is not possible
    */
-  static HandOver of(GroupFile file, Path next) {
+  static HandOver of(Group file, Path next) {
     OrderingLimits.refuseSuccessor(file);
-    ByzantineGroup from = file.byzantine();
+    ByzantineGroup from = file.toleratesLies() ? ByzantineGroup.of(file) : null;
     if (from == null || from.log().administrator() == 0) {
       throw new BadInputException(
           "this group cannot hand its state over to a new group. Only a Byzantine group can, and"
               + " only if 'administrator' was set in its group file before its first start");
     }
-    GroupFile successor = GroupFile.read(next);
-    ByzantineGroup to = successor.byzantine();
+    Group successor = Group.readAsWritten(next, null);
+    ByzantineGroup to = successor.toleratesLies() ? ByzantineGroup.of(successor) : null;
     if (to == null || !to.succeeds(from)) {
       throw new BadInputException(
           next
@@ -67,8 +67,8 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
   /**
    * Ends the log and writes its state, which is on the disk when this returns. Returns the file.
    */
-  Path run(GroupFile group, ByzantineStoreClient administrator, Duration timeout)
-      throws StoreClient.NoAnswerException, InterruptedException {
+  Path run(Group group, SignedClient administrator, Duration timeout)
+      throws AdminException, InterruptedException {
     checkClients(group, timeout);
     FinalState last = administrator.handOver(to.log(), to.verifier().group(), name);
     Path file = state.path().toAbsolutePath();
@@ -90,25 +90,24 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
    * table of clients, and those count more than its own list. Also refuses a new key for a client
    * with rights in the coordination service, because those rights belong to the client's number.
    *
-   * @throws StoreClient.NoAnswerException if the clients or their rights cannot be read, unless the
-   *     log has ended already
+   * @throws AdminException if the clients or their rights cannot be read, unless the log has ended
+   *     already
    */
-  private void checkClients(GroupFile group, Duration timeout)
-      throws StoreClient.NoAnswerException, InterruptedException {
+  private void checkClients(Group group, Duration timeout)
+      throws AdminException, InterruptedException {
     SortedMap<Integer, PublicKey> table;
     Map<Origin, List<String>> rights = Map.of();
-    ByzantineStoreClient reader =
-        ByzantineStoreClient.of(group, from.log().administrator(), timeout);
+    SignedClient reader = SignedClient.of(group, from.log().administrator(), timeout);
     try (reader) {
       table = reader.clients();
       if (group.service().orElse("").equals("coordination")) {
         rights = ServerRights.parse(reader.read(ServerRights.QUESTION));
       }
-    } catch (StoreClient.NoAnswerException e) {
+    } catch (AdminException e) {
       if (reader.isHandedOver()) {
         return; // A repeated hand-over only fetches the state.
       }
-      throw new StoreClient.NoAnswerException(
+      throw new AdminException(
           "cannot check the group's clients, so this command has changed nothing: "
               + e.getMessage());
     }

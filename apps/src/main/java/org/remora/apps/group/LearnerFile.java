@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
-import org.remora.group.config.GroupFile;
+import org.remora.group.config.ListenAddress;
 import org.remora.group.config.YamlMap;
 
 /**
@@ -63,9 +63,9 @@ public record LearnerFile(
         name,
         map.value("client", LearnerFile::number),
         map.has("clients")
-            ? map.value("clients", GroupFile::door)
-            : GroupFile.door(CLIENTS_DEFAULT),
-        map.has("admin") ? map.value("admin", GroupFile::door) : null);
+            ? map.value("clients", ListenAddress::forClients)
+            : ListenAddress.forClients(CLIENTS_DEFAULT),
+        map.has("admin") ? map.value("admin", ListenAddress::forClients) : null);
   }
 
   private static int number(String text) {
@@ -99,7 +99,7 @@ public record LearnerFile(
     }
   }
 
-  /** The text of a new file. {@code clients} must be valid for {@link GroupFile#door}. */
+  /** The text of a new file. {@code clients} must be valid for {@link ListenAddress#forClients}. */
   public static String text(int client, String clients) {
     return """
         client: %d # its private key is client-%d.pem; run only one learner with it

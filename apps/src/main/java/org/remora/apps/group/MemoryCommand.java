@@ -1,14 +1,16 @@
 package org.remora.apps.group;
 
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.ServiceHost;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.Ending;
 import org.remora.apps.common.ExitCode;
@@ -19,16 +21,16 @@ import org.remora.byzantine.keys.Ed25519;
 import org.remora.byzantine.keys.Ed25519Signer;
 import org.remora.byzantine.keys.KeyFiles;
 import org.remora.byzantine.keys.Membership;
-import org.remora.group.config.GroupFile;
+import org.remora.group.Group;
 import org.remora.group.config.ListenAddress;
 import org.remora.group.config.MemorySettings;
 import org.remora.group.config.Rdma;
 import org.remora.group.config.SettingSource;
-import org.remora.group.config.Starts;
 import org.remora.group.config.Successions;
 import org.remora.group.config.Transport;
 import org.remora.group.config.YamlMap;
 import org.remora.memory.Host;
+import org.remora.memory.Names;
 import org.remora.memory.ProcessSet;
 import org.remora.socket.Durability;
 import org.remora.socket.MemoryHost;
@@ -230,8 +232,8 @@ public final class MemoryCommand implements Callable<Integer> {
               + " shutdown.")
   private boolean asJson;
 
-  /** Null without a group. */
-  private @Nullable Following following;
+  /** The memory that was started last. */
+  private volatile @Nullable HostedMemory newest;
 
   @Override
   public Integer call() {
@@ -241,46 +243,24 @@ public final class MemoryCommand implements Callable<Integer> {
       sources.add(YamlMap.read(config, keysOfFile()));
     }
     try (Ending ending = new Ending(spec)) {
-      HostedMemory memory = HostedMemory.of(start(sources));
-      ending.await(false);
-      print(started(memory));
-      try {
-        while (!ending.isTold()) {
-          Host host = memory.host();
-          if (host.failure().isPresent()) {
-            ReplicaProcess.say(
-                spec.commandLine().getErr(),
-                "memory " + host.number() + " has stopped: " + host.failure().get().getMessage());
-            return ExitCode.FAILS;
-          }
-          if (following != null && following.moved()) {
-            host.close();
-            memory = HostedMemory.of(startIn(following.group(), sources));
-          }
-        }
-      } finally {
-        memory.host().close();
+      MemorySettings given = new MemorySettings(sources);
+      ServiceHost host =
+          group == null ? ServiceHost.adopt(keep(start(given))) : ofGroup(group, given, sources);
+      int code =
+          new Hosting()
+              .run(spec, ending, host, () -> Optional.ofNullable(newest).map(this::started), false);
+      if (code == ExitCode.HOLDS) {
+        Hosting.say(spec.commandLine().getOut(), counted(Objects.requireNonNull(newest)));
       }
-      print(counted(memory));
-      return ExitCode.HOLDS;
+      return code;
     } catch (IOException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
     }
   }
 
-  /**
-   * Starts the memory of a group. After a replacement, a store that an option names gets a suffix.
-   */
-  private static Host startIn(GroupFile file, List<SettingSource> sources) throws IOException {
-    MemorySettings given = new MemorySettings(sources);
-    List<SettingSource> all = new ArrayList<>(sources);
-    if (given.has("store") && !Successions.suffix(file).isEmpty()) {
-      all.add(
-          0,
-          new SettingSource.Options()
-              .with("store", given.path("store") + Successions.suffix(file)));
-    }
-    return Starts.memory(file, given.number(), all);
+  private Host keep(Host memory) {
+    newest = HostedMemory.of(memory);
+    return memory;
   }
 
   /** The keys that a memory's own file may have. */
@@ -292,11 +272,7 @@ public final class MemoryCommand implements Callable<Integer> {
     return keys;
   }
 
-  private Host start(List<SettingSource> sources) throws IOException {
-    MemorySettings given = new MemorySettings(sources);
-    if (group != null) {
-      return ofGroup(group, given, sources);
-    }
+  private Host start(MemorySettings given) throws IOException {
     if (given.transport() == Transport.RDMA) {
       given.checkRdma();
       int memory = given.number();
@@ -326,7 +302,7 @@ public final class MemoryCommand implements Callable<Integer> {
     }
   }
 
-  private Host ofGroup(Path path, MemorySettings given, List<SettingSource> sources)
+  private ServiceHost ofGroup(Path path, MemorySettings given, List<SettingSource> sources)
       throws IOException {
     if (given.has("define")) {
       throw new BadInputException(
@@ -342,12 +318,11 @@ public final class MemoryCommand implements Callable<Integer> {
               + " with --group");
     }
     int memory = given.number();
-    GroupFile file = GroupFile.read(path, given.has("transport") ? given.transport() : null);
-    file.number("--number", memory, file.group().memories().size());
+    Group file =
+        Group.readAsWritten(path, given.has("transport") ? Names.of(given.transport()) : null);
+    file.number("--number", memory, file.memories().size());
     HostDefined.regions(given); // refuses the options that need --define
-    following = new Following(file, "memory " + memory, spec.commandLine().getErr());
-    following.moved();
-    return startIn(following.group(), sources);
+    return ServiceHost.start(file, memory, in -> keep(Successions.startMemory(in, sources)));
   }
 
   /** How a memory behind an RDMA card authenticates processes. */
@@ -399,12 +374,6 @@ public final class MemoryCommand implements Callable<Integer> {
         .with("connections-max", connectionsMax)
         .with("store", store)
         .with("fsync", fsync);
-  }
-
-  private void print(String text) {
-    PrintWriter out = spec.commandLine().getOut();
-    out.println(text);
-    out.flush();
   }
 
   private String started(HostedMemory memory) {

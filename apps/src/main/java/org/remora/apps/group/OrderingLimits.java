@@ -1,17 +1,17 @@
 package org.remora.apps.group;
 
 import org.remora.apps.common.BadInputException;
-import org.remora.group.config.GroupFile;
+import org.remora.group.Group;
 
 /** Refuses the actions of {@code remora client} that the ordering service does not have. */
 final class OrderingLimits {
   private OrderingLimits() {}
 
-  static boolean appliesTo(GroupFile file) {
+  static boolean appliesTo(Group file) {
     return file.service().orElse("").equals("ordering");
   }
 
-  static void refuseBackup(GroupFile file) {
+  static void refuseBackup(Group file) {
     if (appliesTo(file)) {
       throw new BadInputException(
           "the ordering service has no backup and restore, because its log's state contains no"
@@ -19,7 +19,7 @@ final class OrderingLimits {
     }
   }
 
-  static void refuseSuccessor(GroupFile file) {
+  static void refuseSuccessor(Group file) {
     if (appliesTo(file) && file.toleratesLies()) {
       throw new BadInputException(
           "a Byzantine ordering service cannot change its log's members, keys or sizes; move its"

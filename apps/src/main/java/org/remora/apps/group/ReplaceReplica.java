@@ -9,18 +9,18 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminClient;
+import org.remora.admin.AdminException;
+import org.remora.admin.SignedClient;
+import org.remora.admin.signed.Follower;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.byzantine.log.SignedNote;
+import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
-import org.remora.group.config.GroupFile;
 import org.remora.group.config.Replacement;
 import org.remora.group.config.Successions;
 import org.remora.memory.Value;
-import org.remora.store.StoreClient;
-import org.remora.store.byzantine.ByzantineStoreClient;
-import org.remora.store.byzantine.Follower;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -73,14 +73,14 @@ final class ReplaceReplica implements Callable<Integer> {
   private @Nullable String learners;
 
   /** A Byzantine group after all replacements that its replicas report now. */
-  static GroupFile newest(GroupFile file) {
+  static Group newest(Group file) {
     Follower follower = Follower.ofClient(file);
     try {
       poll(follower);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt(); // ends the next wait of the command
     }
-    return (GroupFile) follower.group();
+    return follower.group();
   }
 
   private static boolean poll(Follower follower) throws InterruptedException {
@@ -94,7 +94,7 @@ final class ReplaceReplica implements Callable<Integer> {
   @Override
   public Integer call() {
     ClientKeys.administered(parent.group());
-    GroupFile file = parent.newest();
+    Group file = parent.newest();
     ByzantineGroup old = ClientKeys.administered(file);
     file.number("REPLICA", replaced, file.replicas().size());
     old.ofClient(old.log().administrator()); // no key is generated without the administrator's
@@ -104,7 +104,7 @@ final class ReplaceReplica implements Callable<Integer> {
         unconfirmed.isPresent()
             ? Successions.replacement(file).orElseThrow()
             : replacement(key == null ? ClientKeys.generate(keyFile) : ClientKeys.load(keyFile));
-    GroupFile next = Successions.after(file, replacement);
+    Group next = Successions.after(file, replacement);
     if (Value.of(replacement.note()).length() > SignedNote.noteBytes(old.log())) {
       throw new BadInputException(
           "the group's 'chunk-bytes' is too small for a replacement; use 'hand-over'");
@@ -113,12 +113,12 @@ final class ReplaceReplica implements Callable<Integer> {
     return parent.answered(
         () -> {
           boolean isDone = Successions.replacement(file).equals(Optional.of(replacement));
-          GroupFile running = isDone ? file : end(file, next, replacement);
-          try (ByzantineStoreClient client =
-              ByzantineStoreClient.of(running, old.log().administrator(), parent.timeout())) {
-            client.read(Value.EMPTY);
-          } catch (StoreClient.NoAnswerException e) {
-            throw new StoreClient.NoAnswerException(
+          Group running = isDone ? file : end(file, next, replacement);
+          try (SignedClient client =
+              SignedClient.of(running, old.log().administrator(), parent.timeout())) {
+            client.clients(); // Every service answers this, unlike a question to its state machine.
+          } catch (AdminException e) {
+            throw new AdminException(
                 "the replacement is decided, but the group does not answer yet. "
                     + advice(keyFile)
                     + ", and see the members' messages. "
@@ -143,7 +143,7 @@ final class ReplaceReplica implements Callable<Integer> {
    * The key file of the last replacement, if this same command has made it and then failed. Another
    * replacement would end that key, which the new replica may be using already.
    */
-  private Optional<Path> unconfirmed(GroupFile file) {
+  private Optional<Path> unconfirmed(Group file) {
     return Successions.replacement(file)
         .filter(last -> last.equals(replacement(last.key())))
         .flatMap(last -> Successions.predecessor(file))
@@ -153,7 +153,7 @@ final class ReplaceReplica implements Callable<Integer> {
   }
 
   /** False for the key of a command that had no effect, while another one replaced the replica. */
-  private static boolean isInUse(Path keyFile, GroupFile file) {
+  private static boolean isInUse(Path keyFile, Group file) {
     return ClientKeys.generate(keyFile).equals(Successions.replacement(file).orElseThrow().key());
   }
 
@@ -194,32 +194,30 @@ final class ReplaceReplica implements Callable<Integer> {
   }
 
   /** Ends the log, and waits until f + 1 replicas have its final state. Returns the successor. */
-  private GroupFile end(GroupFile file, GroupFile next, Replacement replacement)
-      throws StoreClient.NoAnswerException, InterruptedException {
+  private Group end(Group file, Group next, Replacement replacement)
+      throws AdminException, InterruptedException {
     ByzantineGroup successor = ClientKeys.administered(next);
     Follower follower = Follower.ofClient(file);
     long deadline = System.nanoTime() + parent.timeout().toNanos();
-    try (ByzantineStoreClient client =
-        ByzantineStoreClient.of(file, successor.log().administrator(), parent.timeout())) {
+    try (SignedClient client =
+        SignedClient.of(file, successor.log().administrator(), parent.timeout())) {
       var ended =
           client.beginHandOver(successor.log(), successor.verifier().group(), replacement.note());
       while (!poll(follower)) {
         if (ended.isCompletedExceptionally()) {
-          throw new StoreClient.NoAnswerException(
-              ended.handle((state, why) -> AdminClient.reason(why)).join());
+          throw new AdminException(ended.handle((state, why) -> AdminClient.reason(why)).join());
         }
         if (System.nanoTime() - deadline > 0) {
-          throw new StoreClient.NoAnswerException(
+          throw new AdminException(
               "fewer than f + 1 replicas have confirmed the replacement in time. It may still happen:"
                   + " start the new replica, or run the same command again");
         }
         Thread.sleep(POLL_MILLIS);
       }
     }
-    GroupFile found = (GroupFile) follower.group();
+    Group found = follower.group();
     if (!Successions.replacement(found).equals(Optional.of(replacement))) {
-      throw new StoreClient.NoAnswerException(
-          "another replacement came first; run the command again");
+      throw new AdminException("another replacement came first; run the command again");
     }
     return found;
   }

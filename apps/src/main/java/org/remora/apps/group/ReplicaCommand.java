@@ -3,28 +3,23 @@ package org.remora.apps.group;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.ServiceHost;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.BadValueException;
-import org.remora.apps.common.Ending;
 import org.remora.apps.common.JsonText;
 import org.remora.apps.common.LiarConverter;
 import org.remora.apps.common.Version;
 import org.remora.byzantine.log.Liar;
-import org.remora.group.config.ByzantineGroup;
-import org.remora.group.config.GroupFile;
-import org.remora.group.config.Starts;
-import org.remora.group.config.Transport;
-import org.remora.memory.Host;
+import org.remora.group.Group;
+import org.remora.group.Member;
+import org.remora.group.MemberStarter;
 import org.remora.memory.Names;
-import org.remora.memory.Node;
-import org.remora.socket.Endpoint;
 import org.remora.store.StoreClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -65,12 +60,7 @@ public final class ReplicaCommand implements Callable<Integer> {
       description = "The number of this replica in the group file, from 1.")
   private int number;
 
-  @Option(
-      names = "--with-memory",
-      description =
-          "Also hosts the memory that has this replica's number, so you need not start 'remora"
-              + " memory' for it.")
-  private boolean withMemory;
+  @Mixin private Hosting hosting;
 
   @Option(
       names = "--faults",
@@ -94,15 +84,6 @@ public final class ReplicaCommand implements Callable<Integer> {
   private @Nullable Liar liar;
 
   @Option(
-      names = "--transport",
-      paramLabel = "NAME",
-      description =
-          "The transport between the members: tcp, unix or rdma; by default what the group file"
-              + " says. Clients use TCP.",
-      converter = Converters.ToTransport.class)
-  private @Nullable Transport transport;
-
-  @Option(
       names = "--restore",
       paramLabel = "FILE",
       description = {
@@ -110,13 +91,6 @@ public final class ReplicaCommand implements Callable<Integer> {
             + " nothing if the backup is already restored. Fails if the group holds other data."
       })
   private @Nullable Path restore;
-
-  @Option(
-      names = "--until-input-ends",
-      description =
-          "Stops the replica when standard input ends, so that the replica does not outlive its"
-              + " parent process.")
-  private boolean untilInputEnds;
 
   @Option(
       names = "--json",
@@ -127,20 +101,23 @@ public final class ReplicaCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    GroupFile file = GroupFile.read(group, transport);
-    int self = file.number("--number", number, file.group().processes().size());
-    file.requireService("store");
-    ReplicaProcess process = new ReplicaProcess(spec, file, self);
-    ByzantineGroup byzantine = file.byzantine();
-    checkFaults(byzantine != null);
-    Function<InetSocketAddress, String> started =
-        clients ->
-            json ? started(self, file.replicas().get(self - 1), clients) : process.listens(clients);
-    if (liar != null && byzantine != null) {
-      return lie(liar, file, byzantine, process, started);
+    Group file = hosting.read(group, "store");
+    MemberStarter member = hosting.member(file, number);
+    checkFaults(file.toleratesLies());
+    StoreService store = new StoreService(file, number, restore, spec.commandLine().getErr());
+    if (liar != null) {
+      member.liar(Names.of(liar), store::machine);
     }
-    StoreService store = new StoreService(file, self, restore, spec.commandLine().getErr());
-    return process.run(store, withMemory, started, untilInputEnds);
+    try {
+      ServiceHost host = ServiceHost.start(restore == null ? member : member.forRestore(), store);
+      return hosting.run(
+          spec,
+          host,
+          () -> host.member().flatMap(own -> host.adminAddress().map(at -> started(own, at))),
+          false);
+    } catch (IOException e) {
+      throw new BadInputException(String.valueOf(e.getMessage()));
+    }
   }
 
   private void checkFaults(boolean byzantine) {
@@ -160,42 +137,14 @@ public final class ReplicaCommand implements Callable<Integer> {
     }
   }
 
-  /** Runs a Byzantine replica that lies. It has no log to offer, so it is no member. */
-  private int lie(
-      Liar behaviour,
-      GroupFile file,
-      ByzantineGroup byzantine,
-      ReplicaProcess process,
-      Function<InetSocketAddress, String> started) {
-    if (byzantine.beginning() != null) {
-      throw new BadInputException(
-          "--liar cannot be used in a group that continues from another group's state (the group"
-              + " file has the setting 'succeeds')");
+  private String started(Member member, InetSocketAddress clients) {
+    if (!json) {
+      return Hosting.listens(member, clients);
     }
-    try (Ending ending = new Ending(spec);
-        Host memory = withMemory ? file.startMemory(number) : null;
-        Node node = Starts.process(file, number, byzantine.ofReplica(number), false);
-        ReplicaProcess.Door door = StoreService.lying(behaviour, file, number, node)) {
-      return process.serve(
-          ending,
-          door,
-          () ->
-              node.failure()
-                  .or(() -> Optional.ofNullable(memory).flatMap(Host::failure))
-                  .map(Throwable::toString),
-          started,
-          untilInputEnds,
-          () -> false);
-    } catch (IOException e) {
-      throw new BadInputException(String.valueOf(e.getMessage()));
-    }
-  }
-
-  private static String started(int self, Endpoint listens, InetSocketAddress clients) {
     return JsonText.object(
         object -> {
-          object.writeNumberField("replica", self);
-          object.writeStringField("listen", listens.toString());
+          object.writeNumberField("replica", number);
+          object.writeStringField("listen", member.group().replicas().get(number - 1).toString());
           object.writeStringField("clients", StoreClient.authority(clients));
         });
   }

@@ -12,17 +12,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.AdminException;
+import org.remora.admin.SignedClient;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.OutputFile;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.coordination.ServerRights;
+import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
-import org.remora.group.config.GroupFile;
+import org.remora.group.config.ListenAddress;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
-import org.remora.store.StoreClient.NoAnswerException;
-import org.remora.store.byzantine.ByzantineStoreClient;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -49,11 +50,11 @@ public final class Servers {
    *
    * @return the names of the learners that have got these rights
    */
-  public static List<String> allowLogins(GroupFile file, List<LearnerFile> learners, Duration wait)
-      throws NoAnswerException, InterruptedException {
+  public static List<String> allowLogins(Group file, List<LearnerFile> learners, Duration wait)
+      throws AdminException, InterruptedException {
     List<String> allowed = new ArrayList<>();
     int administrator = ClientKeys.administered(file).log().administrator();
-    try (ByzantineStoreClient client = ByzantineStoreClient.of(file, administrator, wait)) {
+    try (SignedClient client = SignedClient.of(file, administrator, wait)) {
       Map<Origin, List<String>> named = ServerRights.parse(client.read(ServerRights.QUESTION));
       for (LearnerFile learner : learners) {
         if (!named.containsKey(Origin.client(learner.client()))) {
@@ -73,10 +74,10 @@ public final class Servers {
     }
   }
 
-  private static void send(ByzantineStoreClient administrator, Value command)
-      throws NoAnswerException, InterruptedException {
+  private static void send(SignedClient administrator, Value command)
+      throws AdminException, InterruptedException {
     if (!ServerRights.isAccepted(administrator.append(command))) {
-      throw new NoAnswerException("the service has refused these rights, and has changed nothing");
+      throw new AdminException("the service has refused these rights, and has changed nothing");
     }
   }
 
@@ -90,7 +91,7 @@ public final class Servers {
   abstract static class Action extends ClientKeys.Action {
     @Override
     public Integer call() {
-      GroupFile file = parent.group();
+      Group file = parent.group();
       if (!file.toleratesLies() || !file.service().orElse("").equals("coordination")) {
         throw new BadInputException(
             "this action needs a group with 'service: coordination' and the section 'byzantine'; "
@@ -101,12 +102,12 @@ public final class Servers {
     }
 
     Path groupFile() {
-      return Path.of(parent.group().toString());
+      return parent.group().file();
     }
 
     Origin origin(String server) {
       if (server.matches("replica-[0-9]{1,9}")) {
-        GroupFile file = parent.group();
+        Group file = parent.group();
         int number = Integer.parseInt(server.substring("replica-".length()));
         return Origin.replica(file.number("N in replica-N", number, file.replicas().size()));
       }
@@ -116,8 +117,8 @@ public final class Servers {
               : LearnerFile.read(groupFile(), server).client());
     }
 
-    int set(ByzantineStoreClient administrator, String server, List<String> identities)
-        throws NoAnswerException, InterruptedException {
+    int set(SignedClient administrator, String server, List<String> identities)
+        throws AdminException, InterruptedException {
       int administratorKey = ClientKeys.administered(parent.group()).log().administrator();
       Origin origin = origin(server);
       if (origin.equals(Origin.client(administratorKey))) {
@@ -180,8 +181,8 @@ public final class Servers {
     private @Nullable Path given;
 
     @Override
-    int act(ByzantineGroup keys, ByzantineStoreClient administrator)
-        throws NoAnswerException, InterruptedException {
+    int act(ByzantineGroup keys, SignedClient administrator)
+        throws AdminException, InterruptedException {
       Path file = LearnerFile.path(groupFile(), name);
       Path generated = keys.keyFile("new-learner-" + name);
       List<String> rights = identities.isEmpty() ? SESSIONS_ONLY : identities;
@@ -224,7 +225,7 @@ public final class Servers {
             "learner " + name + " exists already (" + file + "); 'allow' changes its identities");
       }
       try {
-        GroupFile.door(clients);
+        ListenAddress.forClients(clients);
       } catch (IllegalArgumentException e) {
         throw new BadInputException("--clients: " + e.getMessage());
       }
@@ -267,8 +268,8 @@ public final class Servers {
     private String name = "";
 
     @Override
-    int act(ByzantineGroup keys, ByzantineStoreClient administrator)
-        throws NoAnswerException, InterruptedException {
+    int act(ByzantineGroup keys, SignedClient administrator)
+        throws AdminException, InterruptedException {
       int client = LearnerFile.read(groupFile(), name).client();
       if (administrator.clients().containsKey(client)) {
         administrator.removeClient(client);
@@ -309,8 +310,8 @@ public final class Servers {
     private List<String> identities = new ArrayList<>();
 
     @Override
-    int act(ByzantineGroup keys, ByzantineStoreClient administrator)
-        throws NoAnswerException, InterruptedException {
+    int act(ByzantineGroup keys, SignedClient administrator)
+        throws AdminException, InterruptedException {
       return set(administrator, server, identities);
     }
   }
@@ -326,8 +327,8 @@ public final class Servers {
     private String server = "";
 
     @Override
-    int act(ByzantineGroup keys, ByzantineStoreClient administrator)
-        throws NoAnswerException, InterruptedException {
+    int act(ByzantineGroup keys, SignedClient administrator)
+        throws AdminException, InterruptedException {
       return set(administrator, server, List.of());
     }
   }
@@ -340,8 +341,8 @@ public final class Servers {
       footer = {"", "Examples:", "  remora client --group demo/group.yaml servers"})
   static final class Listing extends Action {
     @Override
-    int act(ByzantineGroup keys, ByzantineStoreClient administrator)
-        throws NoAnswerException, InterruptedException {
+    int act(ByzantineGroup keys, SignedClient administrator)
+        throws AdminException, InterruptedException {
       Map<Origin, List<String>> named =
           new LinkedHashMap<>(ServerRights.parse(administrator.read(ServerRights.QUESTION)));
       Map<String, List<String>> all = new LinkedHashMap<>();

@@ -18,43 +18,41 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.ServiceHost;
+import org.remora.admin.spi.OrderingModule;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OrderingLoader;
 import org.remora.apps.common.OutputFile;
-import org.remora.apps.coordination.CoordinationService;
+import org.remora.apps.group.Hosting;
 import org.remora.apps.group.StoreService;
-import org.remora.apps.ordering.Orderers;
+import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.config.ByzantineGroup;
-import org.remora.group.config.GroupFile;
-import org.remora.group.config.OrderingModule;
-import org.remora.memory.Host;
 import org.remora.socket.Endpoint;
-import org.remora.store.byzantine.Follower;
 
 /** All memories, replicas and servers of a group, in this process. */
 final class LocalGroup implements AutoCloseable {
   private static final String LOCK = "up.lock";
 
   private final Path directory;
-  private final GroupFile file;
-  private final List<Host> memories = new ArrayList<>();
-  private final List<Member> members = new ArrayList<>();
-  private final List<Runnable> serverStops = new ArrayList<>();
-  private final Orderers orderers = new Orderers();
+  private final Group file;
+  private final String command;
+
+  /** The memories, and then the replicas. */
+  private final List<ServiceHost> hosts = new ArrayList<>();
+
   private @Nullable FileChannel lock;
-  private @Nullable Follower follower;
 
   /** They start later than the members, when those serve. */
   final LocalLearners learners;
 
   /** Starts nothing yet. */
-  LocalGroup(Path directory, GroupFile file) {
+  LocalGroup(Path directory, Group file) {
     this.directory = directory;
     this.file = file;
+    command = Hosting.commandOf(file);
     learners = new LocalLearners(file);
   }
 
@@ -100,24 +98,21 @@ final class LocalGroup implements AutoCloseable {
     checkByzantine();
     addresses.forEach(this::checkFree);
     for (int number = 1; number <= file.memories().size(); number++) {
-      memories.add(file.startMemory(number));
+      int memory = number;
+      hosts.add(ServiceHost.start(file, memory, newest -> newest.startMemory(memory)));
     }
     for (int number = 1; number <= file.replicas().size(); number++) {
       MemberStarter starter = file.member(number).withMemory(false);
       if (isStore()) {
-        StoreService store = new StoreService(file, number, null, err);
-        Member member = starter.start(store.machine(file));
-        members.add(member);
-        serverStops.add(store.open(member)::close);
+        hosts.add(ServiceHost.start(starter, new StoreService(file, number, null, err)));
       } else if (isOrdering()) {
-        OrderingModule.Running orderer = configs.get(number - 1).start(starter, false, List.of());
         // A spare cannot append its join.
-        orderers.add(orderer, file.members().replicas().contains(number) ? blocks : List.of());
-        members.add(orderer.member());
+        List<OrderingModule.Block> joins =
+            file.members().replicas().contains(number) ? blocks : List.of();
+        hosts.add(
+            configs.get(number - 1).start(starter, false, List.of(), joins, block -> {}).host());
       } else {
-        CoordinationService service = CoordinationService.start(file, starter);
-        members.add(service.member());
-        serverStops.add(service::close);
+        hosts.add(LocalLearners.service(err).start(starter, true));
       }
     }
   }
@@ -155,8 +150,7 @@ final class LocalGroup implements AutoCloseable {
       throw new BadInputException(
           "%s is not this machine, and 'up' runs all members here; start each on its own machine"
                   .formatted(address.getHostString())
-              + " with 'remora %s --group group.yaml --number N'"
-                  .formatted(isStore() ? "replica" : file.service().orElseThrow()));
+              + " with 'remora %s --group group.yaml --number N'".formatted(command));
     }
   }
 
@@ -178,10 +172,10 @@ final class LocalGroup implements AutoCloseable {
   }
 
   private void checkByzantine() {
-    ByzantineGroup byzantine = file.byzantine();
-    if (byzantine == null) {
+    if (!file.toleratesLies()) {
       return;
     }
+    ByzantineGroup byzantine = ByzantineGroup.of(file);
     // All keys are read first, so that a bad one stops the start before it writes anything.
     for (int number = 1; number <= file.memories().size(); number++) {
       if (file.isOverRdma()) {
@@ -206,63 +200,28 @@ final class LocalGroup implements AutoCloseable {
     }
   }
 
-  /** The group to start in place of this one, once a replica was replaced; else empty. */
-  Optional<GroupFile> successor(BooleanSupplier stop) throws IOException, InterruptedException {
-    if (!file.toleratesLies() || isOrdering()) {
-      return Optional.empty();
-    }
-    Follower known = follower == null ? Follower.ofMember(file) : follower;
-    follower = known;
-    for (Member member : members) {
-      if (known.poll(member.number(), member.log(), stop)) {
-        return Optional.of((GroupFile) known.group());
-      }
-    }
-    return Optional.empty();
+  /** Whether an open service still prepares, such as an orderer that joins its channel. */
+  boolean isPreparing() {
+    return hosts.stream().anyMatch(host -> host.member().isPresent() && !host.isServing());
   }
 
-  /**
-   * Whether an orderer still waits to join its channel.
-   *
-   * @throws IOException if it cannot join
-   */
-  boolean isJoining() throws IOException, InterruptedException {
-    orderers.joined();
-    return orderers.isJoining();
-  }
-
+  /** The members that run now. */
   List<Member> members() {
-    return members;
+    return hosts.stream().flatMap(host -> host.member().stream()).toList();
   }
 
-  /** Says which part has stopped by itself, and why; empty while all run. */
-  Optional<String> failure() {
-    List<String> all = new ArrayList<>();
-    for (int i = 0; i < memories.size(); i++) {
-      String name = "memory " + (i + 1);
-      memories.get(i).failure().ifPresent(why -> all.add(name + " has stopped: " + why));
-    }
-    for (Member member : members) {
-      member
-          .failure()
-          .ifPresent(why -> all.add("replica " + member.number() + " has stopped: " + why));
-    }
-    return all.stream().findFirst().or(orderers::failure);
+  /** A memory or replica that has failed; empty if there is none. */
+  Optional<ServiceHost> failed() {
+    return hosts.stream().filter(host -> host.failure().isPresent()).findFirst();
   }
 
-  /**
-   * Stops the replicas from the last to the first, which usually leads. The servers pass on the
-   * last answers, and the memories take the last writes, so both stop later.
-   */
+  /** Stops the replicas from the last to the first, which usually leads, and then the memories. */
   @Override
   public void close() throws IOException {
-    orderers.close();
     learners.close();
-    for (int i = members.size() - 1; i >= 0; i--) {
-      members.get(i).close();
+    for (int i = hosts.size() - 1; i >= 0; i--) {
+      hosts.get(i).close();
     }
-    serverStops.forEach(Runnable::run);
-    memories.forEach(Host::close);
     if (lock != null) {
       lock.close();
     }

@@ -1,6 +1,6 @@
 package org.remora.apps.init;
 
-import static org.remora.apps.group.ReplicaProcess.say;
+import static org.remora.apps.group.Hosting.say;
 
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -13,36 +13,48 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.remora.admin.AdminException;
+import org.remora.admin.ServiceHost;
 import org.remora.apps.coordination.CoordinationService;
 import org.remora.apps.group.LearnerFile;
 import org.remora.apps.group.Servers;
+import org.remora.coordination.CoordinationSettings;
+import org.remora.coordination.ServerRights;
+import org.remora.crash.log.ClosedReplicaException;
+import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
-import org.remora.group.config.GroupFile;
+import org.remora.log.Log;
+import org.remora.memory.Value;
 import org.remora.store.StoreClient;
 
 /** The learners that {@code remora up} runs: those whose files and keys are on this machine. */
 final class LocalLearners {
   private static final Duration START_MAX = Duration.ofMinutes(1);
+  private static final long POLL_MILLIS = 10;
 
-  private final GroupFile file;
+  private final Group file;
   private final List<LearnerFile> local = new ArrayList<>();
-  private final Map<String, CoordinationService> running = new LinkedHashMap<>();
+  private final List<ServiceHost> running = new ArrayList<>();
+  private final Map<String, String> clients = new LinkedHashMap<>();
   private boolean hasAdministrator;
 
   /** Starts nothing yet. */
-  LocalLearners(GroupFile file) {
+  LocalLearners(Group file) {
     this.file = file;
   }
 
   /** Whether the clients of a group connect to learners. */
-  static boolean serve(GroupFile file) {
+  static boolean serve(Group file) {
     return file.toleratesLies() && file.service().orElse("").equals("coordination");
   }
 
   /** Reads the learners' files, and returns the addresses at which they will listen. */
   List<InetSocketAddress> read(Path groupFile) {
     List<InetSocketAddress> addresses = new ArrayList<>();
-    ByzantineGroup keys = serve(file) ? file.byzantine() : null;
+    ByzantineGroup keys = serve(file) ? ByzantineGroup.of(file) : null;
     if (keys == null) {
       return addresses;
     }
@@ -64,39 +76,58 @@ final class LocalLearners {
         for (String name : Servers.allowLogins(file, local, START_MAX)) {
           say(err, "learner " + name + " may now assert " + String.join(" ", Servers.LOGINS));
         }
-      } catch (StoreClient.NoAnswerException e) {
+      } catch (AdminException e) {
         throw new IOException("cannot set the rights of the learners: " + e.getMessage(), e);
       }
     }
     for (LearnerFile learner : local) {
-      CoordinationService service = CoordinationService.start(file, learner, START_MAX);
-      running.put(learner.name(), service);
-      if (service.wasDenied()) {
-        say(err, "learner " + learner.name() + " may open no session; see 'remora client allow'");
+      try {
+        start(learner, err);
+      } catch (ExecutionException | TimeoutException | ClosedReplicaException e) {
+        throw new IOException("learner " + learner.name() + " cannot start: " + e.getMessage(), e);
       }
     }
   }
 
-  /** The addresses for clients, by the names of the running learners. */
-  Map<String, String> clients() {
-    Map<String, String> all = new LinkedHashMap<>();
-    running.forEach((name, service) -> all.put(name, StoreClient.authority(service.address())));
-    return all;
+  private void start(LearnerFile learner, PrintWriter err)
+      throws IOException, InterruptedException, ExecutionException, TimeoutException {
+    CoordinationService service = service(err);
+    ServiceHost host = service.start(file, learner);
+    running.add(host);
+    Log log = host.awaitReady(START_MAX).log();
+    clients.put(learner.name(), StoreClient.authority(service.address()));
+    Value rights = log.read(ServerRights.QUESTION).get(START_MAX.toSeconds(), TimeUnit.SECONDS);
+    if (List.of().equals(ServerRights.parse(rights).get(log.origin()))) {
+      say(err, "learner " + learner.name() + " may open no session; see 'remora client allow'");
+      return;
+    }
+    long since = System.nanoTime();
+    while (service.obstacle().isPresent() && System.nanoTime() - since < START_MAX.toNanos()) {
+      Thread.sleep(POLL_MILLIS); // The replicas have not appended their clocks yet.
+    }
   }
 
-  /** Closes the learners that have stopped, and says why. The group goes on without them. */
+  /** A server with the default settings. */
+  static CoordinationService service(PrintWriter err) {
+    return new CoordinationService(CoordinationSettings.DEFAULT, line -> say(err, line));
+  }
+
+  /** The addresses for clients, by the names of the learners. */
+  Map<String, String> clients() {
+    return clients;
+  }
+
+  /** Reports each learner that has stopped, once. The group goes on without it. */
   void check(PrintWriter err) {
-    for (var each : Map.copyOf(running).entrySet()) {
-      Optional<String> failure = each.getValue().member().failure();
-      if (failure.isPresent()) {
-        say(err, "learner " + each.getKey() + " has stopped: " + failure.get());
-        running.remove(each.getKey());
-        each.getValue().close();
+    for (ServiceHost host : List.copyOf(running)) {
+      if (host.failure().isPresent()) {
+        say(err, host.failure().get());
+        running.remove(host);
       }
     }
   }
 
   void close() {
-    running.values().forEach(CoordinationService::close);
+    running.forEach(ServiceHost::close);
   }
 }

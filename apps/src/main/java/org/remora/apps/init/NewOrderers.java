@@ -10,9 +10,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.remora.admin.spi.OrderingModule;
 import org.remora.apps.common.OrderingLoader;
 import org.remora.apps.init.NewGroup.Port;
-import org.remora.group.config.OrderingModule;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
 

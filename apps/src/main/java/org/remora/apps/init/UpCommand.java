@@ -1,6 +1,6 @@
 package org.remora.apps.init;
 
-import static org.remora.apps.group.ReplicaProcess.say;
+import static org.remora.apps.group.Hosting.say;
 
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -14,13 +14,15 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.remora.admin.ServiceHost;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.Ending;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.JsonText;
 import org.remora.apps.common.Version;
-import org.remora.group.config.GroupFile;
+import org.remora.apps.group.Hosting;
+import org.remora.group.Group;
 import org.remora.log.LogStatus;
 import org.remora.store.StoreClient;
 import picocli.CommandLine.Command;
@@ -72,7 +74,7 @@ public final class UpCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    GroupFile file = read();
+    Group file = read();
     try (Ending ending = new Ending(spec)) {
       ending.await(untilInputEnds);
       return run(file, ending);
@@ -84,27 +86,18 @@ public final class UpCommand implements Callable<Integer> {
     }
   }
 
-  /** Runs a group, and its successor if a replica is replaced. */
-  private int run(GroupFile file, Ending ending) throws IOException, InterruptedException {
+  /** Starts the hosts of a group, announces it when it serves, and waits for the end. */
+  private int run(Group file, Ending ending) throws IOException, InterruptedException {
     PrintWriter err = spec.commandLine().getErr();
-    Optional<GroupFile> next = Optional.empty();
+
     try (LocalGroup group = new LocalGroup(directory, file)) {
       group.start(err);
       boolean ready = false;
       long since = System.nanoTime();
       while (!(ready ? ending.isTold() : ending.isTold(POLL))) {
-        Optional<String> failure = group.failure();
-        if (failure.isPresent()) {
-          say(err, failure.get());
-          return ExitCode.FAILS;
-        }
-        // An ended log never becomes ready, so a start that finds one looks for the successor, too.
-        if (ready || System.nanoTime() - since > ALL_NANOS_MAX / 2) {
-          next = group.successor(() -> ending.isTold(Duration.ZERO));
-        }
-        if (next.isPresent()) {
-          say(err, "a replica was replaced; all members start again");
-          break;
+        Optional<ServiceHost> failed = group.failed();
+        if (failed.isPresent()) {
+          return Hosting.exitCode(failed.get(), err);
         } else if (ready) {
           group.learners.check(err);
           continue;
@@ -112,7 +105,8 @@ public final class UpCommand implements Callable<Integer> {
         List<LogStatus> all = statuses(group);
         long serving = all.stream().filter(status -> status.health().serves()).count();
         boolean late = System.nanoTime() - since > ALL_NANOS_MAX;
-        ready = (serving == group.members().size() || (late && serving > 0)) && !group.isJoining();
+        ready =
+            (serving == file.replicas().size() || (late && serving > 0)) && !group.isPreparing();
         if (ready && LocalLearners.serve(file)) {
           group.learners.start(err);
           say(spec.commandLine().getOut(), announcement(file, group.learners.clients()));
@@ -129,10 +123,10 @@ public final class UpCommand implements Callable<Integer> {
         }
       }
     }
-    return next.isPresent() ? run(next.get(), ending) : ExitCode.HOLDS;
+    return ExitCode.HOLDS;
   }
 
-  private GroupFile read() {
+  private Group read() {
     Path path = directory.resolve(NewGroup.FILE);
     if (Files.isRegularFile(directory)) {
       throw new BadInputException(directory + " is a file; name the directory that has group.yaml");
@@ -142,11 +136,11 @@ public final class UpCommand implements Callable<Integer> {
               + ": no such file; create a group with: "
               + CommandLineText.line(List.of("init", directory.toString())));
     }
-    return GroupFile.read(path).durableByDefault();
+    return Group.read(path);
   }
 
   /** Names the learners alone, because the replicas refuse clients by default. */
-  private String announcement(GroupFile file, Map<String, String> learners) {
+  private String announcement(Group file, Map<String, String> learners) {
     if (json) {
       return JsonText.object(
           object -> {
@@ -179,7 +173,7 @@ public final class UpCommand implements Callable<Integer> {
     return answers.stream().flatMap(answer -> answer.join().stream()).toList();
   }
 
-  private String announcement(GroupFile file, LocalGroup group) {
+  private String announcement(Group file, LocalGroup group) {
     boolean isStore = group.isStore();
     List<String> clients = file.clients().stream().map(StoreClient::authority).toList();
     String request = InitCommand.firstRequest(file.toString(), isStore);

@@ -1,6 +1,6 @@
 package org.remora.apps.ordering;
 
-import static org.remora.apps.group.ReplicaProcess.say;
+import static org.remora.apps.group.Hosting.say;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
@@ -15,23 +15,23 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.spi.OrderingModule;
+import org.remora.admin.spi.OrderingModule.Block;
+import org.remora.admin.spi.OrderingModule.Config;
+import org.remora.admin.spi.OrderingModule.Running;
+import org.remora.admin.spi.OrderingModule.Setting;
 import org.remora.apps.common.BadInputException;
-import org.remora.apps.common.Ending;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.JsonText;
 import org.remora.apps.common.OrderingLoader;
 import org.remora.apps.common.Version;
-import org.remora.apps.group.Converters;
-import org.remora.group.config.GroupFile;
-import org.remora.group.config.OrderingModule;
-import org.remora.group.config.OrderingModule.Block;
-import org.remora.group.config.OrderingModule.Config;
-import org.remora.group.config.OrderingModule.Running;
-import org.remora.group.config.OrderingModule.Setting;
-import org.remora.group.config.Transport;
+import org.remora.apps.group.Hosting;
+import org.remora.group.Group;
+import org.remora.group.MemberStarter;
 import org.remora.socket.Endpoint;
 import org.remora.store.StoreClient;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
@@ -74,12 +74,7 @@ public final class OrderingCommand implements Callable<Integer> {
       description = "The number of this replica in the group file, from 1.")
   private int number;
 
-  @Option(
-      names = "--with-memory",
-      description =
-          "Also hosts the memory that has this replica's number, so you need not start 'remora"
-              + " memory' for it.")
-  private boolean withMemory;
+  @Mixin private Hosting hosting;
 
   @Option(
       names = "--config",
@@ -113,26 +108,10 @@ public final class OrderingCommand implements Callable<Integer> {
   private boolean cutsEarly;
 
   @Option(
-      names = "--transport",
-      paramLabel = "NAME",
-      description =
-          "The transport between the members: tcp, unix or rdma; by default what the group file"
-              + " says. Clients use TCP.",
-      converter = Converters.ToTransport.class)
-  private @Nullable Transport transport;
-
-  @Option(
       names = "--explain",
       description =
           "Reports how Remora handles each of Fabric's settings, and exits without serving.")
   private boolean explain;
-
-  @Option(
-      names = "--until-input-ends",
-      description =
-          "Stops the orderer when standard input ends, so that it does not outlive its parent"
-              + " process.")
-  private boolean untilInputEnds;
 
   @Option(
       names = "--json",
@@ -145,7 +124,8 @@ public final class OrderingCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    GroupFile file = read();
+    Group file = read();
+    MemberStarter member = hosting.member(file, number);
     sources.forEach(OrderingCommand::checkSource);
     OrderingModule module = OrderingLoader.load();
     Config settings = module.configure(file, number, config, System.getenv());
@@ -158,28 +138,17 @@ public final class OrderingCommand implements Callable<Integer> {
       for (Path block : joins) {
         blocks.add(module.readBlock(block));
       }
-      return serve(file, settings, blocks);
+      return serve(member, settings, blocks);
     } catch (IOException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return ExitCode.HOLDS;
     }
   }
 
-  private GroupFile read() {
-    GroupFile file = GroupFile.read(group, transport);
-    file.requireService("ordering");
+  private Group read() {
+    Group file = hosting.read(group, "ordering");
     // The other commands would take a group without a service for a key-value store.
     if (file.service().isEmpty()) {
       throw new BadInputException(group + " needs the line 'service: ordering'");
-    }
-    file.number("--number", number, file.replicas().size());
-    if (withMemory) {
-      file.number(
-          "with --with-memory, --number also selects the memory to host; that number",
-          number,
-          file.memories().size());
     }
     return file;
   }
@@ -227,34 +196,24 @@ public final class OrderingCommand implements Callable<Integer> {
     object.writeEndArray();
   }
 
-  @SuppressWarnings("try") // the orderer is closed early on purpose
-  private int serve(GroupFile file, Config settings, List<Block> blocks)
-      throws IOException, InterruptedException {
+  private int serve(MemberStarter member, Config settings, List<Block> blocks) throws IOException {
     PrintWriter err = spec.commandLine().getErr();
-    try (Ending ending = new Ending(spec);
-        Orderers orderers = new Orderers()) {
-      ending.await(untilInputEnds);
-      Running orderer =
-          settings.start(file.member(number).withMemory(withMemory), cutsEarly, sources);
-      orderers.add(orderer, blocks);
-      say(err, origin(settings));
-      settings.settings().stream()
-          .filter(setting -> !setting.use().equals("used"))
-          .forEach(setting -> report(err, setting));
-      say(spec.commandLine().getOut(), started(file, orderer));
-      while (!ending.isTold() && orderers.failure().isEmpty()) {
-        for (Block block : orderers.joined()) {
-          say(err, "replica " + number + " has joined channel " + block.channel());
-        }
-      }
-      orderers.close();
-      Optional<String> failure = orderers.failure();
-      failure.ifPresent(why -> say(err, why));
-      return failure.isEmpty() ? ExitCode.HOLDS : ExitCode.FAILS;
-    }
+    Running orderer =
+        settings.start(
+            member,
+            cutsEarly,
+            sources,
+            blocks,
+            block -> say(err, "replica " + number + " has joined channel " + block.channel()));
+    say(err, origin(settings));
+    settings.settings().stream()
+        .filter(setting -> !setting.use().equals("used"))
+        .forEach(setting -> report(err, setting));
+    return hosting.run(
+        spec, orderer.host(), () -> Optional.of(started(member.group(), orderer)), false);
   }
 
-  private String started(GroupFile file, Running orderer) {
+  private String started(Group file, Running orderer) {
     Map<String, InetSocketAddress> ports = new LinkedHashMap<>(orderer.ports());
     file.admin(number).ifPresent(admin -> ports.putIfAbsent("admin", admin));
     Endpoint listen = file.replicas().get(number - 1);

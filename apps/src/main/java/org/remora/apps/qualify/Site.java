@@ -17,7 +17,6 @@ import java.util.stream.IntStream;
 import org.remora.apps.common.BadInputException;
 import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
-import org.remora.group.config.GroupFile;
 import org.remora.socket.Endpoint;
 import org.remora.socket.PreSharedKeys;
 import org.remora.socket.Security;
@@ -36,7 +35,7 @@ final class Site {
       Set.of("members", "keys", "run", "memories", "administrator", "succeeds", "state");
 
   private final Path file;
-  private final GroupFile group;
+  private final Group group;
   private final Map<?, ?> yaml;
   private final int port;
   private final List<InetAddress> cards = new ArrayList<>();
@@ -46,7 +45,7 @@ final class Site {
     this.file = file;
     this.self = self;
     this.port = port;
-    group = GroupFile.read(file);
+    group = Group.readAsWritten(file, null);
     yaml =
         (Map<?, ?>) new Load(LoadSettings.builder().build()).loadFromString(Files.readString(file));
     int machines = group.replicas().size();

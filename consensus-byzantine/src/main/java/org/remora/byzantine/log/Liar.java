@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.Message.Kind;
@@ -18,6 +19,7 @@ import org.remora.byzantine.log.liars.SkippedWrites;
 import org.remora.byzantine.log.liars.Twin;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.crash.log.StateMachine;
+import org.remora.memory.Archive;
 import org.remora.memory.Calls;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
@@ -122,6 +124,35 @@ public enum Liar {
     List<ByzantineReplica> replicas =
         List.copyOf(replicas(log, process, machines, () -> ByzantineLogRules.KEPT));
     return new Running(answers(process, replicas), replicas);
+  }
+
+  /**
+   * As {@link #run}, with all that {@link ReplicaBuilder} takes. The first replica has the machine
+   * and the archive, and its {@link ByzantineReplica#asLog log} gives clients the liar's answers.
+   *
+   * @param twin makes the state machine of a second replica
+   */
+  public Running join(
+      ByzantineLog log,
+      ProcessContext process,
+      StateMachine machine,
+      Supplier<? extends StateMachine> twin,
+      @Nullable FinalState beginning,
+      Archive archive) {
+    ProcessContext mute =
+        MessageInterceptor.only(new SkippedWrites(process, memory -> true), (to, kind) -> false);
+    List<ByzantineReplica> replicas = new ArrayList<>();
+    for (ProcessContext altered : this == SILENT ? List.of(mute) : altered(log, process)) {
+      ByzantineReplica replica =
+          replicas.isEmpty()
+              ? log.join(altered, machine, ByzantineLogRules.KEPT, beginning, archive)
+              : log.join(altered, twin.get(), ByzantineLogRules.KEPT, beginning, Archive.NONE);
+      process.execute(() -> attack(replica.core));
+      replicas.add(replica);
+    }
+    Running running = new Running(answers(process, replicas), List.copyOf(replicas));
+    ((LogAdapter) replicas.get(0).asLog()).signedRequests = running.answers()::apply;
+    return running;
   }
 
   /** The answers of this behaviour to clients, from its {@link #replicas}. */

@@ -11,6 +11,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.Report;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.Poll;
@@ -68,6 +69,9 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
 
   private boolean processEnded;
 
+  /** The feature that answers clients. A {@link Liar} replaces it. */
+  volatile SignedRequests signedRequests = this;
+
   LogAdapter(Core core) {
     this.core = core;
     process = core.context.process();
@@ -116,6 +120,13 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
   @Override
   public boolean toleratesLies() {
     return true;
+  }
+
+  @Override
+  public <T> Optional<T> feature(Class<T> kind) {
+    return kind == SignedRequests.class
+        ? Optional.of(kind.cast(signedRequests))
+        : Log.super.feature(kind);
   }
 
   // ---- Requests.

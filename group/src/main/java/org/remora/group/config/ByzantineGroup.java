@@ -30,12 +30,15 @@ import org.remora.byzantine.log.ByzantineLearner;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ByzantineReplica;
 import org.remora.byzantine.log.FinalState;
+import org.remora.byzantine.log.Liar;
 import org.remora.byzantine.log.ReplicaBuilder;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.log.Log;
 import org.remora.log.SignedRequests;
 import org.remora.memory.Archive;
+import org.remora.memory.Names;
 import org.remora.memory.Node;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
@@ -130,6 +133,15 @@ public final class ByzantineGroup {
         predecessor == null
             ? made
             : made.withPredecessor(predecessor.log, predecessor.verifier().group());
+  }
+
+  /** The section of a group. A group without one gets a {@link GroupException}. */
+  public static ByzantineGroup of(Group group) {
+    ByzantineGroup keys = GroupFile.of(group).byzantine();
+    if (keys == null) {
+      throw new GroupException(group + " has no section 'byzantine'");
+    }
+    return keys;
   }
 
   /**
@@ -368,6 +380,25 @@ public final class ByzantineGroup {
       ByzantineReplica replica = beginning == null ? builder.start() : succeed(builder, beginning);
       watch.accept(() -> replica.failure().map(ByzantineGroup::reason));
       serveLearners(process, replica.asLog().feature(SignedRequests.class).orElseThrow()::answer);
+      return replica.asLog();
+    };
+  }
+
+  /** As {@link #joiner()}, for a replica with the behaviour of a {@link Liar}. */
+  public Joiner joiner(String behaviour, Supplier<StateMachine> twin) {
+    if (!Names.all(Liar.class).contains(behaviour)) {
+      throw new GroupException("a liar is one of " + Names.all(Liar.class) + ", not " + behaviour);
+    }
+    FinalState beginning = beginning();
+    return (process, machine, archive, watch) -> {
+      Liar.Running liar =
+          Names.constant(Liar.class, behaviour)
+              .join(log, process, machine, twin, beginning, archive);
+      ByzantineReplica replica = liar.replicas().get(0);
+      if (liar.replicas().size() == 1) { // Twins can break each other, and then lie on.
+        watch.accept(() -> replica.failure().map(ByzantineGroup::reason));
+      }
+      serveLearners(process, liar.answers());
       return replica.asLog();
     };
   }

@@ -1,6 +1,5 @@
 package org.remora.group.config;
 
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.FileSystem;
 import java.nio.file.Path;
@@ -44,7 +43,8 @@ public final class GroupFile implements Group {
   private static final Set<String> REPLICA_KEYS =
       Set.of("listen", "clients", "admin", "learners", "store", "spare", "added");
 
-  private static final List<String> SERVICES = List.of("store", "coordination", "ordering");
+  /** The service that a file without {@code service} stands for. */
+  public static final String DEFAULT_SERVICE = "store";
 
   private static final int SUCCESSIONS_MAX = 256;
 
@@ -98,10 +98,10 @@ public final class GroupFile implements Group {
       replicas.add(replica.endpoint("listen"));
       replicaEntries.add(replica);
       if (replica.has("clients")) {
-        clients.put(replicas.size(), replica.value("clients", GroupFile::door));
+        clients.put(replicas.size(), replica.value("clients", ListenAddress::forClients));
       }
       if (replica.has("admin")) {
-        admins.put(replicas.size(), replica.value("admin", GroupFile::door));
+        admins.put(replicas.size(), replica.value("admin", ListenAddress::forClients));
       }
       if (!is("added", replica)) {
         if (begun < replicas.size() - 1) {
@@ -121,13 +121,7 @@ public final class GroupFile implements Group {
       throw top.mistake("the group needs at least one memory and one replica that are not spares");
     }
     members = new Configuration(0, set(firstReplicas), set(firstMemories));
-    log =
-        LogSection.of(
-            top,
-            transport,
-            memories.size(),
-            begun < replicas.size() ? begun : 0,
-            "ordering".equals(service));
+    log = LogSection.of(top, transport, memories.size(), begun < replicas.size() ? begun : 0);
     rdma = RdmaSection.of(top);
     stores =
         new Stores(
@@ -185,6 +179,11 @@ public final class GroupFile implements Group {
         }
       }
     }
+  }
+
+  /** The only implementation of a group. */
+  public static GroupFile of(Group group) {
+    return (GroupFile) group;
   }
 
   /**
@@ -262,8 +261,9 @@ public final class GroupFile implements Group {
   }
 
   private static String service(String name) {
-    if (!SERVICES.contains(name)) {
-      throw new IllegalArgumentException("must be store, coordination or ordering, not " + name);
+    if (!name.matches("[a-z][a-z0-9-]*")) {
+      throw new IllegalArgumentException(
+          "must be lower-case letters, digits and hyphens, not " + name);
     }
     return name;
   }
@@ -297,23 +297,6 @@ public final class GroupFile implements Group {
                 });
   }
 
-  /** Parses an address for clients: a port of this machine, or {@code tcp:HOST:PORT}. */
-  public static InetSocketAddress door(String text) {
-    if (text.matches("[0-9]{1,9}")) {
-      // Without a host, only clients on this machine can connect.
-      return new InetSocketAddress(
-          InetAddress.getLoopbackAddress(),
-          Endpoint.tcp("localhost", Integer.parseInt(text)).port());
-    }
-    Endpoint endpoint = Endpoint.parse(text);
-    String host = endpoint.host();
-    if (host == null) {
-      throw new IllegalArgumentException(
-          "the address for clients must be PORT or tcp:HOST:PORT, not " + text);
-    }
-    return new InetSocketAddress(host, endpoint.port());
-  }
-
   private static ProcessSet set(List<Integer> numbers) {
     return ProcessSet.of(numbers.stream().mapToInt(Integer::intValue).toArray());
   }
@@ -332,12 +315,12 @@ public final class GroupFile implements Group {
     return rdma;
   }
 
-  /** Whether the addresses of the replicas and memories are those of RDMA cards. */
+  @Override
   public boolean isOverRdma() {
     return transport == Transport.RDMA;
   }
 
-  /** The socket at which a replica answers learners, if that is not its address for members. */
+  @Override
   public Optional<Endpoint> learners(int replica) {
     YamlMap entry = replicaEntries.get(replica - 1);
     return entry.has("learners") ? Optional.of(entry.endpoint("learners")) : Optional.empty();
@@ -376,7 +359,7 @@ public final class GroupFile implements Group {
     return List.copyOf(memories);
   }
 
-  /** The addresses of the replicas for clients. Each replica must have one. */
+  @Override
   public List<InetSocketAddress> clients() {
     List<InetSocketAddress> all = new ArrayList<>();
     for (int replica = 1; replica <= replicas.size(); replica++) {
@@ -386,10 +369,10 @@ public final class GroupFile implements Group {
     return all;
   }
 
-  /** The admin ports of the replicas. Each replica must have one. */
+  @Override
   public List<InetSocketAddress> admins() {
     String missing =
-        service == null || service.equals("store")
+        service == null || service.equals(DEFAULT_SERVICE)
             ? "clients is missing; a service other than the store needs 'admin: PORT' instead"
             : "admin is missing: add 'admin: PORT' to each replica, and restart it";
     List<InetSocketAddress> all = new ArrayList<>();
@@ -409,7 +392,7 @@ public final class GroupFile implements Group {
   @Override
   public Optional<InetSocketAddress> admin(int replica) {
     Optional<InetSocketAddress> ofStore =
-        clients(replica).filter(address -> service == null || service.equals("store"));
+        clients(replica).filter(address -> service == null || service.equals(DEFAULT_SERVICE));
     return Optional.ofNullable(admins.get(replica)).or(() -> ofStore);
   }
 
@@ -418,12 +401,9 @@ public final class GroupFile implements Group {
     return Optional.ofNullable(service);
   }
 
-  /** Refuses a group that names another service, whose log this one could not read. */
-  public void requireService(String name) {
-    if (service != null && !service.equals(name)) {
-      String command = service.equals("store") ? "replica" : service;
-      throw top.mistake("service", "this group is started with 'remora " + command + "'");
-    }
+  @Override
+  public Path file() {
+    return file;
   }
 
   @Override
@@ -453,7 +433,7 @@ public final class GroupFile implements Group {
             .equalsIgnoreCase(String.valueOf(memories.get(replica - 1).host()));
   }
 
-  /** The initial members: all that are not spares. */
+  @Override
   public Configuration members() {
     return members;
   }
@@ -468,17 +448,22 @@ public final class GroupFile implements Group {
     return log.heartbeats();
   }
 
+  /** The same, with this period unless the file sets one. */
+  public HeartbeatOmega.Settings heartbeats(long periodNanos) {
+    return log.setsPeriod() ? heartbeats() : heartbeats().withPeriod(periodNanos);
+  }
+
   /** The places where the members keep their data. */
   Stores stores() {
     return stores;
   }
 
-  /** The directory in which a replica keeps its state; null for none. */
+  @Override
   public @Nullable Path storeOf(int replica) {
     return stores.storeOf(replica);
   }
 
-  /** The file in which a memory keeps its contents; null for none. */
+  @Override
   public @Nullable Path journalOf(int memory) {
     return stores.journalOf(memory, Successions.suffix(this));
   }
@@ -549,19 +534,6 @@ public final class GroupFile implements Group {
   /** The settings of a memory, from 1. */
   public SettingSource memory(int number) {
     return memoryEntries.get(number - 1);
-  }
-
-  /**
-   * Checks the number of a member.
-   *
-   * @throws GroupException if the file has none of that number
-   */
-  public int number(String option, int number, int most) {
-    if (number < 1 || number > most) {
-      throw new GroupException(
-          option + " is " + number + ", but " + file + " allows only 1.." + most);
-    }
-    return number;
   }
 
   @Override

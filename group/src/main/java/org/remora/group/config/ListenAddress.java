@@ -1,5 +1,6 @@
 package org.remora.group.config;
 
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.remora.socket.Endpoint;
 
@@ -34,5 +35,22 @@ public record ListenAddress(Endpoint endpoint, String text) {
   @Override
   public String toString() {
     return text;
+  }
+
+  /** Parses an address for clients: a port of this machine, or {@code tcp:HOST:PORT}. */
+  public static InetSocketAddress forClients(String text) {
+    if (text.matches("[0-9]{1,9}")) {
+      // Without a host, only clients on this machine can connect.
+      return new InetSocketAddress(
+          InetAddress.getLoopbackAddress(),
+          Endpoint.tcp("localhost", Integer.parseInt(text)).port());
+    }
+    Endpoint endpoint = Endpoint.parse(text);
+    String host = endpoint.host();
+    if (host == null) {
+      throw new IllegalArgumentException(
+          "the address for clients must be PORT or tcp:HOST:PORT, not " + text);
+    }
+    return new InetSocketAddress(host, endpoint.port());
   }
 }

@@ -5,21 +5,15 @@ import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.log.LogSettings;
 
 /** The section {@code log} of a group file: the settings of the crash log and its heartbeats. */
-record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats) {
+record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats, boolean setsPeriod) {
   private static final Set<String> KEYS =
       Set.of("ring", "window", "entry-bytes", "heartbeat-micros", "snapshot-bytes-max");
 
   /** Entries are also sent in messages, which have at most 1 MiB over RDMA. */
   private static final int RDMA_ENTRY_BYTES_MAX = 1_000_000;
 
-  /** The room of a command in the smallest entry: enough for the longest key of the store. */
+  /** The room of a command in the smallest entry. Every service may rely on it. */
   private static final int COMMAND_BYTES_MIN = 1_090;
-
-  /**
-   * Orderers keep all processors busy with signatures, so shorter heartbeats would replace live
-   * leaders. Their clients wait longer than this for a block anyway.
-   */
-  private static final long ORDERING_HEARTBEAT_NANOS = 50_000_000;
 
   /**
    * Polls, notices and retries follow a card's round trip of microseconds. The idle poll and the
@@ -40,20 +34,15 @@ record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats) {
    * Reads the section. A file without it has the defaults.
    *
    * @param firstReplicas the number of replicas that the log began with; 0 if none was added since
-   * @param orders whether the group runs the ordering service
    */
-  static LogSection of(
-      YamlMap top, Transport transport, int memories, int firstReplicas, boolean orders) {
+  static LogSection of(YamlMap top, Transport transport, int memories, int firstReplicas) {
     LogSettings standard =
         LogSettings.of(1)
             .withTiming(transport == Transport.RDMA ? RDMA_TIMING : LogSettings.Timing.NETWORK)
             .withProcesses(firstReplicas);
     HeartbeatOmega.Settings heartbeats = HeartbeatOmega.Settings.NETWORK;
-    if (orders) {
-      heartbeats = heartbeats.withPeriod(ORDERING_HEARTBEAT_NANOS);
-    }
     if (!top.has("log")) {
-      return new LogSection(standard, heartbeats);
+      return new LogSection(standard, heartbeats, false);
     }
     YamlMap log = top.map("log", KEYS);
     LogSettings settings =
@@ -64,7 +53,8 @@ record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats) {
       throw log.mistake("entry-bytes", "must be at most " + RDMA_ENTRY_BYTES_MAX + " over RDMA");
     }
     long micros = log.number("heartbeat-micros", (int) (heartbeats.periodNanos() / 1000));
-    return new LogSection(settings, heartbeats.withPeriod(1000 * micros));
+    return new LogSection(
+        settings, heartbeats.withPeriod(1000 * micros), log.has("heartbeat-micros"));
   }
 
   private static LogSettings ring(YamlMap log, LogSettings standard) {
@@ -77,7 +67,7 @@ record LogSection(LogSettings settings, HeartbeatOmega.Settings heartbeats) {
   }
 
   /**
-   * Sets the size of entries, which must have room for the commands of the store and of the log
+   * Sets the size of entries, which must have room for the commands of a service and of the log
    * itself.
    */
   private static LogSettings entries(YamlMap log, LogSettings ringed, int memories) {

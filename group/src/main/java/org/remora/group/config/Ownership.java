@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
+import org.remora.group.Group;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.DirectorySync;
@@ -60,7 +61,8 @@ public final class Ownership {
   }
 
   /** The name that ties a service's own files to this group. A successor has another one. */
-  public static String nameOf(GroupFile file) {
+  public static String nameOf(Group group) {
+    GroupFile file = GroupFile.of(group);
     ByzantineGroup byzantine = file.byzantine();
     return byzantine == null ? "%08x".formatted(file.id()) : byzantine.region().name();
   }

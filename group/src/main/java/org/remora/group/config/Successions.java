@@ -13,7 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.remora.byzantine.log.FinalState;
 import org.remora.byzantine.log.SignedNote;
+import org.remora.group.Group;
 import org.remora.group.GroupException;
+import org.remora.memory.Host;
 import org.remora.memory.Node;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
@@ -121,7 +123,8 @@ public final class Successions {
    *
    * @throws GroupException if the replica, its key or an address is impossible
    */
-  public static GroupFile after(GroupFile group, Replacement replacement) {
+  public static GroupFile after(Group ending, Replacement replacement) {
+    GroupFile group = GroupFile.of(ending);
     group.number("the number of the replica", replacement.replica(), group.replicas().size());
     Step step = new Step(group, replacement, generation(group) + 1);
     GroupFile next =
@@ -171,14 +174,25 @@ public final class Successions {
     return generation == 0 ? "" : "-" + generation;
   }
 
+  /** Starts a memory. After a replacement, a store that {@code own} names gets the suffix. */
+  public static Host startMemory(Group group, List<SettingSource> own) throws IOException {
+    GroupFile file = GroupFile.of(group);
+    MemorySettings given = new MemorySettings(own);
+    List<SettingSource> all = new ArrayList<>(own);
+    if (given.has("store") && file.step() != null) {
+      all.add(0, new SettingSource.Options().with("store", given.path("store") + suffix(file)));
+    }
+    return Starts.memory(file, given.number(), all);
+  }
+
   /** The group that a replacement has turned into this one; empty if there was none. */
-  public static Optional<GroupFile> predecessor(GroupFile group) {
-    return Optional.ofNullable(group.step()).map(Step::before);
+  public static Optional<GroupFile> predecessor(Group group) {
+    return Optional.ofNullable(GroupFile.of(group).step()).map(Step::before);
   }
 
   /** The replacement that has made this group; empty if there was none. */
-  public static Optional<Replacement> replacement(GroupFile group) {
-    return Optional.ofNullable(group.step()).map(Step::replacement);
+  public static Optional<Replacement> replacement(Group group) {
+    return Optional.ofNullable(GroupFile.of(group).step()).map(Step::replacement);
   }
 
   /** Keeps the note of a group that has ended, durably, for a member. */
@@ -217,13 +231,20 @@ public final class Successions {
    * themselves, and a replica must not start before them: it would stop, as at memories of another
    * log. The replica must not be running. Takes a few seconds at most.
    *
+   * @param all whether the other memories must have followed too, unless they are silent
    * @throws IOException if the replica's address cannot be used
    */
-  public static boolean memoriesHaveFollowed(GroupFile group, int replica)
+  public static boolean memoriesHaveFollowed(GroupFile group, int replica, boolean all)
       throws IOException, InterruptedException {
     ByzantineGroup keys = keys(group);
     try (Node probe = Starts.process(group, replica, keys.verifier(), false)) {
       probe.defineAtMajority(keys.region()).get(PROBE_SECONDS, TimeUnit.SECONDS);
+      for (int memory = 1; all && memory <= probe.memories(); memory++) {
+        probe
+            .defineAt(memory, keys.region())
+            .completeOnTimeout(null, PROBE_SECONDS, TimeUnit.SECONDS)
+            .get();
+      }
       return true;
     } catch (ExecutionException | TimeoutException notYet) {
       return false;

@@ -7,7 +7,8 @@ package org.remora.admin;
 public final class AdminException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  AdminException(String message) {
+  /** With the line for people. */
+  public AdminException(String message) {
     super(message);
   }
 }

@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.signed.SignedRoutes;
 import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.DetailedStatus;
 import org.remora.group.Member;
@@ -37,6 +38,8 @@ import org.remora.memory.Value;
  * GET  /accept-loss            200 and a report on lost data ({@link LossJson})
  * POST /accept-loss?entry=N    200: continues the log, giving up all entries after N
  * POST /sessions               200 and the number of a new session, which takes an entry
+ * POST /requests               at a Byzantine {@link Member}: answers a {@link SignedClient}
+ * GET  /successions/…          likewise: the ends of earlier logs, after a replacement
  * </pre>
  *
  * <p>The routes after {@code /metrics} answer 501 if the log lacks the feature. Status 503 means
@@ -65,6 +68,9 @@ public final class AdminServer implements AutoCloseable {
     Builder builder = new Builder(member.log(), Access.ofReplica(member.group(), member.number()));
     member.group().admin(member.number()).ifPresent(builder::listen);
     member.metrics().ifPresent(builder::metrics);
+    if (member.log().toleratesLies() && SignedRoutes.areServedIn(member.group())) {
+      SignedRoutes.of(member, builder.access).forEach(builder::route);
+    }
     return builder;
   }
 
@@ -93,8 +99,8 @@ public final class AdminServer implements AutoCloseable {
     private static final Duration METRICS_MAX = Duration.ofSeconds(10);
 
     private final Log log;
-    private final Access access;
-    private final List<InetSocketAddress> addresses = new ArrayList<>();
+    private Access access;
+    final List<InetSocketAddress> addresses = new ArrayList<>();
     private final List<MeterBinder> meters = new ArrayList<>();
     private final List<Route> routes = new ArrayList<>();
     private final List<String> open = new ArrayList<>();
@@ -105,7 +111,7 @@ public final class AdminServer implements AutoCloseable {
     private @Nullable Function<Value, Optional<String>> stateWaitsFor;
     private Function<Value, Map<String, Object>> fields = answer -> Map.of();
 
-    private Builder(Log log, Access access) {
+    Builder(Log log, Access access) {
       this.log = log;
       this.access = access;
     }
@@ -121,6 +127,12 @@ public final class AdminServer implements AutoCloseable {
       if (!addresses.contains(address)) {
         addresses.add(address);
       }
+      return this;
+    }
+
+    /** Admits these credentials in place of the group's. */
+    public Builder access(Access other) {
+      access = other;
       return this;
     }
 

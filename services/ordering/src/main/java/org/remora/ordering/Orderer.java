@@ -3,6 +3,7 @@ package org.remora.ordering;
 import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
@@ -15,11 +16,13 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.AdminServer;
+import org.remora.admin.HostedService;
 import org.remora.admin.HttpPort;
+import org.remora.admin.ServiceHost;
+import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
-import org.remora.group.config.GroupFile;
 import org.remora.group.config.Ownership;
 import org.remora.ordering.chain.ChainException;
 import org.remora.ordering.chain.Chains;
@@ -50,76 +53,25 @@ public final class Orderer implements AutoCloseable {
   private static final long STARTING_TICK_MILLIS = 20;
   private static final long JOIN_SECONDS_MAX = 30;
 
-  /** The last one is closed first. */
-  private final Deque<AutoCloseable> parts;
+  /**
+   * Orderers keep all processors busy with signatures, so shorter heartbeats would replace live
+   * leaders. Their clients wait longer than this for a block anyway.
+   */
+  private static final Duration HEARTBEAT = Duration.ofMillis(50);
 
-  private final Member member;
-  private final Channels channels;
-  private final GrpcPort clients;
-  private final @Nullable HttpPort participation;
-  private final @Nullable HttpPort operations;
-  private volatile boolean aborts;
-  private volatile @Nullable String failure;
+  private final ServiceHost host;
+  private final Parts parts;
 
-  private Orderer(MemberStarter starter, OrdererSettings settings, Deque<AutoCloseable> parts)
-      throws IOException {
+  /** A step that follows the start, and may wait for the log. */
+  @FunctionalInterface
+  public interface Preparation {
+    /** Runs as {@link HostedService#prepare} does. */
+    void run(Orderer orderer) throws IOException, InterruptedException;
+  }
+
+  private Orderer(ServiceHost host, Parts parts) {
+    this.host = host;
     this.parts = parts;
-    Group group = starter.group();
-    Certificates certificates = own(new Certificates(settings));
-    Ledgers ledgers =
-        own(
-            Ledgers.open(
-                settings.directory(),
-                Ownership.nameOf((GroupFile) group),
-                settings.reserveBytes(),
-                certificates.forLedgers()));
-    Metrics metrics = new Metrics();
-    int replicas = group.replicas().size();
-    Chains chains =
-        new Chains(
-            new Chains.Settings(
-                starter.number(),
-                replicas,
-                group.toleratesLies() ? (replicas - 1) / 2 : 0,
-                group.toleratesLies(),
-                settings.cutsEarly(),
-                settings.checksExpiry()),
-            ledgers,
-            certificates::signer,
-            (channel, envelopes, bytes, fillNanos) -> metrics.cut(channel, fillNanos));
-    parts.add(chains); // in case the member does not start; closing twice is harmless
-    member = starter.start(chains.machine());
-    parts.add(this::stopMember);
-    chains.start(member.log());
-    parts.add(chains);
-    channels = new Channels(chains, member.log(), certificates);
-    ScheduledExecutorService worker = Executors.newScheduledThreadPool(2, Orderer::thread);
-    parts.add(worker::shutdownNow);
-
-    clients = own(new GrpcPort(settings, certificates, channels, metrics));
-    OrdererSettings.Port port = settings.participation();
-    int joinBytes = settings.limits().joinBytes();
-    participation =
-        port == null
-            ? null
-            : own(Participation.start(port, joinBytes, certificates, channels, worker));
-    Operations reports = new Operations(channels, ledgers, certificates, metrics);
-    port = settings.operations();
-    operations = port == null ? null : own(reports.start(port));
-    if (group.admin(member.number()).isPresent()) {
-      parts.add(
-          AdminServer.of(member)
-              .waitsFor(reports::problem)
-              .metricsText(() -> CompletableFuture.completedFuture(reports.metricsText()))
-              .start());
-    }
-    repeat(worker, this::tick);
-    repeat(
-        worker,
-        () -> {
-          certificates.renew();
-          return TICK_MILLIS;
-        });
   }
 
   /**
@@ -133,74 +85,54 @@ public final class Orderer implements AutoCloseable {
    *     no store
    */
   public static Orderer start(MemberStarter member, OrdererSettings settings) throws IOException {
+    return start(member, settings, orderer -> {});
+  }
+
+  /**
+   * As {@link #start(MemberStarter, OrdererSettings)}, and begins a step such as a {@link #join}.
+   */
+  public static Orderer start(MemberStarter member, OrdererSettings settings, Preparation then)
+      throws IOException {
     if (member.group().toleratesLies() && !settings.checksExpiry()) {
       throw new IllegalArgumentException(
           "the check of expiry cannot be turned off on the Byzantine log, where every orderer"
               + " checks every envelope");
-    } else if (((GroupFile) member.group()).storeOf(member.number()) == null) {
+    } else if (member.group().storeOf(member.number()) == null) {
       // After a restart of all, the log would begin each chain again below the stored blocks.
       throw new IllegalArgumentException(
           "an orderer needs a store, because its channels must outlive a restart: give its group a"
               + " directory");
     }
-    Deque<AutoCloseable> parts = new ArrayDeque<>();
-    try {
-      return new Orderer(member, settings, parts);
-    } catch (IOException | RuntimeException | Error e) {
-      closeAll(parts);
-      throw e;
-    }
+    Parts parts = new Parts(member.number(), settings, then);
+    Orderer orderer =
+        new Orderer(ServiceHost.start(member.defaultHeartbeat(HEARTBEAT), parts), parts);
+    parts.orderer.complete(orderer);
+    return orderer;
   }
 
-  private <T extends AutoCloseable> T own(T part) {
-    parts.add(part);
-    return part;
-  }
-
-  private static Thread thread(Runnable task) {
-    Thread thread = new Thread(task, "remora-orderer");
-    thread.setDaemon(true);
-    return thread;
-  }
-
-  /** Runs a task now, and again after the milliseconds that it returns. */
-  private void repeat(ScheduledExecutorService worker, LongSupplier task) {
-    try {
-      long delay = task.getAsLong();
-      var unused = worker.schedule(() -> repeat(worker, task), delay, TimeUnit.MILLISECONDS);
-    } catch (RuntimeException | Error bug) {
-      if (!worker.isShutdown()) {
-        LOG.error("orderer {} has failed", member.number(), bug);
-        failure = "an internal error: " + bug;
-      }
-    }
-  }
-
-  private long tick() {
-    boolean wasStarting = channels.isStarting();
-    channels.tick();
-    clients.tick();
-    return wasStarting ? STARTING_TICK_MILLIS : TICK_MILLIS;
+  /** The host in which it runs. */
+  public ServiceHost host() {
+    return host;
   }
 
   /** The member. The orderer closes it. */
   public Member member() {
-    return member;
+    return parts.member;
   }
 
   /** The address of Broadcast and Deliver, with the port that the system chose. */
   public InetSocketAddress address() {
-    return clients.address();
+    return parts.clients.address();
   }
 
   /** The address of the participation API, if it has one. */
   public Optional<InetSocketAddress> participationAddress() {
-    return Optional.ofNullable(participation).map(HttpPort::address);
+    return Optional.ofNullable(parts.participation).map(HttpPort::address);
   }
 
   /** The address of the operations port, if it has one. */
   public Optional<InetSocketAddress> operationsAddress() {
-    return Optional.ofNullable(operations).map(HttpPort::address);
+    return Optional.ofNullable(parts.operations).map(HttpPort::address);
   }
 
   /**
@@ -215,7 +147,7 @@ public final class Orderer implements AutoCloseable {
    */
   public void join(byte[] block) throws IOException, InterruptedException, TimeoutException {
     try {
-      channels.join(ByteString.copyFrom(block)).get(JOIN_SECONDS_MAX, TimeUnit.SECONDS);
+      parts.channels.join(ByteString.copyFrom(block)).get(JOIN_SECONDS_MAX, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
       throw new TimeoutException("the log has not taken the join in " + JOIN_SECONDS_MAX + " s");
     } catch (ExecutionException e) {
@@ -229,36 +161,165 @@ public final class Orderer implements AutoCloseable {
     }
   }
 
-  /** Why the orderer has stopped working by itself; empty while it runs. Close it then. */
+  /** Why the orderer has stopped working by itself; empty while it runs. It then closes. */
   public Optional<String> failure() {
-    return member.failure().or(() -> Optional.ofNullable(failure));
+    return parts.member.failure().or(parts::failure).or(host::failure);
   }
 
   /**
    * Ends all streams, stops the member in good order, and releases ports and files. It may be
-   * called more than once, but not on the member's event loop.
+   * called more than once.
    */
   @Override
   public void close() {
-    closeAll(parts);
+    host.close();
   }
 
   /** As {@link #close}, but the member stops as {@link Member#abort} does. */
   public void abort() {
-    aborts = true;
-    close();
+    host.abort();
   }
 
-  private void stopMember() {
-    if (aborts) {
-      member.abort();
-    } else {
-      member.close();
+  /** The blocks and the ports. An ordering group has no successor, so the host runs them once. */
+  @SuppressWarnings("NullAway.Init") // the host has called machine and open when its start returns
+  private static final class Parts implements HostedService {
+    final CompletableFuture<Orderer> orderer = new CompletableFuture<>();
+    private final int self;
+    private final OrdererSettings settings;
+    private final Preparation preparation;
+    private final Metrics metrics = new Metrics();
+
+    /** Closed after the member, from the last to the first. */
+    private final Deque<AutoCloseable> files = new ArrayDeque<>();
+
+    /** Closed before the member, likewise. */
+    private final Deque<AutoCloseable> servers = new ArrayDeque<>();
+
+    private Certificates certificates;
+    private Ledgers ledgers;
+    private Chains chains;
+    private Member member;
+    private Channels channels;
+    private GrpcPort clients;
+    private @Nullable HttpPort participation;
+    private @Nullable HttpPort operations;
+    private volatile @Nullable String failure;
+
+    Parts(int self, OrdererSettings settings, Preparation preparation) {
+      this.self = self;
+      this.settings = settings;
+      this.preparation = preparation;
     }
-  }
 
-  private static void closeAll(Deque<AutoCloseable> parts) {
-    synchronized (parts) {
+    @Override
+    public StateMachine machine(Group group) throws IOException {
+      certificates = new Certificates(settings);
+      files.add(certificates);
+      ledgers =
+          Ledgers.open(
+              settings.directory(),
+              Ownership.nameOf(group),
+              settings.reserveBytes(),
+              certificates.forLedgers());
+      files.add(ledgers);
+      int replicas = group.replicas().size();
+      chains =
+          new Chains(
+              new Chains.Settings(
+                  self,
+                  replicas,
+                  group.toleratesLies() ? (replicas - 1) / 2 : 0,
+                  group.toleratesLies(),
+                  settings.cutsEarly(),
+                  settings.checksExpiry()),
+              ledgers,
+              certificates::signer,
+              (channel, envelopes, bytes, fillNanos) -> metrics.cut(channel, fillNanos));
+      return own(chains).machine();
+    }
+
+    @Override
+    public void open(Member running, AdminServer.Builder admin) throws IOException {
+      member = running;
+      chains.start(member.log());
+      channels = new Channels(chains, member.log(), certificates);
+      ScheduledExecutorService worker = Executors.newScheduledThreadPool(2, Parts::thread);
+      servers.add(worker::shutdownNow);
+
+      clients = own(new GrpcPort(settings, certificates, channels, metrics));
+      OrdererSettings.Port port = settings.participation();
+      int joinBytes = settings.limits().joinBytes();
+      participation =
+          port == null
+              ? null
+              : own(Participation.start(port, joinBytes, certificates, channels, worker));
+      Operations reports = new Operations(channels, ledgers, certificates, metrics);
+      port = settings.operations();
+      operations = port == null ? null : own(reports.start(port));
+      admin
+          .waitsFor(reports::problem)
+          .metricsText(() -> CompletableFuture.completedFuture(reports.metricsText()));
+      repeat(worker, this::tick);
+      repeat(
+          worker,
+          () -> {
+            certificates.renew();
+            return TICK_MILLIS;
+          });
+    }
+
+    @Override
+    public void prepare() throws IOException, InterruptedException {
+      preparation.run(orderer.join());
+    }
+
+    @Override
+    public Optional<String> failure() {
+      return Optional.ofNullable(failure);
+    }
+
+    @Override
+    public void drain() {
+      closeAll(servers);
+    }
+
+    @Override
+    public void close() {
+      closeAll(files);
+    }
+
+    private <T extends AutoCloseable> T own(T part) {
+      servers.add(part);
+      return part;
+    }
+
+    private static Thread thread(Runnable task) {
+      Thread thread = new Thread(task, "remora-orderer");
+      thread.setDaemon(true);
+      return thread;
+    }
+
+    /** Runs a task now, and again after the milliseconds that it returns. */
+    private void repeat(ScheduledExecutorService worker, LongSupplier task) {
+      try {
+        long delay = task.getAsLong();
+        var unused = worker.schedule(() -> repeat(worker, task), delay, TimeUnit.MILLISECONDS);
+      } catch (RuntimeException | Error bug) {
+        if (!worker.isShutdown()) {
+          LOG.error("orderer {} has failed", member.number(), bug);
+          failure = "an internal error: " + bug;
+        }
+      }
+    }
+
+    private long tick() {
+      boolean wasStarting = channels.isStarting();
+      channels.tick();
+      clients.tick();
+      return wasStarting ? STARTING_TICK_MILLIS : TICK_MILLIS;
+    }
+
+    private static void closeAll(Deque<AutoCloseable> parts) {
       for (AutoCloseable part = parts.pollLast(); part != null; part = parts.pollLast()) {
         try {
           part.close();

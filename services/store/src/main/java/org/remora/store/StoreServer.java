@@ -70,12 +70,16 @@ public final class StoreServer implements AutoCloseable {
   }
 
   private StoreServer(AdminServer.Builder admin, Log log, Future<?> restored) throws IOException {
+    server = addRoutes(admin, log, restored).start();
+  }
+
+  /** Adds the store's routes and status to an admin port. Keys wait until {@code restored}. */
+  public static AdminServer.Builder addRoutes(
+      AdminServer.Builder admin, Log log, Future<?> restored) {
     new KeyRoutes(log, restored).all().forEach(admin::route);
-    server =
-        admin
-            .status(Value.BOTTOM, summary -> KeyValueStore.Summary.decode(summary).statusFields())
-            .waitsFor(() -> restored.isDone() ? Optional.empty() : Optional.of(KeyRoutes.RESTORING))
-            .start();
+    return admin
+        .status(Value.BOTTOM, summary -> KeyValueStore.Summary.decode(summary).statusFields())
+        .waitsFor(() -> restored.isDone() ? Optional.empty() : Optional.of(KeyRoutes.RESTORING));
   }
 
   /**

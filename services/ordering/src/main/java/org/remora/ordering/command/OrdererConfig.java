@@ -6,17 +6,20 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.spi.OrderingModule;
+import org.remora.admin.spi.OrderingModule.Setting;
+import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.group.MemberStarter;
-import org.remora.group.config.GroupFile;
-import org.remora.group.config.OrderingModule;
-import org.remora.group.config.OrderingModule.Setting;
 import org.remora.group.config.YamlLeaf;
 import org.remora.ordering.Orderer;
 import org.remora.ordering.OrdererSettings;
@@ -30,17 +33,18 @@ import org.remora.socket.Endpoint;
 /** Makes the settings of an orderer from its group and its {@code orderer.yaml}. */
 final class OrdererConfig implements OrderingModule.Config {
   private static final int PORT = 7050;
+  private static final long RETRY_MILLIS = 100;
   private static final String LOGGING = "FABRIC_LOGGING_SPEC";
 
-  private final GroupFile group;
+  private final Group group;
   private final int self;
   private final OrdererYaml yaml;
   private final boolean setsLogging;
 
-  OrdererConfig(GroupFile group, int self, @Nullable Path file, Map<String, String> environment) {
+  OrdererConfig(Group group, int self, @Nullable Path file, Map<String, String> environment) {
     this.group = group;
     this.self = self;
-    Path own = Path.of(group.toString()).resolveSibling(OrderingModule.configName(self));
+    Path own = group.file().resolveSibling(OrderingModule.configName(self));
     yaml = OrdererYaml.read(file, own, environment);
     setsLogging = !environment.getOrDefault(LOGGING, "").matches("(?i)|info");
   }
@@ -113,10 +117,44 @@ final class OrdererConfig implements OrderingModule.Config {
   }
 
   @Override
-  public OrderingModule.Running start(MemberStarter member, boolean cutsEarly, List<String> sources)
+  public OrderingModule.Running start(
+      MemberStarter member,
+      boolean cutsEarly,
+      List<String> sources,
+      List<OrderingModule.Block> blocks,
+      Consumer<OrderingModule.Block> joined)
       throws IOException {
-    return new RunningOrderer(
-        Orderer.start(member, toSettings().withCutsEarly(cutsEarly).withSources(sources)));
+    Orderer orderer =
+        Orderer.start(
+            member,
+            toSettings().withCutsEarly(cutsEarly).withSources(sources),
+            started -> {
+              for (OrderingModule.Block block : blocks) {
+                join(started, block);
+                joined.accept(block);
+              }
+            });
+    Map<String, InetSocketAddress> ports = new LinkedHashMap<>();
+    ports.put("clients", orderer.address());
+    orderer.participationAddress().ifPresent(at -> ports.put("participation", at));
+    orderer.operationsAddress().ifPresent(at -> ports.put("operations", at));
+    return new OrderingModule.Running(orderer.host(), ports);
+  }
+
+  private static void join(Orderer orderer, OrderingModule.Block block)
+      throws IOException, InterruptedException {
+    byte[] bytes = block.bytes().toBytes();
+    while (true) {
+      try {
+        orderer.join(bytes);
+        return;
+      } catch (TimeoutException noLeaderYet) {
+        Thread.sleep(RETRY_MILLIS); // the log itself warns of the members that it waits for
+      } catch (IOException e) {
+        throw new IOException(
+            "cannot join a channel with " + block.file() + ": " + e.getMessage(), e);
+      }
+    }
   }
 
   OrdererSettings toSettings() {

@@ -13,10 +13,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.spi.OrderingModule;
+import org.remora.group.Group;
 import org.remora.group.StoreReport;
 import org.remora.group.StoreReport.State;
-import org.remora.group.config.GroupFile;
-import org.remora.group.config.OrderingModule;
 import org.remora.memory.Value;
 import org.remora.memory.files.LockFile;
 import org.remora.ordering.OrdererSettings;
@@ -35,7 +35,7 @@ public final class Ordering implements OrderingModule {
 
   @Override
   public Config configure(
-      GroupFile group, int number, @Nullable Path file, Map<String, String> environment) {
+      Group group, int number, @Nullable Path file, Map<String, String> environment) {
     return new OrdererConfig(group, number, file, environment);
   }
 

@@ -1,45 +1,23 @@
 package org.remora.store.byzantine;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
-import java.net.URI;
-import java.net.UnknownHostException;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublishers;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.remora.admin.Access;
-import org.remora.admin.AdminClient;
+import org.remora.admin.AdminException;
+import org.remora.admin.SignedClient;
 import org.remora.byzantine.keys.PublicKey;
-import org.remora.byzantine.log.ByzantineClient;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.FinalState;
-import org.remora.crash.log.SessionEndedException;
 import org.remora.group.Group;
-import org.remora.group.GroupException;
-import org.remora.group.config.ByzantineGroup;
-import org.remora.group.config.GroupFile;
-import org.remora.group.config.Replacement;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -56,64 +34,10 @@ import org.remora.store.backup.Restoration;
  * lie. Thread-safe.
  */
 public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable {
-  static final Duration ANSWER_MAX = Duration.ofSeconds(4);
-
-  /** The bits below the time in the number of a session, for clients that start together. */
-  private static final int RANDOM_BITS = 20;
-
-  /** The most that an answer adds to a chunk of the final state. */
-  private static final int CHUNK_HEADER_BYTES_MAX = 1_024;
-
-  /**
-   * The most open exchanges with one replica: those of all unanswered requests, and as many old
-   * ones.
-   */
-  static final int EXCHANGES_MAX = 2 * ByzantineClient.REQUESTS_MAX;
-
   /** The pieces of a backup in flight. Each can fill an entry. */
   private static final int RESTORE_WINDOW = 8;
 
-  /** The additions of clients in flight. */
-  private static final int ADDITIONS_MAX = ByzantineClient.REQUESTS_MAX / 2;
-
-  private static final Duration FOLLOW_PAUSE = Duration.ofMillis(250);
-
-  private volatile List<InetSocketAddress> replicas;
-  private final Duration patience;
-  private final StoreSecurity security;
-  private final int answerBytesMax;
-  private final int entryBytes;
-  private final int commandBytes;
-  private final List<HttpClient> http;
-
-  /** For each replica, the exchanges that have not ended. */
-  private final List<Set<CompletableFuture<?>>> exchanges = new ArrayList<>();
-
-  private ByzantineClient client;
-
-  /** The thread of {@link #client}. */
-  private final ThreadClock thread = new ThreadClock("remora-client");
-
-  /** Looks for a successor. Its thread starts when a replica reports one. */
-  private final ThreadClock following = new ThreadClock("remora-client-follower");
-
-  private final AtomicBoolean isFollowing = new AtomicBoolean();
-
-  /** Null if this client does not follow replacements. */
-  private final @Nullable Follower follower;
-
-  private final int number;
-  private volatile int logNumber;
-
-  /** The last reason why a replica gave no answer. */
-  private volatile String why =
-      "the client needs f + 1 matching answers, because up to f replicas may be Byzantine";
-
-  /** Whether this client ends the log. It then needs its connections for the final state. */
-  private volatile boolean handsOver;
-
-  /** The note about the successor, once this client has closed because the log has ended. */
-  private volatile @Nullable String successor;
+  private final SignedClient client;
 
   /**
    * Creates a client of these replicas. It does not follow the replacement of one; see {@link #of}.
@@ -130,38 +54,11 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
       List<InetSocketAddress> replicas,
       Duration patience,
       StoreSecurity security) {
-    this(log, number, signer, replicas, patience, security, null);
+    this(new SignedClient(log, number, signer, replicas, patience, security.access()));
   }
 
-  private ByzantineStoreClient(
-      ByzantineLog log,
-      int number,
-      Signer signer,
-      List<InetSocketAddress> replicas,
-      Duration patience,
-      StoreSecurity security,
-      @Nullable Follower follower) {
-    this.number = number;
-    this.follower = follower;
-    logNumber = log.number();
-    this.replicas = List.copyOf(replicas);
-    this.patience = patience;
-    this.security = security;
-    answerBytesMax = Math.max(log.entryBytes(), log.chunkBytes() + CHUNK_HEADER_BYTES_MAX);
-    http = StoreClient.connections(replicas.size(), security);
-    entryBytes = log.entryBytes();
-    commandBytes = log.clientBytes() - signer.key().length(); // a request may carry the key
-    replicas.forEach(replica -> exchanges.add(ConcurrentHashMap.newKeySet()));
-    long random = ThreadLocalRandom.current().nextLong(1L << RANDOM_BITS);
-    client =
-        new ByzantineClient(
-            log,
-            number,
-            signer,
-            System.currentTimeMillis() << RANDOM_BITS | random,
-            thread,
-            this::ask);
-    var unused = client.ended().thenAcceptAsync(this::ended, thread);
+  private ByzantineStoreClient(SignedClient client) {
+    this.client = client;
   }
 
   /**
@@ -173,213 +70,76 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
    *     cannot be read
    */
   public static ByzantineStoreClient of(Group group, int number, Duration patience) {
-    GroupFile file = (GroupFile) group;
-    ByzantineGroup keys = Follower.keys(file);
-    return new ByzantineStoreClient(
-        keys.log(),
-        number,
-        keys.ofClient(number),
-        Follower.ports(file),
-        patience,
-        StoreSecurity.of(Access.ofClient(file)),
-        Follower.ofClient(file));
-  }
-
-  private void ended(Value note) {
-    if (handsOver) {
-      return;
-    }
-    if (follower != null && Replacement.ofNote(note.asText()).isPresent()) {
-      why = "a replica is being replaced, and the successor has not begun";
-      follow();
-    } else {
-      successor = note.asText().lines().findFirst().orElse("");
-      client.close();
-    }
-  }
-
-  /** A replica reports a replacement. It may lie, so requests go on meanwhile. */
-  private void follow() {
-    if (follower != null && !handsOver && isFollowing.compareAndSet(false, true)) {
-      following.execute(() -> poll(follower));
-    }
-  }
-
-  private void poll(Follower from) {
-    try {
-      if (from.poll()) {
-        GroupFile next = (GroupFile) from.group();
-        ByzantineGroup keys = Follower.keys(next);
-        Signer signer = keys.ofClient(number);
-        thread.execute(() -> continueIn(keys.log(), signer, Follower.ports(next)));
-        return;
-      }
-    } catch (IOException | GroupException e) {
-      why = "cannot follow the replacement of a replica: " + e.getMessage();
-    } catch (InterruptedException closed) {
-      return;
-    }
-    following.after(FOLLOW_PAUSE.toNanos(), () -> poll(from));
-  }
-
-  private void continueIn(ByzantineLog log, Signer signer, List<InetSocketAddress> addresses) {
-    replicas = addresses;
-    logNumber = log.number();
-    client = client.continueIn(log, signer, thread, this::ask);
-    isFollowing.set(false);
-    var unused = client.ended().thenAcceptAsync(this::ended, thread);
+    return new ByzantineStoreClient(SignedClient.of(group, number, patience));
   }
 
   /**
-   * Ends the log for good, as its administrator, and fetches the state with which the successor
-   * begins. After a failure, call it again with a new client.
+   * Ends the log for good, and fetches its state.
    *
-   * @param group names the keys of the successor, as {@link Signer#group}
-   * @param note tells other clients where to find the successor
-   * @throws StoreClient.NoAnswerException if that takes longer than the time-out of a request, or
-   *     {@link ByzantineClient#end} refuses
+   * @deprecated Use {@link SignedClient#handOver}.
    */
+  @Deprecated
   public FinalState handOver(ByzantineLog next, Value group, String note)
       throws StoreClient.NoAnswerException, InterruptedException {
-    handsOver = true;
-    return await(() -> client.end(next, group, Value.of(note)));
+    return await(() -> client.handOver(next, group, note));
   }
 
   /**
-   * Ends the log as {@link #handOver} does, but returns at once. The client repeats its request
-   * until it is closed.
+   * Begins to end the log.
    *
-   * @return fails if the replicas refuse, or if the log has another successor
+   * @deprecated Use {@link SignedClient#beginHandOver}.
    */
+  @Deprecated
   public CompletableFuture<FinalState> beginHandOver(ByzantineLog next, Value group, String note) {
-    handsOver = true;
-    return CompletableFuture.completedFuture(Value.of(note))
-        .thenComposeAsync(text -> client.end(next, group, text), thread);
+    return client.beginHandOver(next, group, note);
   }
 
-  /**
-   * Whether this client has closed because f + 1 replicas have reported that the log was handed
-   * over. They report it only in answer to a request, which then fails.
-   */
+  /** As {@link SignedClient#isHandedOver}. */
   public boolean isHandedOver() {
-    return successor != null;
+    return client.isHandedOver();
   }
 
   /**
-   * Adds clients, as the administrator; see {@link ByzantineClient#addClient}. Repeating the call
-   * is harmless.
+   * Adds clients.
    *
-   * @param added gets each key with the number of its client, in the order of the keys
-   * @throws StoreClient.NoAnswerException if the replicas refuse a key, or do not answer. Later
-   *     keys may have been added
+   * @deprecated Use {@link SignedClient#addClients}.
    */
+  @Deprecated
   public void addClients(List<PublicKey> keys, ObjIntConsumer<PublicKey> added)
       throws StoreClient.NoAnswerException, InterruptedException {
-    for (int from = 0; from < keys.size(); from += ADDITIONS_MAX) {
-      List<PublicKey> some = keys.subList(from, Math.min(keys.size(), from + ADDITIONS_MAX));
-      List<CompletableFuture<Integer>> numbers =
-          await(
-              () ->
-                  CompletableFuture.completedFuture(
-                      some.stream().map(key -> client.addClient(key.toValue())).toList()));
-      for (int i = 0; i < some.size(); i++) {
-        CompletableFuture<Integer> next = numbers.get(i);
-        added.accept(some.get(i), await(() -> next));
-      }
-    }
+    run(() -> client.addClients(keys, added));
   }
 
   /**
-   * Removes a client, as the administrator; see {@link ByzantineClient#removeClient}.
+   * Removes a client.
    *
-   * @throws StoreClient.NoAnswerException if the replicas refuse, or do not answer
+   * @deprecated Use {@link SignedClient#removeClient}.
    */
+  @Deprecated
   public void removeClient(int removed) throws StoreClient.NoAnswerException, InterruptedException {
-    await(() -> client.removeClient(removed));
+    run(() -> client.removeClient(removed));
   }
 
   /**
-   * Gives a client a new key, as the administrator; see {@link ByzantineClient#rekeyClient}.
+   * Gives a client a new key.
    *
-   * @throws StoreClient.NoAnswerException if the replicas refuse, or do not answer
+   * @deprecated Use {@link SignedClient#rekeyClient}.
    */
+  @Deprecated
   public void rekeyClient(int changed, PublicKey key)
       throws StoreClient.NoAnswerException, InterruptedException {
-    await(() -> client.rekeyClient(changed, key.toValue()));
+    run(() -> client.rekeyClient(changed, key));
   }
 
   /**
-   * Lists all clients with their keys, as the administrator.
+   * Lists all clients.
    *
-   * @throws StoreClient.NoAnswerException if the replicas refuse, or do not answer
+   * @deprecated Use {@link SignedClient#clients}.
    */
+  @Deprecated
   public SortedMap<Integer, PublicKey> clients()
       throws StoreClient.NoAnswerException, InterruptedException {
-    SortedMap<Integer, PublicKey> all = new TreeMap<>();
-    SortedMap<Integer, Value> page;
-    do {
-      page = await(() -> client.clients(all.isEmpty() ? 0 : all.lastKey()));
-      page.forEach((each, key) -> all.put(each, PublicKey.of(key.toBytes())));
-    } while (!page.isEmpty());
-    return all;
-  }
-
-  private void ask(int replica, Value request, Consumer<Value> answer) {
-    var unused =
-        exchange(
-                replica,
-                ByzantineStoreServer.PATH,
-                HttpRequest.newBuilder()
-                    .header(SuccessionRoutes.LOG_HEADER, Integer.toString(logNumber))
-                    .POST(BodyPublishers.ofByteArray(request.toBytes())))
-            .thenAcceptAsync(answer, thread)
-            .exceptionally(
-                failure -> {
-                  String authority = StoreClient.authority(replicas.get(replica - 1));
-                  why =
-                      "replica "
-                          + replica
-                          + " at "
-                          + authority
-                          + ": "
-                          + AdminClient.reason(failure);
-                  return null;
-                });
-  }
-
-  /**
-   * The body of one replica's answer. A Byzantine replica may never finish its answers, while the
-   * others let the client go on at full speed. So the open exchanges are limited in number, too.
-   */
-  @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
-  private CompletableFuture<Value> exchange(int replica, String path, HttpRequest.Builder request) {
-    try {
-      String authority = AdminClient.forUri(replicas.get(replica - 1));
-      request.uri(URI.create(security.scheme() + "://" + authority + path));
-    } catch (UnknownHostException e) {
-      return CompletableFuture.failedFuture(e);
-    }
-    Set<CompletableFuture<?>> open = exchanges.get(replica - 1);
-    if (open.size() >= EXCHANGES_MAX) {
-      return CompletableFuture.failedFuture(
-          new IOException("it has not answered " + EXCHANGES_MAX + " requests"));
-    }
-    CompletableFuture<HttpResponse<byte[]>> answer =
-        AdminClient.exchange(http.get(replica - 1), request.build(), answerBytesMax, ANSWER_MAX);
-    open.add(answer);
-    return answer.whenComplete((whole, failure) -> open.remove(answer)).thenApply(this::body);
-  }
-
-  private Value body(HttpResponse<byte[]> answer) {
-    if (answer.statusCode() == SuccessionRoutes.GONE) {
-      follow();
-      throw new UncheckedIOException(new IOException("it reports that a replica was replaced"));
-    }
-    if (answer.statusCode() != 200) {
-      throw new UncheckedIOException(
-          new IOException("unexpected answer: status " + answer.statusCode()));
-    }
-    return Value.of(answer.body());
+    return await(() -> client.clients());
   }
 
   /**
@@ -396,22 +156,11 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
           StoreClient.NoAnswerException,
           InterruptedException {
     try {
-      return new Restoration(backup, entryBytes, commandBytes)
-          .send(this::appendOnce, RESTORE_WINDOW);
+      return new Restoration(backup, client.log().entryBytes(), client.commandBytes())
+          .send(client::beginAppend, RESTORE_WINDOW);
     } catch (ExecutionException failed) {
-      throw noAnswer(failed);
+      throw noAnswer(Objects.requireNonNullElse(failed.getCause(), failed));
     }
-  }
-
-  /** Hides the end of the session. A restoration would repeat the command in that same session. */
-  private CompletableFuture<Value> appendOnce(Value command) {
-    return submit(() -> client.append(command))
-        .exceptionallyCompose(
-            why ->
-                CompletableFuture.failedFuture(
-                    why.getCause() instanceof SessionEndedException ended
-                        ? new IllegalStateException(ended.getMessage())
-                        : why));
   }
 
   /**
@@ -425,25 +174,15 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
       throws StoreClient.NoAnswerException, InterruptedException {
     return await(
         () ->
-            exchange(replica, ByzantineStoreServer.SUMMARY_PATH, HttpRequest.newBuilder())
-                .thenApply(KeyValueStore.Summary::decode));
+            client.get(replica, ByzantineStoreServer.SUMMARY_PATH, KeyValueStore.Summary::decode));
   }
 
-  /**
-   * Appends any command, for the administrator of a service other than the store.
-   *
-   * @return the result of the state machine
-   * @throws StoreClient.NoAnswerException if the replicas refuse, or do not answer
-   */
+  /** As {@link SignedClient#append}. */
   public Value append(Value command) throws StoreClient.NoAnswerException, InterruptedException {
     return await(() -> client.append(command));
   }
 
-  /**
-   * Asks the state machine any question, linearizably.
-   *
-   * @throws StoreClient.NoAnswerException if the replicas refuse, or do not answer
-   */
+  /** As {@link SignedClient#read}. */
   public Value read(Value question) throws StoreClient.NoAnswerException, InterruptedException {
     return await(() -> client.read(question));
   }
@@ -478,40 +217,39 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
         result.done(), result.before().isBottom() ? "" : result.before().asText());
   }
 
-  private <T> T await(Supplier<CompletableFuture<T>> call)
+  private interface Call<T> {
+    T make() throws AdminException, InterruptedException;
+  }
+
+  private interface Action {
+    void run() throws AdminException, InterruptedException;
+  }
+
+  private static <T> T await(Call<T> call)
       throws StoreClient.NoAnswerException, InterruptedException {
     try {
-      return submit(call).get();
-    } catch (ExecutionException failed) {
-      throw noAnswer(failed);
+      return call.make();
+    } catch (AdminException e) {
+      throw noAnswer(e);
     }
   }
 
-  /** Makes a call on the client's thread. Its future fails at the end of the time-out. */
-  private <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> call) {
-    return CompletableFuture.completedFuture(call)
-        .thenComposeAsync(Supplier::get, thread)
-        .orTimeout(patience.toNanos(), TimeUnit.NANOSECONDS);
+  private static void run(Action action)
+      throws StoreClient.NoAnswerException, InterruptedException {
+    try {
+      action.run();
+    } catch (AdminException e) {
+      throw noAnswer(e);
+    }
   }
 
-  private StoreClient.NoAnswerException noAnswer(ExecutionException failed) {
-    Throwable cause = failed.getCause();
-    if (cause instanceof TimeoutException) {
-      return new StoreClient.NoAnswerException(
-          "too few replicas gave the same answer within " + patience.toSeconds() + " s; " + why);
-    } else if (successor != null) {
-      return new StoreClient.NoAnswerException(
-          "this group has handed the store over to " + successor + "; use that group instead");
-    }
-    return new StoreClient.NoAnswerException(
-        String.valueOf(cause == null ? failed.getMessage() : cause.getMessage()));
+  private static StoreClient.NoAnswerException noAnswer(Throwable why) {
+    return new StoreClient.NoAnswerException(String.valueOf(why.getMessage()));
   }
 
   /** Ends the client. Changes that were not answered may or may not take effect. */
   @Override
   public void close() {
-    thread.close();
-    following.close();
-    exchanges.forEach(open -> open.forEach(exchange -> exchange.cancel(true)));
+    client.close();
   }
 }

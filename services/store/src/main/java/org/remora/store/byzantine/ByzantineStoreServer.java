@@ -2,23 +2,18 @@ package org.remora.store.byzantine;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.remora.admin.Access;
 import org.remora.admin.AdminServer;
-import org.remora.admin.HttpException;
 import org.remora.admin.HttpPort;
-import org.remora.admin.Request;
-import org.remora.admin.Response;
 import org.remora.admin.Route;
+import org.remora.admin.signed.SignedRoutes;
 import org.remora.byzantine.log.ByzantineReplica;
 import org.remora.group.Group;
 import org.remora.group.Member;
-import org.remora.group.config.GroupFile;
 import org.remora.log.Log;
 import org.remora.log.SignedRequests;
 import org.remora.memory.Value;
@@ -33,36 +28,15 @@ import org.remora.store.StoreSecurity;
  * <pre>
  * POST /requests  takes a signed request; returns 200 with this replica's answer
  * GET  /summary   returns 200 with this replica's {@link org.remora.store.KeyValueStore.Summary}
- * GET  /successions/…  the ends of earlier logs, for a {@link Follower}; only at a {@link Member}
+ * GET  /successions/…  the ends of earlier logs; only at a {@link Member}
  * </pre>
  *
  * <p>Status 503 means that the replica had no answer in time; the client should send the request
  * again.
  */
 public final class ByzantineStoreServer implements AutoCloseable {
-  static final String PATH = "/requests";
+
   static final String SUMMARY_PATH = "/summary";
-
-  /** The numbers, signature and header of a request, in addition to its command. */
-  private static final int REQUEST_BYTES = 512;
-
-  private static final Duration ANSWER_MAX = Duration.ofSeconds(2);
-
-  private static final Response NO_ANSWER_YET =
-      Response.text(
-          503,
-          "no answer yet: check that a majority of the memories and at least f + 1 replicas "
-              + "are running, where f is the number of Byzantine replicas tolerated");
-
-  private static final Route KEYS =
-      Route.of(
-          "GET PUT DELETE",
-          "/keys/*",
-          request -> {
-            // Not 404, which a client of the other store would take for a missing key.
-            throw new HttpException(
-                501, "a Byzantine group takes only signed requests: use 'remora client'");
-          });
 
   private final InetSocketAddress address;
   private final Runnable stop;
@@ -81,11 +55,14 @@ public final class ByzantineStoreServer implements AutoCloseable {
       int requestBytesMax)
       throws IOException {
     this(
-        AdminServer.of(replica.asLog(), listen, security.access()),
+        AdminServer.of(replica.asLog(), listen, security.access())
+            .route(
+                requests(
+                    replica.asLog().feature(SignedRequests.class).orElseThrow()::answer,
+                    security,
+                    requestBytesMax)),
         replica.asLog(),
-        security.access(),
-        requestBytesMax,
-        request -> Optional.empty());
+        security.access());
   }
 
   /**
@@ -98,38 +75,43 @@ public final class ByzantineStoreServer implements AutoCloseable {
       StoreSecurity security,
       int requestBytesMax)
       throws IOException {
-    Route requests =
-        requests(replica, security.access(), requestBytesMax, request -> Optional.empty());
-    HttpPort port =
-        HttpPort.start("the replica", List.of(listen), security.access(), List.of(requests, KEYS));
+    this(
+        HttpPort.start(
+            "the replica",
+            List.of(listen),
+            security.access(),
+            List.of(requests(replica, security, requestBytesMax), SignedRoutes.KEYS)));
+  }
+
+  private ByzantineStoreServer(HttpPort port) {
     address = port.address();
     stop = port::close;
   }
 
-  private ByzantineStoreServer(
-      AdminServer.Builder admin,
-      Log log,
-      Access access,
-      int requestBytesMax,
-      Function<Request, Optional<Response>> elsewhere)
+  private ByzantineStoreServer(AdminServer.Builder admin, Log log, Access access)
       throws IOException {
-    SignedRequests signed =
-        log.feature(SignedRequests.class)
-            .orElseThrow(() -> new IllegalArgumentException("this log takes no signed requests"));
-    Route summary = Route.of("GET", SUMMARY_PATH, request -> answer(log.readStale(Value.BOTTOM)));
-    AdminServer server =
-        admin
-            .route(requests(signed::answer, access, requestBytesMax, elsewhere))
-            .route(withoutToken(summary, access))
-            .route(KEYS)
-            .status(Value.BOTTOM, store -> KeyValueStore.Summary.decode(store).statusFields())
-            .stateWaitsFor(
-                store ->
-                    Optional.of("the store is being restored from a backup")
-                        .filter(why -> KeyValueStore.Summary.decode(store).restoring()))
-            .start();
+    AdminServer server = addRoutes(admin, log, access).start();
     address = server.address();
     stop = server::close;
+  }
+
+  /**
+   * Adds the store's routes and status to the admin port of a member, which has these credentials.
+   */
+  public static AdminServer.Builder addRoutes(AdminServer.Builder admin, Log log, Access access) {
+    if (log.feature(SignedRequests.class).isEmpty()) {
+      throw new IllegalArgumentException("this log takes no signed requests");
+    }
+    Route summary =
+        Route.of("GET", SUMMARY_PATH, request -> SignedRoutes.answer(log.readStale(Value.BOTTOM)));
+    return admin
+        .route(SignedRoutes.withoutToken(summary, access))
+        .route(SignedRoutes.KEYS)
+        .status(Value.BOTTOM, store -> KeyValueStore.Summary.decode(store).statusFields())
+        .stateWaitsFor(
+            store ->
+                Optional.of("the store is being restored from a backup")
+                    .filter(why -> KeyValueStore.Summary.decode(store).restoring()));
   }
 
   /**
@@ -144,88 +126,35 @@ public final class ByzantineStoreServer implements AutoCloseable {
     member.group().clients(member.number()).ifPresent(admin::listen);
     member.group().admin(member.number()).ifPresent(admin::alsoListen);
     Access access = Access.ofReplica(member.group(), member.number());
-    SuccessionRoutes successions = new SuccessionRoutes((GroupFile) member.group());
-    admin.route(withoutToken(successions.route(), access));
-    return new ByzantineStoreServer(
-        admin,
-        member.log(),
-        access,
-        member.log().commandBytes() + REQUEST_BYTES,
-        successions::elsewhere);
+    return new ByzantineStoreServer(admin, member.log(), access);
   }
 
   /**
-   * Adds {@code /requests} and {@code /successions} to the admin port of a Byzantine member that
-   * runs another service. Its administrator can then change clients and replace replicas.
+   * Adds {@code /requests} and {@code /successions} to the admin port of a Byzantine replica.
    *
-   * @throws java.util.NoSuchElementException if the member is no replica of the Byzantine log
+   * @deprecated {@link AdminServer#of(Member)} adds them.
    */
+  @Deprecated
   public static void addSignedRoutes(AdminServer.Builder admin, Member member) {
-    Access access = Access.ofReplica(member.group(), member.number());
-    SuccessionRoutes successions = new SuccessionRoutes((GroupFile) member.group());
-    SignedRequests signed = member.log().feature(SignedRequests.class).orElseThrow();
-    int bytesMax = member.log().commandBytes() + REQUEST_BYTES;
-    admin
-        .route(withoutToken(successions.route(), access))
-        .route(requests(signed::answer, access, bytesMax, successions::elsewhere));
+    SignedRoutes.of(member, Access.ofReplica(member.group(), member.number()))
+        .forEach(admin::route);
   }
 
   /**
-   * Starts the server of a replica that waits for the successor to begin, after a replacement. It
-   * only passes on the ends of earlier logs.
+   * Starts the server of a replica that waits for the successor to begin, after a replacement.
    *
-   * @throws IOException if it cannot listen at the replica's address for clients
+   * @deprecated {@link org.remora.admin.ServiceHost} does so.
    */
+  @Deprecated
   public static ByzantineStoreServer between(Group group, int replica) throws IOException {
-    GroupFile file = (GroupFile) group;
-    Access access = Access.ofReplica(file, replica);
-    SuccessionRoutes successions = new SuccessionRoutes(file);
-    Route requests =
-        requests(
-            request -> new CompletableFuture<>(),
-            access,
-            Follower.keys(file).log().entryBytes() + REQUEST_BYTES,
-            request -> successions.elsewhere(request).or(() -> Optional.of(NO_ANSWER_YET)));
-    return new ByzantineStoreServer(
-        HttpPort.start(
-            "the replica",
-            List.of(Follower.ports(file).get(replica - 1)),
-            access,
-            List.of(requests, withoutToken(successions.route(), access), KEYS)));
-  }
-
-  private ByzantineStoreServer(HttpPort port) {
-    address = port.address();
-    stop = port::close;
+    InetSocketAddress at = org.remora.admin.signed.Follower.ports(group).get(replica - 1);
+    return new ByzantineStoreServer(SignedRoutes.between(group, replica, List.of(at)));
   }
 
   private static Route requests(
-      Function<Value, CompletableFuture<Value>> replica,
-      Access access,
-      int bytesMax,
-      Function<Request, Optional<Response>> elsewhere) {
-    Route route =
-        Route.of(
-            "POST",
-            PATH,
-            request ->
-                elsewhere
-                    .apply(request)
-                    .map(CompletableFuture::completedFuture)
-                    .orElseGet(() -> answer(replica.apply(request.body()))));
-    return withoutToken(route.body("a request", () -> bytesMax), access)
-        .timeout(ANSWER_MAX.multipliedBy(2));
-  }
-
-  /** Clients sign their requests, and send no token. */
-  private static Route withoutToken(Route route, Access access) {
-    return access.token().isPresent() ? route.open() : route;
-  }
-
-  private static CompletableFuture<Response> answer(CompletableFuture<Value> future) {
-    return future
-        .thenApply(value -> Response.bytes(200, value))
-        .completeOnTimeout(NO_ANSWER_YET, ANSWER_MAX.toNanos(), TimeUnit.NANOSECONDS);
+      Function<Value, CompletableFuture<Value>> replica, StoreSecurity security, int bytesMax) {
+    return SignedRoutes.requests(
+        request -> SignedRoutes.answer(replica.apply(request.body())), security.access(), bytesMax);
   }
 
   /** Where it listens, with the port that the system chose. */

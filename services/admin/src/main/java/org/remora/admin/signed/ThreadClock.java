@@ -1,4 +1,4 @@
-package org.remora.store.byzantine;
+package org.remora.admin.signed;
 
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledFuture;
@@ -7,10 +7,11 @@ import java.util.concurrent.TimeUnit;
 import org.remora.memory.Clock;
 
 /** A daemon thread, and a clock whose timers run on it. Thread-safe. */
-final class ThreadClock implements Clock, Executor, AutoCloseable {
+public final class ThreadClock implements Clock, Executor, AutoCloseable {
   private final ScheduledThreadPoolExecutor thread;
 
-  ThreadClock(String name) {
+  /** Its thread gets this name, and starts with the first task. */
+  public ThreadClock(String name) {
     thread =
         new ScheduledThreadPoolExecutor(
             1,

@@ -1,4 +1,4 @@
-package org.remora.group.config;
+package org.remora.admin.spi;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -6,9 +6,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.ServiceHost;
+import org.remora.group.Group;
 import org.remora.group.GroupException;
-import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.StoreReport;
 import org.remora.memory.Value;
@@ -34,8 +36,7 @@ public interface OrderingModule {
    * @param environment the variables that may override settings, and name the file's directory
    * @throws GroupException if the file cannot be read
    */
-  Config configure(
-      GroupFile group, int number, @Nullable Path file, Map<String, String> environment);
+  Config configure(Group group, int number, @Nullable Path file, Map<String, String> environment);
 
   /**
    * Reads and checks a configuration block.
@@ -94,31 +95,22 @@ public interface OrderingModule {
      *
      * @param cutsEarly whether it cuts blocks without waiting for the channel's timeout
      * @param sources further orderers to fetch blocks from, each as {@code HOST:PORT}
+     * @param blocks the channels that it joins. Its host is serving once it has joined all
+     * @param joined gets each of them after the join, on another thread
      */
-    Running start(MemberStarter member, boolean cutsEarly, List<String> sources) throws IOException;
+    Running start(
+        MemberStarter member,
+        boolean cutsEarly,
+        List<String> sources,
+        List<Block> blocks,
+        Consumer<Block> joined)
+        throws IOException;
   }
 
-  /** A running orderer. Thread-safe. */
-  interface Running extends AutoCloseable {
-    /** Its member, which is closed with it. */
-    Member member();
-
-    /**
-     * Its ports: {@code clients}, and {@code participation} and {@code operations} if it has them.
-     */
-    Map<String, InetSocketAddress> ports();
-
-    /**
-     * Joins a channel, unless it has joined with this block before. Waits until the log serves.
-     *
-     * @throws IOException if the group refuses the block
-     */
-    void join(Block block) throws IOException, InterruptedException;
-
-    /** The reason why it has stopped by itself; empty while it runs. */
-    Optional<String> failure();
-
-    @Override
-    void close();
-  }
+  /**
+   * A running orderer.
+   *
+   * @param ports {@code clients}, and {@code participation} and {@code operations} if it has them
+   */
+  record Running(ServiceHost host, Map<String, InetSocketAddress> ports) {}
 }

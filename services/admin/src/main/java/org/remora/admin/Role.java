@@ -1,0 +1,276 @@
+package org.remora.admin;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+import org.remora.admin.signed.Follower;
+import org.remora.admin.signed.SignedRoutes;
+import org.remora.group.Group;
+import org.remora.group.GroupException;
+import org.remora.group.LearnerStarter;
+import org.remora.group.Member;
+import org.remora.group.MemberStarter;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.Successions;
+import org.remora.log.LogStatus;
+import org.remora.memory.Host;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The steps of a {@link ServiceHost} that differ between memories, replicas and learners. The
+ * defaults are a memory's. Used on the host's thread.
+ */
+abstract class Role {
+  private static final Logger LOG = LoggerFactory.getLogger(ServiceHost.class);
+
+  final String name;
+
+  /** Null for a memory. */
+  final @Nullable HostedService service;
+
+  /** Waits so many milliseconds, and returns whether the host must stop. */
+  LongPredicate stops = millis -> false;
+
+  /** Null unless the group can have a successor, and this member can ask for it. */
+  @Nullable Follower follower;
+
+  private final @Nullable Group first;
+
+  Role(String name, @Nullable Group first, @Nullable HostedService service) {
+    this.name = name;
+    this.first = first;
+    this.service = service;
+  }
+
+  /** Catches up with the replacements that happened while this member was down. */
+  void begin(LongPredicate pause) throws IOException, InterruptedException {
+    stops = pause;
+    connect(true);
+    follow(null);
+  }
+
+  final void connect(boolean isMember) {
+    if (first != null && first.toleratesLies() && Follower.mayMove(first)) {
+      try {
+        follower = isMember ? Follower.ofMember(first) : Follower.ofClient(first);
+      } catch (GroupException e) {
+        LOG.warn("{} cannot follow 'remora client replace-replica': {}", name, e.getMessage());
+      }
+    }
+  }
+
+  /** The newest group. */
+  final Group group() {
+    return follower == null ? Objects.requireNonNull(first) : follower.group();
+  }
+
+  /** Asks the replicas once. Returns whether {@link #group} has changed. */
+  final boolean follow(@Nullable Member member) throws IOException, InterruptedException {
+    boolean moved = poll(member);
+    if (moved) {
+      int replica = Successions.replacement(group()).orElseThrow().replica();
+      LOG.warn("{} follows the replacement of replica {}", name, replica);
+    }
+    return moved;
+  }
+
+  boolean poll(@Nullable Member member) throws IOException, InterruptedException {
+    return follower != null && follower.poll();
+  }
+
+  /** Whether another machine has this member's place in the newest group. */
+  boolean isReplaced() {
+    return false;
+  }
+
+  /** Starts the memory that is no part of a member; null if there is none. */
+  @Nullable Host startMemory() throws IOException {
+    return null;
+  }
+
+  /** Waits until the member may start. Returns false if the host must stop, or has moved again. */
+  boolean awaitGroup(HostedService hosted) throws IOException, InterruptedException {
+    return true;
+  }
+
+  Member startMember(HostedService hosted) throws IOException {
+    throw new IllegalStateException(name + " has no member");
+  }
+
+  BooleanSupplier mayOpen(Member member) {
+    return () -> true;
+  }
+
+  AdminServer.Builder port(Member member) {
+    return AdminServer.of(member);
+  }
+
+  /** Whether the member has failed only because of a successor that is not known yet. */
+  boolean awaitsSuccessor(@Nullable Member member) {
+    return false;
+  }
+
+  /** A replica, with or without its memory. */
+  static final class OfReplica extends Role {
+    private static final long PROBE_PAUSE_MILLIS = 1_000;
+    private static final int PROBES_FOR_ALL = 4;
+
+    private final MemberStarter starter;
+    private final int self;
+    private List<InetSocketAddress> addresses = List.of();
+    private boolean hasRun;
+
+    OfReplica(MemberStarter starter, HostedService service) {
+      super("replica " + starter.number(), starter.group(), Objects.requireNonNull(service));
+      this.starter = starter;
+      self = starter.number();
+    }
+
+    private boolean succeeds() {
+      return group().toleratesLies() && Successions.predecessor(group()).isPresent();
+    }
+
+    @Override
+    boolean poll(@Nullable Member member) throws IOException, InterruptedException {
+      return follower != null
+          && follower.poll(self, member == null ? null : member.log(), () -> stops.test(0));
+    }
+
+    @Override
+    boolean isReplaced() {
+      if (!succeeds() || ByzantineGroup.of(group()).hasKeyOf(self)) {
+        return false;
+      }
+      String replaced = name + " was replaced, and this machine lacks the new replica's key";
+      if (!hasRun) {
+        throw new GroupException(replaced);
+      }
+      LOG.warn("{}; it stops", replaced);
+      return true;
+    }
+
+    /** The replicas of a successor wait for the memories, so there the memory starts first. */
+    @Override
+    @Nullable Host startMemory() throws IOException {
+      return succeeds() && starter.hostsMemory() ? group().startMemory(self) : null;
+    }
+
+    @Override
+    @SuppressWarnings("try") // the port only has to be open
+    boolean awaitGroup(HostedService hosted) throws IOException, InterruptedException {
+      addresses = hosted.adminAddresses(group(), self);
+      if (!succeeds()) {
+        return true;
+      }
+      // The memories follow only once f + 1 replicas pass on the end of the old log.
+      try (HttpPort port =
+          addresses.isEmpty() ? null : SignedRoutes.between(group(), self, addresses)) {
+        if (follower != null && !follower.fetchState(self, () -> stops.test(0))) {
+          return false;
+        }
+        // A memory that follows after this replica's start counts as emptied, and must be refilled.
+        // So a replica that moves first waits for all that answer, but one may never follow.
+        GroupFile file = GroupFile.of(group());
+        for (int probes = 1;
+            !Successions.memoriesHaveFollowed(file, self, hasRun && probes <= PROBES_FOR_ALL);
+            probes++) {
+          if (probes == 1) {
+            LOG.warn(
+                "{} waits for the memories to run and follow; until then they refuse it", name);
+          }
+          if (stops.test(PROBE_PAUSE_MILLIS) || follow(null)) {
+            return false;
+          }
+        }
+        return true;
+      }
+    }
+
+    @Override
+    Member startMember(HostedService hosted) throws IOException {
+      hasRun = true;
+      MemberStarter newest = succeeds() ? starter.in(group()).withMemory(false) : starter;
+      return newest.start(hosted.machine(group()));
+    }
+
+    @Override
+    AdminServer.Builder port(Member member) {
+      AdminServer.Builder port = AdminServer.of(member);
+      port.addresses.clear();
+      addresses.forEach(port::alsoListen);
+      return port;
+    }
+  }
+
+  /** A learner. It asks for a successor only while it serves no clients. */
+  static final class OfLearner extends Role {
+    private final LearnerStarter starter;
+    private boolean hasAsked;
+    private boolean isOpen;
+    private CompletableFuture<LogStatus> check = new CompletableFuture<>();
+
+    OfLearner(LearnerStarter starter, String name, HostedService service) {
+      super("learner " + name, starter.group(), Objects.requireNonNull(service));
+      this.starter = starter;
+    }
+
+    /** Connects only when it first has to ask, which keeps the start short. */
+    @Override
+    void begin(LongPredicate pause) {}
+
+    @Override
+    boolean poll(@Nullable Member member) throws IOException, InterruptedException {
+      if (member != null
+          && member.failure().isEmpty()
+          && isOpen
+          && Objects.requireNonNull(service).obstacle().isEmpty()) {
+        return false;
+      }
+      if (!hasAsked) {
+        hasAsked = true;
+        connect(false);
+      }
+      return super.poll(member);
+    }
+
+    @Override
+    Member startMember(HostedService hosted) throws IOException {
+      return starter.in(group()).start(hosted.machine(group()));
+    }
+
+    /** Clients must not see the old states through which a new learner passes. */
+    @Override
+    BooleanSupplier mayOpen(Member member) {
+      check = member.log().summary(); // A learner serves only once it has applied this check.
+      return () -> {
+        isOpen = false;
+        if (check.isDone()) {
+          isOpen = check.join().health().serves();
+          check = isOpen ? check : member.log().summary();
+        }
+        return isOpen;
+      };
+    }
+
+    /** Nobody knows the key of this port, so it serves only its open routes. */
+    @Override
+    AdminServer.Builder port(Member member) {
+      byte[] key = new byte[32];
+      new SecureRandom().nextBytes(key);
+      return new AdminServer.Builder(member.log(), Access.ofKey(key));
+    }
+
+    @Override
+    boolean awaitsSuccessor(@Nullable Member member) {
+      return follower != null && member != null && Follower.isReplaced(member.log());
+    }
+  }
+}

@@ -1,0 +1,367 @@
+package org.remora.admin;
+
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.ClosedReplicaException;
+import org.remora.group.Group;
+import org.remora.group.LearnerStarter;
+import org.remora.group.Member;
+import org.remora.group.MemberStarter;
+import org.remora.group.Service;
+import org.remora.memory.Host;
+
+/**
+ * Runs a replica or learner with its service, or a memory, until it fails or is closed. When a
+ * replica of a Byzantine group is replaced, the host starts everything again in the successor.
+ * Thread-safe.
+ *
+ * <pre>{@code
+ * try (ServiceHost host = ServiceHost.start(Group.read(file).member(1), service)) {
+ *   host.ended().join();
+ * }
+ * }</pre>
+ *
+ * <p>The order of the start is: memory, member, service, {@linkplain AdminServer admin port}. The
+ * methods that start a host return when all is open, or as soon as it has to wait for other
+ * members. They throw as {@link MemberStarter#start} does, and then nothing is left running. {@link
+ * #ended} reports all later errors.
+ */
+public final class ServiceHost implements AutoCloseable {
+  private static final long START_POLL_MILLIS = 10;
+  private static final long POLL_MILLIS = 250;
+  private static final long FOLLOW_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final Role role;
+  private final Thread thread;
+  private final CountDownLatch closing = new CountDownLatch(1);
+  private final CompletableFuture<@Nullable Void> started = new CompletableFuture<>();
+  private final CompletableFuture<@Nullable Void> ended = new CompletableFuture<>();
+  private volatile Run run = new Run();
+  private volatile boolean aborts;
+
+  /** Starts a memory in a group, or in its successor. */
+  @FunctionalInterface
+  public interface MemoryStarter {
+    /** As {@link Group#startMemory}. */
+    Host start(Group group) throws IOException;
+  }
+
+  private ServiceHost(Role role) {
+    this.role = role;
+    thread = new Thread(this::runAll, "remora-host of " + role.name);
+  }
+
+  /** Starts a replica. */
+  public static ServiceHost start(MemberStarter member, HostedService service) throws IOException {
+    return start(new Role.OfReplica(member, service));
+  }
+
+  /** Starts a replica of a typed service. {@link org.remora.group.Replicated#of} takes requests. */
+  public static ServiceHost start(MemberStarter member, Service<?> service) throws IOException {
+    return start(member, group -> service.machine());
+  }
+
+  /** Starts a learner, which has this name in messages. */
+  public static ServiceHost start(LearnerStarter learner, String name, HostedService service)
+      throws IOException {
+    return start(new Role.OfLearner(learner, name, service));
+  }
+
+  /** Starts the memory with this number, as by {@code newest -> newest.startMemory(number)}. */
+  public static ServiceHost start(Group group, int number, MemoryStarter memory)
+      throws IOException {
+    return start(
+        new Role("memory " + number, group, null) {
+          @Override
+          Host startMemory() throws IOException {
+            return memory.start(group());
+          }
+        });
+  }
+
+  private static ServiceHost start(Role role) throws IOException {
+    ServiceHost host = new ServiceHost(role);
+    host.thread.start();
+    try {
+      host.started.join();
+      return host;
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof IOException cause) {
+        throw cause;
+      }
+      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    }
+  }
+
+  /** Takes over a running memory, which follows no successor. */
+  public static ServiceHost adopt(Host memory) throws IOException {
+    return start(
+        new Role("memory " + memory.number(), null, null) {
+          @Override
+          Host startMemory() {
+            return memory;
+          }
+        });
+  }
+
+  /** Takes over a running replica, which follows no successor and has its state machine already. */
+  public static ServiceHost adopt(Member member, HostedService service) throws IOException {
+    return start(
+        new Role("the service", null, service) {
+          @Override
+          Member startMember(HostedService same) {
+            return member;
+          }
+        });
+  }
+
+  /** The member, while its service is open. A successor has another one, so do not keep it. */
+  public Optional<Member> member() {
+    Run now = run;
+    return now.isOpen ? Optional.ofNullable(now.member) : Optional.empty();
+  }
+
+  /** The first address of the admin port, with the port that the system chose, once it is open. */
+  public Optional<InetSocketAddress> adminAddress() {
+    return Optional.ofNullable(run.admin).map(AdminServer::address);
+  }
+
+  /** Whether the service is open, and {@link HostedService#prepare} has returned. */
+  public boolean isServing() {
+    Run now = run;
+    return now.isOpen && now.isPrepared;
+  }
+
+  /**
+   * Waits until the host {@link #isServing} and its log serves, and returns the member.
+   *
+   * @throws ClosedReplicaException if the host has ended
+   * @throws IllegalStateException if it hosts only a memory
+   */
+  public Member awaitReady(Duration timeout) throws InterruptedException, TimeoutException {
+    if (role.service == null) {
+      throw new IllegalStateException(role.name + " has no log to wait for");
+    }
+    long start = System.nanoTime();
+    while (!ended.isDone()) {
+      String waitsFor = role.name + " is not ready: its service has not started";
+      Member member = member().orElse(null);
+      try {
+        if (member != null && isServing()) {
+          member.awaitReady(Duration.ZERO);
+          return member;
+        }
+      } catch (TimeoutException | ClosedReplicaException e) {
+        waitsFor =
+            String.valueOf(e.getMessage()).replace(" after 0 ms", ""); // A successor may follow.
+      }
+      if (System.nanoTime() - start >= TimeUnit.NANOSECONDS.convert(timeout)) {
+        throw new TimeoutException(waitsFor);
+      }
+      Thread.sleep(START_POLL_MILLIS);
+    }
+    throw new ClosedReplicaException(failure().orElse(role.name + " is closed"));
+  }
+
+  /**
+   * Completes when all is released: after {@link #close}, or when a replica on another machine has
+   * replaced this one. It fails with a {@link ClosedReplicaException} if a part has stopped by
+   * itself or not cleanly, and otherwise with the exception of the step that failed.
+   */
+  public CompletableFuture<@Nullable Void> ended() {
+    return ended.copy();
+  }
+
+  /** The reason for people, if {@link #ended} has failed. */
+  public Optional<String> failure() {
+    return ended.isCompletedExceptionally()
+        ? Optional.of(ended.handle((none, why) -> describe(why)).join())
+        : Optional.empty();
+  }
+
+  private String describe(Throwable why) {
+    return why instanceof ClosedReplicaException
+        ? String.valueOf(why.getMessage())
+        : role.name + " has stopped: " + why;
+  }
+
+  /**
+   * Stops in good order, and returns when all is released. It never throws, and may be repeated. On
+   * the member's event loop and on the host's thread it returns at once.
+   */
+  @Override
+  public void close() {
+    closing.countDown();
+    Member member = run.member;
+    if (!Thread.currentThread().equals(thread)
+        && (member == null || !member.node().isEventLoop())) {
+      ended.handle((none, why) -> true).join();
+    }
+  }
+
+  /** As {@link #close}, but the member stops as {@link Member#abort} does. */
+  public void abort() {
+    aborts = true;
+    close();
+  }
+
+  /**
+   * Waits, and returns whether the host must stop. Its caller may start other members meanwhile.
+   */
+  private boolean isClosedAfter(long millis) {
+    started.complete(null);
+    try {
+      return closing.await(millis, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      closing.countDown();
+      return true;
+    }
+  }
+
+  private void runAll() {
+    try {
+      role.begin(this::isClosedAfter);
+      while (closing.getCount() > 0 && !role.isReplaced()) {
+        run = new Run();
+        run.complete();
+      }
+      ended.complete(null);
+      started.complete(null);
+    } catch (Exception | Error e) {
+      ended.completeExceptionally(e);
+      started.completeExceptionally(e);
+    }
+  }
+
+  private interface Part extends AutoCloseable {
+    @Override
+    void close();
+  }
+
+  /** The parts of the host in one group. */
+  @SuppressWarnings("try") // the resources only give the order of the stop
+  private final class Run {
+    volatile @Nullable Member member;
+    volatile @Nullable AdminServer admin;
+    volatile boolean isOpen;
+    volatile boolean isPrepared;
+    private @Nullable Host memory;
+    private @Nullable FutureTask<Boolean> preparation;
+    private boolean hasMoved;
+
+    /** Runs until the host is closed or the group has a successor. */
+    void complete() throws Exception {
+      try (Host own = role.startMemory()) {
+        memory = own;
+        if (role.service == null) {
+          watch(() -> false, POLL_MILLIS);
+        } else if (role.awaitGroup(role.service)) {
+          serve(role.service);
+        }
+      }
+      if (!hasMoved) {
+        require(failure()); // The last writes may have failed.
+      }
+    }
+
+    private void serve(HostedService service) throws Exception {
+      // The ports close after the member, so that they pass on the answers to pending commands.
+      try (Part fourth = service::close;
+          Part third = this::closePort;
+          Part second = this::stopMember;
+          Part first = service::drain) {
+        Member running = role.startMember(service);
+        member = running;
+        if (watch(role.mayOpen(running), START_POLL_MILLIS)) {
+          AdminServer.Builder port = role.port(running).waitsFor(service::obstacle);
+          service.open(running, port);
+          admin = port.addresses.isEmpty() ? null : port.start();
+          isOpen = true;
+          preparation = new FutureTask<>(() -> prepare(service));
+          Thread preparing = new Thread(preparation, "remora-prepare " + role.name);
+          preparing.setDaemon(true);
+          preparing.start();
+          watch(() -> false, POLL_MILLIS);
+        }
+      }
+    }
+
+    private boolean prepare(HostedService service) throws IOException, InterruptedException {
+      service.prepare();
+      isPrepared = true;
+      return true;
+    }
+
+    /** Returns true when {@code done}, and false if this run has to end first. */
+    private boolean watch(BooleanSupplier done, long pollMillis) throws Exception {
+      long askedAt = System.nanoTime();
+      while (!done.getAsBoolean()) {
+        if (isClosedAfter(pollMillis)) {
+          return false;
+        }
+        // Read first: the failure of the member also fails the preparation, and is the better
+        // reason.
+        FutureTask<Boolean> finished =
+            preparation != null && preparation.isDone() ? preparation : null;
+        Optional<String> why = failure();
+        // A replica that has missed a replacement fails at the successor's memories, so ask first.
+        if (why.isPresent() || System.nanoTime() - askedAt >= FOLLOW_NANOS) {
+          hasMoved = role.follow(member);
+          if (hasMoved) {
+            return false;
+          }
+          askedAt = System.nanoTime();
+        }
+        require(why);
+        try {
+          if (finished != null && why.isEmpty()) {
+            finished.get();
+          }
+        } catch (ExecutionException e) {
+          throw e.getCause() instanceof Exception cause ? cause : e;
+        }
+      }
+      return true;
+    }
+
+    private Optional<String> failure() {
+      return Optional.ofNullable(member)
+          .flatMap(Member::failure)
+          .or(
+              () ->
+                  Optional.ofNullable(memory)
+                      .flatMap(Host::failure)
+                      .map(why -> "" + why.getMessage()))
+          .or(() -> isOpen && role.service != null ? role.service.failure() : Optional.empty());
+    }
+
+    private void require(Optional<String> failure) {
+      if (failure.isPresent() && !role.awaitsSuccessor(member)) {
+        throw new ClosedReplicaException(role.name + " has stopped: " + failure.get());
+      }
+    }
+
+    private void stopMember() {
+      isOpen = false;
+      Optional.ofNullable(member).ifPresent(aborts ? Member::abort : Member::close);
+      if (preparation != null) {
+        preparation.cancel(true);
+      }
+    }
+
+    private void closePort() {
+      Optional.ofNullable(admin).ifPresent(AdminServer::close);
+    }
+  }
+}

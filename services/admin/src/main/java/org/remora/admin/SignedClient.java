@@ -1,0 +1,457 @@
+package org.remora.admin;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.net.UnknownHostException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.ObjIntConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.admin.signed.Follower;
+import org.remora.admin.signed.SignedRoutes;
+import org.remora.admin.signed.ThreadClock;
+import org.remora.byzantine.keys.PublicKey;
+import org.remora.byzantine.log.ByzantineClient;
+import org.remora.byzantine.log.ByzantineLog;
+import org.remora.byzantine.log.FinalState;
+import org.remora.crash.log.OverloadedException;
+import org.remora.group.Group;
+import org.remora.group.GroupException;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.Replacement;
+import org.remora.memory.Signer;
+import org.remora.memory.Value;
+
+/**
+ * A client, or the administrator, of any service on the Byzantine log. It asks all replicas, and
+ * believes an answer once f + 1 replicas have given that answer, where f is the number of replicas
+ * that may lie. Thread-safe.
+ */
+@SuppressWarnings("exports") // its users require the Byzantine log
+public final class SignedClient implements AutoCloseable {
+  /** The time that one replica gets for one answer. */
+  public static final Duration ANSWER_MAX = Duration.ofSeconds(4);
+
+  /** The bits below the time in the number of a session, for clients that start together. */
+  private static final int RANDOM_BITS = 20;
+
+  /** The most that an answer adds to a chunk of the final state. */
+  private static final int CHUNK_HEADER_BYTES_MAX = 1_024;
+
+  /**
+   * The most open exchanges with one replica: those of all unanswered requests, and as many old
+   * ones.
+   */
+  public static final int EXCHANGES_MAX = 2 * ByzantineClient.REQUESTS_MAX;
+
+  /** The additions of clients in flight. */
+  private static final int ADDITIONS_MAX = ByzantineClient.REQUESTS_MAX / 2;
+
+  private static final Duration FOLLOW_PAUSE = Duration.ofMillis(250);
+
+  private volatile List<InetSocketAddress> replicas;
+  private final Duration patience;
+  private final Access security;
+  private final int answerBytesMax;
+  private final ByzantineLog first;
+  private final int commandBytes;
+  private final List<HttpClient> http;
+
+  /** For each replica, the exchanges that have not ended. */
+  private final List<Set<CompletableFuture<?>>> exchanges = new ArrayList<>();
+
+  private ByzantineClient client;
+
+  /** The thread of {@link #client}. */
+  private final ThreadClock thread = new ThreadClock("remora-client");
+
+  /** Looks for a successor. Its thread starts when a replica reports one. */
+  private final ThreadClock following = new ThreadClock("remora-client-follower");
+
+  private final AtomicBoolean isFollowing = new AtomicBoolean();
+
+  /** Null if this client does not follow replacements. */
+  private final @Nullable Follower follower;
+
+  private final int number;
+  private volatile int logNumber;
+
+  /** The last reason why a replica gave no answer. */
+  private volatile String why =
+      "the client needs f + 1 matching answers, because up to f replicas may be Byzantine";
+
+  /** Whether this client ends the log. It then needs its connections for the final state. */
+  private volatile boolean handsOver;
+
+  /** The note about the successor, once this client has closed because the log has ended. */
+  private volatile @Nullable String successor;
+
+  /**
+   * Creates a client of these replicas. It does not follow the replacement of one; see {@link #of}.
+   *
+   * @param number the number of the client
+   * @param signer signs for it
+   * @param patience the time-out of a request
+   * @param security how the client and the replicas authenticate each other
+   */
+  public SignedClient(
+      ByzantineLog log,
+      int number,
+      Signer signer,
+      List<InetSocketAddress> replicas,
+      Duration patience,
+      Access security) {
+    this(log, number, signer, replicas, patience, security, null);
+  }
+
+  private SignedClient(
+      ByzantineLog log,
+      int number,
+      Signer signer,
+      List<InetSocketAddress> replicas,
+      Duration patience,
+      Access security,
+      @Nullable Follower follower) {
+    this.number = number;
+    this.follower = follower;
+    logNumber = log.number();
+    this.replicas = List.copyOf(replicas);
+    this.patience = patience;
+    this.security = security;
+    answerBytesMax = Math.max(log.entryBytes(), log.chunkBytes() + CHUNK_HEADER_BYTES_MAX);
+    http = security.connections(replicas.size());
+    first = log;
+    commandBytes = log.clientBytes() - signer.key().length(); // a request may carry the key
+    replicas.forEach(replica -> exchanges.add(ConcurrentHashMap.newKeySet()));
+    long random = ThreadLocalRandom.current().nextLong(1L << RANDOM_BITS);
+    client =
+        new ByzantineClient(
+            log,
+            number,
+            signer,
+            System.currentTimeMillis() << RANDOM_BITS | random,
+            thread,
+            this::ask);
+    var unused = client.ended().thenAcceptAsync(this::ended, thread);
+  }
+
+  /**
+   * Creates a client of a group, with the key {@code client-NUMBER.pem} of its directory of keys.
+   * This client follows the replacement of a replica, and each of its commands takes effect once.
+   *
+   * @param patience the time-out of a request
+   * @throws org.remora.group.GroupException if the group is not Byzantine, or a key or certificate
+   *     cannot be read
+   */
+  public static SignedClient of(Group group, int number, Duration patience) {
+
+    ByzantineGroup keys = ByzantineGroup.of(group);
+    return new SignedClient(
+        keys.log(),
+        number,
+        keys.ofClient(number),
+        Follower.ports(group),
+        patience,
+        Access.ofClient(group),
+        Follower.ofClient(group));
+  }
+
+  private void ended(Value note) {
+    if (handsOver) {
+      return;
+    }
+    if (follower != null && Replacement.ofNote(note.asText()).isPresent()) {
+      why = "a replica is being replaced, and the successor has not begun";
+      follow();
+    } else {
+      successor = note.asText().lines().findFirst().orElse("");
+      client.close();
+    }
+  }
+
+  /** A replica reports a replacement. It may lie, so requests go on meanwhile. */
+  private void follow() {
+    if (follower != null && !handsOver && isFollowing.compareAndSet(false, true)) {
+      following.execute(() -> poll(follower));
+    }
+  }
+
+  private void poll(Follower from) {
+    try {
+      if (from.poll()) {
+        Group next = from.group();
+        ByzantineGroup keys = ByzantineGroup.of(next);
+        Signer signer = keys.ofClient(number);
+        thread.execute(() -> continueIn(keys.log(), signer, Follower.ports(next)));
+        return;
+      }
+    } catch (IOException | GroupException e) {
+      why = "cannot follow the replacement of a replica: " + e.getMessage();
+    } catch (InterruptedException closed) {
+      return;
+    }
+    following.after(FOLLOW_PAUSE.toNanos(), () -> poll(from));
+  }
+
+  private void continueIn(ByzantineLog log, Signer signer, List<InetSocketAddress> addresses) {
+    replicas = addresses;
+    logNumber = log.number();
+    client = client.continueIn(log, signer, thread, this::ask);
+    isFollowing.set(false);
+    var unused = client.ended().thenAcceptAsync(this::ended, thread);
+  }
+
+  /**
+   * Ends the log for good, as its administrator, and fetches the state with which the successor
+   * begins. After a failure, call it again with a new client.
+   *
+   * @param group names the keys of the successor, as {@link Signer#group}
+   * @param note tells other clients where to find the successor
+   * @throws AdminException if that takes longer than the time-out of a request, or {@link
+   *     ByzantineClient#end} refuses
+   */
+  public FinalState handOver(ByzantineLog next, Value group, String note)
+      throws AdminException, InterruptedException {
+    handsOver = true;
+    return await(() -> client.end(next, group, Value.of(note)));
+  }
+
+  /**
+   * Ends the log as {@link #handOver} does, but returns at once. The client repeats its request
+   * until it is closed.
+   *
+   * @return fails if the replicas refuse, or if the log has another successor
+   */
+  public CompletableFuture<FinalState> beginHandOver(ByzantineLog next, Value group, String note) {
+    handsOver = true;
+    return CompletableFuture.completedFuture(Value.of(note))
+        .thenComposeAsync(text -> client.end(next, group, text), thread);
+  }
+
+  /**
+   * Whether this client has closed because f + 1 replicas have reported that the log was handed
+   * over. They report it only in answer to a request, which then fails.
+   */
+  public boolean isHandedOver() {
+    return successor != null;
+  }
+
+  /**
+   * Adds clients, as the administrator; see {@link ByzantineClient#addClient}. Repeating the call
+   * is harmless.
+   *
+   * @param added gets each key with the number of its client, in the order of the keys
+   * @throws AdminException if the replicas refuse a key, or do not answer. Later keys may have been
+   *     added
+   */
+  public void addClients(List<PublicKey> keys, ObjIntConsumer<PublicKey> added)
+      throws AdminException, InterruptedException {
+    for (int from = 0; from < keys.size(); from += ADDITIONS_MAX) {
+      List<PublicKey> some = keys.subList(from, Math.min(keys.size(), from + ADDITIONS_MAX));
+      List<CompletableFuture<Integer>> numbers =
+          await(
+              () ->
+                  CompletableFuture.completedFuture(
+                      some.stream().map(key -> client.addClient(key.toValue())).toList()));
+      for (int i = 0; i < some.size(); i++) {
+        CompletableFuture<Integer> next = numbers.get(i);
+        added.accept(some.get(i), await(() -> next));
+      }
+    }
+  }
+
+  /**
+   * Removes a client, as the administrator; see {@link ByzantineClient#removeClient}.
+   *
+   * @throws AdminException if the replicas refuse, or do not answer
+   */
+  public void removeClient(int removed) throws AdminException, InterruptedException {
+    await(() -> client.removeClient(removed));
+  }
+
+  /**
+   * Gives a client a new key, as the administrator; see {@link ByzantineClient#rekeyClient}.
+   *
+   * @throws AdminException if the replicas refuse, or do not answer
+   */
+  public void rekeyClient(int changed, PublicKey key) throws AdminException, InterruptedException {
+    await(() -> client.rekeyClient(changed, key.toValue()));
+  }
+
+  /**
+   * Lists all clients with their keys, as the administrator.
+   *
+   * @throws AdminException if the replicas refuse, or do not answer
+   */
+  public SortedMap<Integer, PublicKey> clients() throws AdminException, InterruptedException {
+    SortedMap<Integer, PublicKey> all = new TreeMap<>();
+    SortedMap<Integer, Value> page;
+    do {
+      page = await(() -> client.clients(all.isEmpty() ? 0 : all.lastKey()));
+      page.forEach((each, key) -> all.put(each, PublicKey.of(key.toBytes())));
+    } while (!page.isEmpty());
+    return all;
+  }
+
+  private void ask(int replica, Value request, Consumer<Value> answer) {
+    var unused =
+        exchange(
+                replica,
+                SignedRoutes.PATH,
+                HttpRequest.newBuilder()
+                    .header(SignedRoutes.LOG_HEADER, Integer.toString(logNumber))
+                    .POST(BodyPublishers.ofByteArray(request.toBytes())))
+            .thenAcceptAsync(answer, thread)
+            .exceptionally(
+                failure -> {
+                  String authority = AdminClient.authority(replicas.get(replica - 1));
+                  why =
+                      "replica "
+                          + replica
+                          + " at "
+                          + authority
+                          + ": "
+                          + AdminClient.reason(failure);
+                  return null;
+                });
+  }
+
+  /**
+   * The body of one replica's answer. A Byzantine replica may never finish its answers, while the
+   * others let the client go on at full speed. So the open exchanges are limited in number, too.
+   */
+  @SuppressWarnings("CollectionUndefinedEquality") // futures are compared by identity
+  private CompletableFuture<Value> exchange(int replica, String path, HttpRequest.Builder request) {
+    try {
+      String authority = AdminClient.forUri(replicas.get(replica - 1));
+      request.uri(URI.create(security.scheme() + "://" + authority + path));
+    } catch (UnknownHostException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+    Set<CompletableFuture<?>> open = exchanges.get(replica - 1);
+    if (open.size() >= EXCHANGES_MAX) {
+      return CompletableFuture.failedFuture(
+          new IOException("it has not answered " + EXCHANGES_MAX + " requests"));
+    }
+    CompletableFuture<HttpResponse<byte[]>> answer =
+        AdminClient.exchange(http.get(replica - 1), request.build(), answerBytesMax, ANSWER_MAX);
+    open.add(answer);
+    return answer.whenComplete((whole, failure) -> open.remove(answer)).thenApply(this::body);
+  }
+
+  private Value body(HttpResponse<byte[]> answer) {
+    if (answer.statusCode() == SignedRoutes.GONE) {
+      follow();
+      throw new UncheckedIOException(new IOException("it reports that a replica was replaced"));
+    }
+    if (answer.statusCode() != 200) {
+      throw new UncheckedIOException(
+          new IOException("unexpected answer: status " + answer.statusCode()));
+    }
+    return Value.of(answer.body());
+  }
+
+  /** The log with which this client began. */
+  public ByzantineLog log() {
+    return first;
+  }
+
+  /** The most bytes that a command of this client can have. */
+  public int commandBytes() {
+    return commandBytes;
+  }
+
+  /** Gets a path from one replica, from 1. The body is false if that replica lies. */
+  public <T> T get(int replica, String path, Function<Value, T> decoder)
+      throws AdminException, InterruptedException {
+    return await(() -> exchange(replica, path, HttpRequest.newBuilder()).thenApply(decoder));
+  }
+
+  /**
+   * As {@link #append}, but returns at once. The future fails with an {@link AdminException}, or
+   * with an {@link OverloadedException} if too many requests are unanswered.
+   */
+  public CompletableFuture<Value> beginAppend(Value command) {
+    return submit(() -> client.append(command))
+        .exceptionallyCompose(
+            failed ->
+                CompletableFuture.failedFuture(
+                    failed.getCause() instanceof OverloadedException ? failed : noAnswer(failed)));
+  }
+
+  /**
+   * Appends a command.
+   *
+   * @return the result of the state machine
+   * @throws AdminException if the replicas refuse, or do not answer
+   */
+  public Value append(Value command) throws AdminException, InterruptedException {
+    return await(() -> client.append(command));
+  }
+
+  /**
+   * Asks the state machine any question, linearizably.
+   *
+   * @throws AdminException if the replicas refuse, or do not answer
+   */
+  public Value read(Value question) throws AdminException, InterruptedException {
+    return await(() -> client.read(question));
+  }
+
+  private <T> T await(Supplier<CompletableFuture<T>> call)
+      throws AdminException, InterruptedException {
+    try {
+      return submit(call).get();
+    } catch (ExecutionException failed) {
+      throw noAnswer(failed);
+    }
+  }
+
+  /** Makes a call on the client's thread. Its future fails at the end of the time-out. */
+  private <T> CompletableFuture<T> submit(Supplier<CompletableFuture<T>> call) {
+    return CompletableFuture.completedFuture(call)
+        .thenComposeAsync(Supplier::get, thread)
+        .orTimeout(patience.toNanos(), TimeUnit.NANOSECONDS);
+  }
+
+  private AdminException noAnswer(Throwable failed) {
+    Throwable cause = Objects.requireNonNullElse(failed.getCause(), failed);
+    if (cause instanceof TimeoutException) {
+      return new AdminException(
+          "too few replicas gave the same answer within " + patience.toSeconds() + " s; " + why);
+    } else if (successor != null) {
+      return new AdminException(
+          "this group has handed the store over to " + successor + "; use that group instead");
+    }
+    return new AdminException(String.valueOf(cause.getMessage()));
+  }
+
+  /** Ends the client. Changes that were not answered may or may not take effect. */
+  @Override
+  public void close() {
+    thread.close();
+    following.close();
+    exchanges.forEach(open -> open.forEach(exchange -> exchange.cancel(true)));
+  }
+}
