@@ -265,4 +265,9 @@ public final class CoordinationService implements HostedService {
   public void close() {
     Optional.ofNullable(server).ifPresent(CoordinationServer::close);
   }
+
+  @Override
+  public void report(String line) {
+    say.accept(line);
+  }
 }

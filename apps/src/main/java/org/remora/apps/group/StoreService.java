@@ -102,4 +102,9 @@ public final class StoreService implements HostedService {
       throw new IOException("--restore: " + why.getMessage(), why);
     }
   }
+
+  @Override
+  public void report(String line) {
+    Hosting.say(err, line);
+  }
 }

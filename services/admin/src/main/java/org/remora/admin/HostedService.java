@@ -7,6 +7,7 @@ import java.util.Optional;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
+import org.slf4j.LoggerFactory;
 
 /**
  * A service as a {@link ServiceHost} runs it. Only {@link #machine} is required, so {@code group ->
@@ -54,4 +55,9 @@ public interface HostedService {
 
   /** Releases the rest. The member has stopped, and has answered its pending commands. */
   default void close() {}
+
+  /** Gets a line for the operator about a replacement, at any time. By default it is logged. */
+  default void report(String line) {
+    LoggerFactory.getLogger(ServiceHost.class).warn(line);
+  }
 }

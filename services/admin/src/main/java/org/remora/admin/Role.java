@@ -21,7 +21,6 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.Successions;
 import org.remora.log.LogStatus;
 import org.remora.memory.Host;
-import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
@@ -29,7 +28,6 @@ import org.slf4j.LoggerFactory;
  * defaults are a memory's. Used on the host's thread.
  */
 abstract class Role {
-  private static final Logger LOG = LoggerFactory.getLogger(ServiceHost.class);
 
   final String name;
 
@@ -62,8 +60,16 @@ abstract class Role {
       try {
         follower = isMember ? Follower.ofMember(first) : Follower.ofClient(first);
       } catch (GroupException e) {
-        LOG.warn("{} cannot follow 'remora client replace-replica': {}", name, e.getMessage());
+        say("cannot follow 'remora client replace-replica': " + e.getMessage());
       }
+    }
+  }
+
+  final void say(String line) {
+    if (service == null) {
+      LoggerFactory.getLogger(ServiceHost.class).warn("{} {}", name, line);
+    } else {
+      service.report(name + " " + line);
     }
   }
 
@@ -77,7 +83,7 @@ abstract class Role {
     boolean moved = poll(member);
     if (moved) {
       int replica = Successions.replacement(group()).orElseThrow().replica();
-      LOG.warn("{} follows the replacement of replica {}", name, replica);
+      say("follows the replacement of replica " + replica);
     }
     return moved;
   }
@@ -149,11 +155,11 @@ abstract class Role {
       if (!succeeds() || ByzantineGroup.of(group()).hasKeyOf(self)) {
         return false;
       }
-      String replaced = name + " was replaced, and this machine lacks the new replica's key";
+      String replaced = "was replaced, and this machine lacks the new replica's key";
       if (!hasRun) {
-        throw new GroupException(replaced);
+        throw new GroupException(name + " " + replaced);
       }
-      LOG.warn("{}; it stops", replaced);
+      say(replaced + "; it stops");
       return true;
     }
 
@@ -183,8 +189,7 @@ abstract class Role {
             !Successions.memoriesHaveFollowed(file, self, hasRun && probes <= PROBES_FOR_ALL);
             probes++) {
           if (probes == 1) {
-            LOG.warn(
-                "{} waits for the memories to run and follow; until then they refuse it", name);
+            say("waits for the memories to run and follow; until then they refuse it");
           }
           if (stops.test(PROBE_PAUSE_MILLIS) || follow(null)) {
             return false;
