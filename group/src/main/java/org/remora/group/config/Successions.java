@@ -36,6 +36,7 @@ import org.slf4j.LoggerFactory;
 public final class Successions {
   private static final String FOLDER = "successions";
   private static final long PROBE_SECONDS = 2;
+  private static final long PROBE_SECONDS_MAX = 6;
 
   private Successions() {}
 
@@ -231,14 +232,16 @@ public final class Successions {
    * themselves, and a replica must not start before them: it would stop, as at memories of another
    * log. The replica must not be running. Takes a few seconds at most.
    *
+   * @param attempt from 1. Later ones wait longer, because a busy machine connects slowly
    * @param all whether the other memories must have followed too, unless they are silent
    * @throws IOException if the replica's address cannot be used
    */
-  public static boolean memoriesHaveFollowed(GroupFile group, int replica, boolean all)
+  public static boolean memoriesHaveFollowed(GroupFile group, int replica, int attempt, boolean all)
       throws IOException, InterruptedException {
     ByzantineGroup keys = keys(group);
+    long seconds = Math.min(attempt * PROBE_SECONDS, PROBE_SECONDS_MAX);
     try (Node probe = Starts.process(group, replica, keys.verifier(), false)) {
-      probe.defineAtMajority(keys.region()).get(PROBE_SECONDS, TimeUnit.SECONDS);
+      probe.defineAtMajority(keys.region()).get(seconds, TimeUnit.SECONDS);
       for (int memory = 1; all && memory <= probe.memories(); memory++) {
         probe
             .defineAt(memory, keys.region())

@@ -186,7 +186,8 @@ abstract class Role {
         // So a replica that moves first waits for all that answer, but one may never follow.
         GroupFile file = GroupFile.of(group());
         for (int probes = 1;
-            !Successions.memoriesHaveFollowed(file, self, hasRun && probes <= PROBES_FOR_ALL);
+            !Successions.memoriesHaveFollowed(
+                file, self, probes, hasRun && probes <= PROBES_FOR_ALL);
             probes++) {
           if (probes == 1) {
             say("waits for the memories to run and follow; until then they refuse it");
