@@ -190,6 +190,10 @@ final class Provider extends FileSystemProvider {
 
   @Override
   public void copy(Path from, Path to, CopyOption... options) throws IOException {
+    if (Files.isDirectory(from)) {
+      createDirectory(to);
+      return;
+    }
     try (InputStream in = newInputStream(from)) {
       Files.copy(in, to, options);
     }
