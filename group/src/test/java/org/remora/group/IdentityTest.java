@@ -1,8 +1,13 @@
 package org.remora.group;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.group.Site.LIMIT;
+import static org.remora.group.Site.add;
+import static org.remora.group.Site.count;
+import static org.remora.group.Site.get;
+import static org.remora.group.Site.replica;
+import static org.remora.group.Site.status;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,18 +18,15 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.crash.log.Configuration.Change;
 import org.remora.crash.log.LossReport;
-import org.remora.crash.log.Replica;
-import org.remora.crash.log.ReplicaStatus;
-import org.remora.memory.Value;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.disk.StoreCheck;
 import org.remora.socket.MemoryHost;
@@ -35,12 +37,18 @@ import org.remora.tests.support.Integration;
  * refusal that names the cause and destroys nothing. All groups have the same key.
  */
 @Integration
+@ParameterizedClass(name = "seed {0}")
+@MethodSource("org.remora.group.Site#seeds")
 class IdentityTest {
-  private static final Duration LONG = Duration.ofMinutes(1);
+
   private static final String ID = "id: 0a1b2c3d\n";
 
-  @TempDir private Path folder;
+  private final Site site;
   private final List<AutoCloseable> started = new ArrayList<>();
+
+  IdentityTest(long seed) {
+    site = new Site(seed);
+  }
 
   @AfterEach
   void stop() throws Exception {
@@ -50,105 +58,108 @@ class IdentityTest {
     started.clear();
   }
 
-  /** Writes a group of three machines, of which the first {@code members} are no spares. */
-  private Path write(String name, String head, int members) throws IOException {
-    Files.writeString(folder.resolve("key"), "ab".repeat(16));
+  /** Gives three machines the file of group a or b. The first {@code members} are no spares. */
+  private String write(String name, String head, int members) throws IOException {
     StringBuilder text = new StringBuilder(head + "key-file: key\ndirectory: " + name + "\n");
     for (String kind : List.of("memories", "replicas")) {
       text.append(kind).append(":\n");
       for (int n = 1; n <= 3; n++) {
-        text.append("  - listen: unix:%s-%c%d\n".formatted(name, kind.charAt(0), n));
+        text.append("  - listen: ").append(address(name, kind, n)).append('\n');
         text.append("    spare: ").append(n > members).append('\n');
       }
     }
-    text.append("log:\n  ring: 16\n  window: 4\n  heartbeat-micros: 50000\n");
-    return Files.writeString(folder.resolve(name + ".yaml"), text);
+    text.append("log:\n  ring: 16\n  window: 4\n");
+    for (int n = 1; n <= 3; n++) {
+      Files.writeString(site.path(n, "key"), "ab".repeat(16));
+      Files.writeString(site.path(n, name + ".yaml"), text);
+    }
+    return name + ".yaml";
   }
 
-  private static void edit(Path file, String text, String replacement) throws IOException {
-    Files.writeString(file, Files.readString(file).replace(text, replacement));
+  private String address(String group, String kind, int machine) {
+    int port = (group.equals("a") ? 7000 : 8000) + (kind.equals("memories") ? 100 : 200);
+    return site.address(machine, port).toString();
+  }
+
+  private void edit(String name, String text, String replacement) throws IOException {
+    for (int n = 1; n <= 3; n++) {
+      Path file = site.path(n, name);
+      Files.writeString(file, Files.readString(file).replace(text, replacement));
+    }
+  }
+
+  private MemberStarter member(String file, int number) {
+    return Group.read(site.path(number, file)).member(number);
   }
 
   private Member start(MemberStarter starter) throws IOException {
-    Member member = starter.forTests().start(new Sum());
+    Member member = site.start(starter.forTests());
     started.add(member);
     return member;
   }
 
-  private Member start(Path file, int number) throws IOException {
-    return start(Group.read(file).member(number));
+  private Member start(String file, int number) throws IOException {
+    return start(member(file, number));
   }
 
-  private List<Member> startAll(Path file) throws Exception {
+  private MemoryHost startMemory(String file, int number) throws IOException {
+    Group group = Group.read(site.path(number, file));
+    var host = (MemoryHost) site.cluster.machine(number).run(() -> group.startMemory(number));
+    started.add(host);
+    return host;
+  }
+
+  private List<Member> startAll(String file) throws Exception {
     List<Member> all = List.of(start(file, 1), start(file, 2), start(file, 3));
-    all.get(0).awaitReady(LONG);
+    all.get(0).awaitReady(LIMIT);
     return all;
   }
 
   /** Runs a group until each replica has so many commands. Returns the identity of its log. */
-  private String fill(Path file, int commands) throws Exception {
+  private String fill(String file, int commands) throws Exception {
     List<Member> all = startAll(file);
     add(all.get(0), commands);
     for (Member member : all) {
       assertThat(count(member)).isEqualTo(commands);
     }
-    await(() -> status(all.get(0)).mayRestartNext()); // each memory has then joined the log
+    site.awaitWhole(all); // each memory has then joined the log
     String log = status(all.get(0)).log();
     stop();
     return log;
   }
 
-  private static void add(Member member, int commands) throws Exception {
-    for (int i = 0; i < commands; i++) {
-      member.log().append(Value.EMPTY).get(60, SECONDS);
-    }
-  }
-
-  private static int count(Member member) throws Exception {
-    return Integer.parseInt(member.log().read(Value.EMPTY).get(60, SECONDS).asText());
-  }
-
-  private static Replica replica(Member member) {
-    return (Replica) member.log();
-  }
-
-  private static ReplicaStatus status(Member member) throws Exception {
-    return replica(member).status().get(60, SECONDS);
-  }
-
-  private static void await(Callable<Boolean> condition) throws Exception {
-    long start = System.nanoTime();
-    while (!condition.call()) {
-      assertThat(System.nanoTime() - start).as("the time waited").isLessThan(LONG.toNanos());
-      Thread.sleep(10);
-    }
-  }
-
-  private static String refusal(Member member) throws Exception {
-    await(() -> member.failure().isPresent());
+  private String refusal(Member member) throws Exception {
+    site.await("a refusal", () -> member.failure().isPresent());
     return member.failure().orElseThrow();
   }
 
-  /** Waits until a member has found no log, and has decided not to begin one. */
-  private static void awaitNoFounding(Member member) throws Exception {
-    await(() -> replica(member).loss().get(60, SECONDS).loss() == LossReport.Loss.LOG);
+  /** Waits until a member has found no log, and checks that it begins none later. */
+  private void awaitNoFounding(Member member) throws Exception {
+    site.await("a lost log", () -> get(replica(member).loss()).loss() == LossReport.Loss.LOG);
+    site.cluster.runFor(Duration.ofSeconds(5));
     assertThat(status(member).applied()).isZero();
   }
 
-  private void move(String from, String to) throws IOException {
-    Files.createDirectories(folder.resolve(to).resolveSibling(""));
-    Files.move(folder.resolve(from), folder.resolve(to));
+  private void move(int machine, String from, String to) throws IOException {
+    Files.createDirectories(site.path(machine, to).getParent());
+    Files.move(site.path(machine, from), site.path(machine, to));
   }
 
-  /** The files of a store that hold its state. */
-  private Map<String, String> contents(String store) throws IOException {
+  private void moveEverywhere(String from, String to) throws IOException {
+    for (int n = 1; n <= 3; n++) {
+      move(n, from, to);
+    }
+  }
+
+  /** The files that hold the state of a replica of group a. */
+  private Map<String, String> contents(int replica) throws IOException {
+    Path store = site.path(replica, "a/member-" + replica + "/replica");
     Map<String, String> contents = new TreeMap<>();
-    long last = StoreCheck.of(folder.resolve(store)).last();
-    try (Stream<Path> files = Files.list(folder.resolve(store))) {
+    long last = StoreCheck.of(store).last();
+    try (Stream<Path> files = Files.list(store)) {
       for (Path file : files.toList()) {
         String name = String.valueOf(file.getFileName());
-        // A start removes the files after the last record. They are empty, or follow a snapshot
-        // that was never completed.
+        // A start removes the files after the last record. They are empty.
         if (name.matches("identity|snapshot-\\d+")
             || (name.matches("records-\\d+")
                 && Long.parseLong(name.replace("records-", "")) <= last)) {
@@ -161,25 +172,25 @@ class IdentityTest {
   }
 
   /** Grows a group from one machine to three, writes ten commands, and loses machine 1's disk. */
-  private Path grownWithNewDisk(String head) throws Exception {
-    Path file = write("a", head, 1);
+  private String grownWithNewDisk(String head) throws Exception {
+    String file = write("a", head, 1);
     List<Member> all = startAll(file);
     for (Change.Kind kind : List.of(Change.Kind.ADD_MEMORY, Change.Kind.ADD_REPLICA)) {
       for (int n = 2; n <= 3; n++) {
-        assertThat(replica(all.get(0)).change(new Change(kind, n)).get(60, SECONDS)).isTrue();
+        assertThat(get(replica(all.get(0)).change(new Change(kind, n)))).isTrue();
       }
     }
     add(all.get(0), 10);
-    await(() -> status(all.get(0)).mayRestartNext());
+    site.awaitWhole(all);
     stop();
-    move("a/member-1", "lost");
-    Files.deleteIfExists(folder.resolve("group-0a1b2c3d.founded"));
+    move(1, "a/member-1", "lost");
+    Files.deleteIfExists(site.path(1, "group-0a1b2c3d.founded"));
     return file;
   }
 
   @Test
   void aMachineWithANewDiskWaitsForItsGroup() throws Exception {
-    Path file = grownWithNewDisk(ID);
+    String file = grownWithNewDisk(ID);
     Member first = start(file, 1);
     awaitNoFounding(first);
 
@@ -192,7 +203,7 @@ class IdentityTest {
 
   @Test
   void withoutAnIdItsSecondLogStopsWhenTheOthersReturn() throws Exception {
-    Path file = grownWithNewDisk("");
+    String file = grownWithNewDisk("");
     Member first = start(file, 1);
     add(first, 1);
     String second = status(first).log();
@@ -202,21 +213,21 @@ class IdentityTest {
 
     assertThat(count(other)).isEqualTo(10);
     assertThat(refusal(first)).contains(second, status(other).log(), "belong to log");
-    assertThat(IdentityFile.read(folder.resolve("a/member-1/replica"))).contains(second);
+    assertThat(IdentityFile.read(site.path(1, "a/member-1/replica"))).contains(second);
   }
 
   @Test
   void aGroupWithAnIdIsFoundedAgainOnlyOnRequest() throws Exception {
-    Path file = write("a", ID, 3);
+    String file = write("a", ID, 3);
     String first = fill(file, 1);
-    move("a", "lost");
+    moveEverywhere("a", "lost");
     Member one = start(file, 1);
     start(file, 2);
     Member three = start(file, 3);
     awaitNoFounding(one);
 
     three.close();
-    Member restoring = start(Group.read(file).member(3).forRestore());
+    Member restoring = start(member(file, 3).forRestore());
     add(restoring, 2);
 
     assertThat(count(one)).isEqualTo(2);
@@ -227,40 +238,40 @@ class IdentityTest {
   @ParameterizedTest
   @ValueSource(strings = {"", ID})
   void aStoreFromBeforeARestoreIsRefused(String head) throws Exception {
-    Path file = write("a", head, 3);
+    String file = write("a", head, 3);
     String before = fill(file, 30);
-    move("a", "lost");
-    move("lost/member-3/replica", "a/member-3/replica");
-    Map<String, String> kept = contents("a/member-3/replica");
-    started.add(Group.read(file).startMemory(3));
-    Member one = start(Group.read(file).member(1).forRestore());
+    moveEverywhere("a", "lost");
+    move(3, "lost/member-3/replica", "a/member-3/replica");
+    Map<String, String> kept = contents(3);
+    startMemory(file, 3);
+    Member one = start(member(file, 1).forRestore());
     start(file, 2);
     add(one, 5);
-    await(() -> status(one).acknowledgedAt().get(2) > 0);
+    site.await("memory 3", () -> status(one).acknowledgedAt().get(2) > 0);
 
-    Member three = start(Group.read(file).member(3).withMemory(false));
+    Member three = start(member(file, 3).withMemory(false));
 
     assertThat(refusal(three)).contains(before, status(one).log());
     assertThatThrownBy(() -> count(three)).hasMessageContaining(before);
     three.close();
-    assertThat(contents("a/member-3/replica")).containsAllEntriesOf(kept);
+    assertThat(contents(3)).containsAllEntriesOf(kept);
     assertThat(count(one)).isEqualTo(5);
   }
 
   @Test
   void aLongerLogOfAnotherGroupDoesNotReachReplicasThatRestart() throws Exception {
-    Path file = write("a", "", 3);
-    Path otherFile = write("b", "", 3);
+    String file = write("a", "", 3);
+    String otherFile = write("b", "", 3);
     fill(otherFile, 40);
-    move("b/member-2/memory", "emptied"); // so that the other log has newer members
+    move(2, "b/member-2/memory", "emptied"); // so that the other log has newer members
     List<Member> others = startAll(otherFile);
-    await(() -> status(others.get(0)).configuration().index() > 40);
+    site.await("new members", () -> status(others.get(0)).configuration().index() > 40);
     add(others.get(2), 1);
     String other = status(others.get(0)).log();
     stop();
     String own = fill(file, 5);
-    move("a/member-3/replica", "lost");
-    move("b/member-3/replica", "a/member-3/replica");
+    move(3, "a/member-3/replica", "lost");
+    move(3, "b/member-3/replica", "a/member-3/replica");
     List<Member> all = startAll(file);
 
     assertThat(refusal(all.get(2))).contains(own, other);
@@ -273,38 +284,37 @@ class IdentityTest {
   @Test
   void storesOfAGroupWithAnotherIdDoNotOpen() throws Exception {
     String log = fill(write("a", ID, 3), 1);
-    Map<String, String> kept = contents("a/member-1/replica");
-    Path file = write("a", "id: 00000007\n", 3);
+    Map<String, String> kept = contents(1);
+    String file = write("a", "id: 00000007\n", 3);
 
     assertThatThrownBy(() -> start(file, 1)).hasMessageContainingAll(log, "group 00000007");
-    assertThatThrownBy(() -> Group.read(file).startMemory(1).close())
-        .hasMessageContainingAll(log, "group 00000007");
-    assertThat(contents("a/member-1/replica")).isEqualTo(kept);
+    assertThatThrownBy(() -> startMemory(file, 1)).hasMessageContainingAll(log, "group 00000007");
+    assertThat(contents(1)).isEqualTo(kept);
   }
 
   /** Staging has a longer log, or none yet. Its file names production's memory 3 and replica 3. */
   @ParameterizedTest
   @ValueSource(ints = {40, 0})
   void stagingWithAddressesOfProductionHasNoEffectThere(int stagingCommands) throws Exception {
-    Path production = write("a", "", 3);
-    Path staging = write("b", "", 3);
+    String production = write("a", "", 3);
+    String staging = write("b", "", 3);
     if (stagingCommands > 0) {
       fill(staging, stagingCommands);
     }
-    edit(staging, "b-m3", "a-m3");
-    edit(staging, "b-r3", "a-r3");
-    MemoryHost shared = (MemoryHost) Group.read(production).startMemory(3);
-    started.add(shared);
+    for (String kind : List.of("memories", "replicas")) {
+      edit(staging, address("b", kind, 3), address("a", kind, 3));
+    }
+    MemoryHost shared = startMemory(production, 3);
     Member one = start(production, 1);
-    start(production, 2);
-    Member three = start(Group.read(production).member(3).withMemory(false));
+    Member two = start(production, 2);
+    Member three = start(member(production, 3).withMemory(false));
     add(one, 5);
-    await(() -> status(one).mayRestartNext());
+    site.awaitWhole(List.of(one, two, three));
     long refused = shared.counts().refused();
 
     Member intruder = start(staging, 1);
     Member second = start(staging, 2);
-    await(() -> shared.counts().refused() >= refused + 12);
+    site.await("refusals", () -> shared.counts().refused() >= refused + 12);
     if (stagingCommands > 0) {
       add(intruder, 1);
       assertThat(count(intruder)).isEqualTo(stagingCommands + 1);
@@ -323,56 +333,55 @@ class IdentityTest {
   /** A copy of the whole group has gone on by itself, and one of its stores comes back. */
   @Test
   void aReplicaWithAnotherHistoryStopsAndStaysStopped() throws Exception {
-    Path file = write("a", "", 3);
+    String file = write("a", "", 3);
     fill(file, 3);
-    try (Stream<Path> all = Files.walk(folder.resolve("a"))) {
-      for (Path each : all.toList()) {
-        Files.copy(each, folder.resolve("b").resolve(folder.resolve("a").relativize(each)));
+    for (int n = 1; n <= 3; n++) {
+      Path from = site.path(n, "a");
+      try (Stream<Path> all = Files.walk(from)) {
+        for (Path each : all.toList()) {
+          Files.copy(each, site.path(n, "b").resolve(from.relativize(each)));
+        }
       }
     }
-    for (Path fork : List.of(write("b", "", 3), file)) {
+    for (String fork : List.of(write("b", "", 3), file)) {
       List<Member> all = startAll(fork);
       add(all.get(0), fork.equals(file) ? 4 : 12);
-      await(() -> status(all.get(0)).mayRestartNext());
+      site.awaitWhole(all);
       stop();
     }
-    move("a/member-3/replica", "lost");
-    move("b/member-3/replica", "a/member-3/replica");
+    move(3, "a/member-3/replica", "lost");
+    move(3, "b/member-3/replica", "a/member-3/replica");
     List<Member> all = startAll(file);
-    await(
-        () -> {
-          add(all.get(0), 1);
-          return all.get(2).failure().isPresent();
-        });
+    add(all.get(0), 100); // so many that replica 3 could get a snapshot in place of its history
 
     assertThat(refusal(all.get(2))).contains("its history differs", "from entry");
-    assertThat(count(all.get(0))).isEqualTo(count(all.get(1)));
+    assertThat(count(all.get(1))).isEqualTo(107);
     all.get(2).close();
     assertThatThrownBy(() -> start(file, 3)).hasMessageContainingAll("barred", "history differs");
-    move("a/member-3/replica", "kept");
-    assertThat(count(start(file, 3))).isEqualTo(count(all.get(0)));
+    move(3, "a/member-3/replica", "kept");
+    assertThat(count(start(file, 3))).isEqualTo(107);
   }
 
   @Test
   void aReplicaWithoutItsStoreRejoins() throws Exception {
-    Path file = write("a", "", 3);
+    String file = write("a", "", 3);
     String log = fill(file, 40);
-    move("a/member-2", "lost");
+    move(2, "a/member-2", "lost");
 
     assertThat(count(startAll(file).get(1))).isEqualTo(40);
-    assertThat(IdentityFile.read(folder.resolve("a/member-2/replica"))).contains(log);
+    assertThat(IdentityFile.read(site.path(2, "a/member-2/replica"))).contains(log);
   }
 
   @Test
   void twoGroupFilesDoNotShareTheDefaultDirectory() throws Exception {
-    Path first = write("a", "", 3);
-    Path second = write("b", "", 3);
+    String first = write("a", "", 3);
+    String second = write("b", "", 3);
     edit(first, "directory: a\n", "");
     edit(second, "directory: b\n", "");
     fill(first, 3);
 
     assertThatThrownBy(() -> start(second, 1)).hasMessageContainingAll("a.yaml", "b.yaml", "data");
-    move("a.yaml", "renamed.yaml");
-    assertThat(count(startAll(folder.resolve("renamed.yaml")).get(0))).isEqualTo(3);
+    moveEverywhere("a.yaml", "renamed.yaml");
+    assertThat(count(startAll("renamed.yaml").get(0))).isEqualTo(3);
   }
 }

@@ -13,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,9 +21,9 @@ import org.remora.log.Origin;
 import org.remora.memory.Host;
 import org.remora.memory.Value;
 import org.remora.socket.Endpoint;
-import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
 
+/** Members with real threads, ports and files. */
 class MemberTest {
   private static final Duration LONG = Duration.ofMinutes(1);
 
@@ -112,39 +111,6 @@ class MemberTest {
     assertThatThrownBy(() -> group(1).learner(1)).hasMessageContaining("no section 'byzantine'");
   }
 
-  /** The log is longer than the ring, so the memories alone would not have it. */
-  @Test
-  void hasAllDataAfterEveryMemberStopped() throws Exception {
-    Group group = group(3);
-    List<Member> first = startAll(group);
-    for (int i = 0; i < 80; i++) {
-      add(first.get(i % 3));
-    }
-    first.forEach(Member::abort);
-    assertThat(add(startAll(group).get(2))).isEqualTo("81");
-  }
-
-  /** The steps of OPERATING.md. */
-  @Test
-  void aNewKeyGoesToOneMachineAfterAnother() throws Exception {
-    GroupBuilder settings = Group.builder().directory(folder.resolve("data"));
-    for (int i = 0; i < 3; i++) {
-      settings.member(free(), free());
-    }
-    List<Member> members = startAll(settings.key(new byte[32]).build());
-    assertThat(add(members.get(0))).isEqualTo("1");
-    byte[] key = new byte[32];
-    key[0] = 1;
-    Group renewed = settings.key(key).build();
-    for (int number = 1; number <= 3; number++) {
-      members.get(number - 1).close();
-      members.set(number - 1, start(renewed.member(number)));
-      Member ofMajority = members.get(number == 1 ? 2 : number - 1);
-      ofMajority.awaitReady(LONG);
-      assertThat(add(ofMajority)).isEqualTo(Integer.toString(number + 1));
-    }
-  }
-
   @Test
   void aSecondStartLeavesTheFirstAlone() throws Exception {
     Group group = group(1);
@@ -227,18 +193,6 @@ class MemberTest {
     assertThat(returned.get(60, SECONDS)).isTrue();
     member.close();
     assertThat(add(start(group.member(1)))).isEqualTo("1");
-  }
-
-  @Test
-  @Integration
-  void saysWhoIsMissing() throws Exception {
-    Group group = group(3);
-    Member one = start(group.member(1));
-    start(group.member(2));
-    assertThatThrownBy(() -> one.awaitReady(Duration.ofSeconds(5)))
-        .isInstanceOf(TimeoutException.class)
-        .hasMessageContaining("replica 1 is not ready after 5000 ms: ")
-        .hasMessageMatching(".*memor.*3.*");
   }
 
   @Test

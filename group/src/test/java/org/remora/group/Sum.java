@@ -3,8 +3,9 @@ package org.remora.group;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Value;
 
-/** A state machine that counts its commands. */
+/** A state machine that counts its commands, and its restores. */
 final class Sum implements StateMachine {
+  int restores;
   private long count;
 
   @Override
@@ -25,6 +26,7 @@ final class Sum implements StateMachine {
 
   @Override
   public void restore(Value snapshot) {
+    restores++;
     count = Long.parseLong(snapshot.asText());
   }
 }
