@@ -2,72 +2,52 @@ package org.remora.tests.byzantine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.remora.tests.support.Await.await;
+import static org.remora.tests.members.Simulation.KEYS;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.remora.byzantine.keys.Ed25519;
-import org.remora.byzantine.keys.Ed25519Signer;
-import org.remora.byzantine.keys.Membership;
-import org.remora.byzantine.keys.PrivateKey;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.ByzantineReplica;
 import org.remora.log.FaultStatus;
 import org.remora.log.LogStatus.Health;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
-import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
-import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
-import org.remora.tests.SocketTransport;
 import org.remora.tests.log.Sum;
+import org.remora.tests.members.Simulation;
 import org.remora.tests.support.Integration;
 
-/** The Byzantine log over sockets, on memories that restart empty or belong to another log. */
+/** The Byzantine log on memories that restart empty or belong to another log. */
 @Integration
+@ParameterizedClass(name = "seed {0}")
+@MethodSource(Simulation.SEEDS)
 class RestartedMemoryTest {
-  private static final Duration WAIT = Duration.ofSeconds(60);
-  private static final PreSharedKeys KEYS =
-      PreSharedKeys.ofGroup("of this test alone".getBytes(StandardCharsets.UTF_8));
 
-  private final List<PrivateKey> keys =
-      IntStream.range(0, 3).mapToObj(p -> PrivateKey.generate()).toList();
-  private final Membership members =
-      new Membership(keys.stream().map(PrivateKey::publicKey).toList());
-  private final ByzantineLog log =
-      ByzantineLog.of(0, 3).withGroup(Ed25519Signer.verifier(Ed25519.best(), members).group());
-  private final Path directory = SocketTransport.directory();
+  private final ByzantineLog log = ByzantineLog.of(0, 3).withGroup(Simulation.signer(1).group());
+  private final Simulation sim;
   private final List<MemoryHost> hosts = new ArrayList<>();
   private final List<SocketProcess> processes = new ArrayList<>();
   private final List<ByzantineReplica> replicas = new ArrayList<>();
 
-  @AfterEach
-  void close() {
-    processes.forEach(SocketProcess::close);
-    hosts.forEach(MemoryHost::close);
-  }
-
-  private List<Endpoint> endpoints(String kind) {
-    return IntStream.rangeClosed(1, 3)
-        .mapToObj(i -> Endpoint.unix(directory.resolve(kind + i)))
-        .toList();
+  RestartedMemoryTest(long seed) {
+    sim = new Simulation(seed);
   }
 
   private MemoryHost host(int memory) throws IOException {
-    return MemoryHost.of(memory, endpoints("memory-").get(memory - 1), KEYS)
-        .regions(List.of(log.region()))
-        .definers(ProcessSet.none())
-        .firstStartFile(directory.resolve("started-" + memory))
-        .start();
+    Path started = sim.memory(memory).disk().path("/started");
+    return sim.startMemory(
+        memory,
+        host ->
+            host.regions(List.of(log.region()))
+                .definers(ProcessSet.none())
+                .firstStartFile(started));
   }
 
   private void restartMemory(int memory) throws IOException {
@@ -86,24 +66,16 @@ class RestartedMemoryTest {
   private void startReplicas(ByzantineLog joined) throws IOException {
     processes.forEach(SocketProcess::close);
     replicas.clear();
-    SocketProcess.Group group =
-        new SocketProcess.Group(endpoints("process-"), endpoints("memory-"));
     for (int p = 1; p <= 3; p++) {
-      SocketProcess process =
-          SocketProcess.of(p, group, KEYS)
-              .signer(new Ed25519Signer(Ed25519.best(), p, keys.get(p - 1), members))
-              .start();
+      var settings = SocketProcess.of(p, sim.group(3, 3), KEYS).signer(Simulation.signer(p));
+      SocketProcess process = sim.process(p).run(settings::start);
       processes.add(process);
       replicas.add(joined.join(process, new Sum()));
     }
   }
 
   private long add(int replica) throws Exception {
-    return replicas
-        .get(replica - 1)
-        .append(Value.ofWord(1))
-        .get(WAIT.toSeconds(), TimeUnit.SECONDS)
-        .word();
+    return sim.get(replicas.get(replica - 1).append(Value.ofWord(1))).word();
   }
 
   private FaultStatus.Report report() {
@@ -114,11 +86,11 @@ class RestartedMemoryTest {
   void eachMemoryRestartsWhenTheStatusAllowsIt() throws Exception {
     start();
     for (int memory = 1; memory <= 3; memory++) {
-      await("health").until(() -> report().summary().health(), seen -> seen == Health.UP);
+      sim.await("health", () -> report().summary().health() == Health.UP);
       restartMemory(memory);
       assertThat(add(memory)).isEqualTo(1 + memory);
     }
-    await("health").until(() -> report().summary().health(), seen -> seen == Health.UP);
+    sim.await("health", () -> report().summary().health() == Health.UP);
     hosts.get(0).close();
     assertThat(add(2)).isEqualTo(5);
   }
@@ -132,12 +104,12 @@ class RestartedMemoryTest {
     }
     startReplicas(log);
     var lost = replicas.get(0).append(Value.ofWord(1));
-    await("the report of the loss")
-        .until(
-            () -> report().summary().detail(),
-            seen -> seen.startsWith("memories [1, 2, 3] have lost"));
+    sim.await(
+        "the report of the loss",
+        () -> report().summary().detail().startsWith("memories [1, 2, 3] have lost"));
     assertThat(report().summary().health()).isEqualTo(Health.CUT_OFF);
     assertThat(report().emptiedMemories()).containsExactly(1, 2, 3);
+    sim.runFor(Duration.ofSeconds(5));
     assertThat(lost).isNotDone();
   }
 
@@ -148,7 +120,7 @@ class RestartedMemoryTest {
     ByzantineLog other = log.withRun(Value.of("other"));
     startReplicas(other);
     for (ByzantineReplica replica : replicas) {
-      await("the replica to fail").until(() -> replica.failure().isPresent());
+      sim.await("the failure", () -> replica.failure().isPresent());
       assertThat(replica.failure().orElseThrow())
           .hasMessageContainingAll("another log", log.region().name(), other.region().name());
     }
@@ -156,7 +128,6 @@ class RestartedMemoryTest {
 
     // The memories still prove the first command, which these replicas do not have.
     startReplicas(log);
-    await("the state BEHIND")
-        .until(() -> report().summary().health(), seen -> seen == Health.BEHIND);
+    sim.await("the report", () -> report().summary().health() == Health.BEHIND);
   }
 }

@@ -1,21 +1,20 @@
 package org.remora.tests.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.remora.tests.members.Simulation.KEYS;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
@@ -23,10 +22,9 @@ import org.remora.crash.log.ReplicaListener;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
-import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
-import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
+import org.remora.tests.members.Simulation;
 import org.remora.tests.support.Integration;
 
 /**
@@ -34,62 +32,50 @@ import org.remora.tests.support.Integration;
  * archives on disk.
  */
 @Integration
+@ParameterizedClass(name = "seed {0}")
+@MethodSource(Simulation.SEEDS)
 class LogArchiveTest {
-  private static final long SECONDS_MAX = 60;
-  private static final PreSharedKeys KEYS =
-      PreSharedKeys.ofGroup("a secret of the group".getBytes(StandardCharsets.UTF_8));
 
   /** Little is kept for others in memory, so that those that are behind need snapshots. */
-  private LogSettings settings = LogSettings.of(1).withRing(16, 4).withTransfer(64, 4096);
+  private LogSettings settings =
+      LogSettings.of(1)
+          .withTiming(LogSettings.Timing.NETWORK)
+          .withRing(16, 4)
+          .withTransfer(64, 4096);
 
-  /** Thresholds that a loaded machine does not cross by chance. */
-  private static final HeartbeatOmega.Settings DETECTOR =
-      new HeartbeatOmega.Settings(2_000_000, 60, 6, 2, false);
-
-  @TempDir private Path directory;
+  private final Simulation sim;
   private final MemoryHost[] hosts = new MemoryHost[4];
   private final SocketProcess[] processes = new SocketProcess[4];
   private final FileArchive[] archives = new FileArchive[4];
   private final Replica[] replicas = new Replica[4];
   private long sum;
 
-  private List<Endpoint> endpoints(String kind) {
-    return IntStream.rangeClosed(1, 3)
-        .mapToObj(i -> Endpoint.unix(directory.resolve(kind + i)))
-        .toList();
+  LogArchiveTest(long seed) {
+    sim = new Simulation(seed);
   }
 
   @BeforeEach
   void startMemories() throws IOException {
     for (int i = 1; i <= 3; i++) {
-      hosts[i] = MemoryHost.of(i, endpoints("m").get(i - 1), KEYS).start();
-    }
-  }
-
-  @AfterEach
-  void closeAll() {
-    for (int i = 1; i <= 3; i++) {
-      end(i);
-      hosts[i].close();
+      hosts[i] = sim.startMemory(i);
     }
   }
 
   private Path store(int self) {
-    return directory.resolve("store" + self);
+    return sim.process(self).disk().path("/store");
   }
 
   private void start(int self) throws IOException {
-    archives[self] = FileArchive.open(store(self), false);
+    archives[self] = sim.process(self).run(() -> FileArchive.open(store(self), false));
     SocketProcess process =
-        SocketProcess.of(self, new SocketProcess.Group(endpoints("p"), endpoints("m")), KEYS)
-            .start();
+        sim.process(self).run(SocketProcess.of(self, sim.group(3, 3), KEYS)::start);
     process.defineEverywhere(HeartbeatOmega.region(3));
     process.defineEverywhere(ReplicatedLog.region(settings, 3));
     processes[self] = process;
     replicas[self] =
         ReplicatedLog.join(
             process,
-            HeartbeatOmega.start(process, DETECTOR),
+            HeartbeatOmega.start(process, HeartbeatOmega.Settings.NETWORK),
             new Sum(),
             settings,
             ReplicatedLog.everybody(3, 3),
@@ -98,14 +84,8 @@ class LogArchiveTest {
   }
 
   private void end(int self) {
-    if (processes[self] != null) {
-      processes[self].close();
-      archives[self].close();
-    }
-  }
-
-  private static <T> T get(CompletableFuture<T> future) throws Exception {
-    return future.get(SECONDS_MAX, TimeUnit.SECONDS);
+    processes[self].close();
+    archives[self].close();
   }
 
   private void append(int count, int... at) throws Exception {
@@ -115,7 +95,7 @@ class LogArchiveTest {
       appended.add(replicas[at[i % at.length]].append(Value.ofWord(i)));
     }
     for (CompletableFuture<Value> each : appended) {
-      get(each);
+      sim.get(each);
     }
   }
 
@@ -126,7 +106,7 @@ class LogArchiveTest {
         start(i);
       }
       for (int i = 1; i <= 3; i++) {
-        assertThat(get(replicas[i].read(Value.EMPTY)).word()).isEqualTo(sum);
+        assertThat(sim.get(replicas[i].read(Value.EMPTY)).word()).isEqualTo(sum);
       }
       for (int i = 0; i < 100; i++) {
         append(3, 1, 2, 3);
@@ -157,13 +137,13 @@ class LogArchiveTest {
     start(3);
     start(1);
     CompletableFuture<Value> early = replicas[1].read(Value.EMPTY);
-    TimeUnit.MILLISECONDS.sleep(300);
+    sim.runFor(Duration.ofSeconds(5));
     assertThat(early).isNotDone();
     start(2);
-    assertThat(get(early).word()).isEqualTo(sum);
+    assertThat(sim.get(early).word()).isEqualTo(sum);
     append(3, 1, 2, 3);
     for (int i = 1; i <= 3; i++) {
-      assertThat(get(replicas[i].read(Value.EMPTY)).word()).isEqualTo(sum);
+      assertThat(sim.get(replicas[i].read(Value.EMPTY)).word()).isEqualTo(sum);
     }
   }
 
@@ -175,18 +155,19 @@ class LogArchiveTest {
     for (int i = 0; i < 100; i++) {
       append(1, 1);
     }
+    sim.process(3).forceTime(Duration.ofMillis(200)); // the stop comes while it writes the state
     start(3); // it needs a snapshot
-    assertThat(get(replicas[3].read(Value.EMPTY)).word()).isEqualTo(sum);
+    assertThat(sim.get(replicas[3].read(Value.EMPTY)).word()).isEqualTo(sum);
     append(5, 3);
     for (int i = 1; i <= 3; i++) {
       end(i);
     }
     try (Stream<Path> files = Files.list(store(3))) {
       assertThat(files.map(file -> file.getFileName().toString()))
-          .anyMatch(name -> name.startsWith("snapshot-"));
+          .anyMatch(name -> name.matches("snapshot-\\d+"));
     }
     start(3);
-    assertThat(get(replicas[3].read(Value.EMPTY)).word()).isEqualTo(sum);
+    assertThat(sim.get(replicas[3].read(Value.EMPTY)).word()).isEqualTo(sum);
   }
 
   /** So the log moves to memories of another shape: nothing but the replicas' stores is left. */
@@ -197,7 +178,7 @@ class LogArchiveTest {
         start(i);
       }
       for (int i = 1; i <= 3; i++) {
-        assertThat(get(replicas[i].read(Value.EMPTY)).word()).isEqualTo(sum);
+        assertThat(sim.get(replicas[i].read(Value.EMPTY)).word()).isEqualTo(sum);
       }
       append(100, 1, 2, 3);
       for (int i = 1; i <= 3; i++) {
@@ -220,11 +201,11 @@ class LogArchiveTest {
       hosts[i].close();
     }
     for (int i = 1; i <= 2; i++) {
-      hosts[i] = MemoryHost.of(i, endpoints("m").get(i - 1), KEYS).start();
+      hosts[i] = sim.startMemory(i);
     }
     append(100, 1, 2, 3);
     for (int i = 1; i <= 3; i++) {
-      assertThat(get(replicas[i].read(Value.EMPTY)).word()).isEqualTo(sum);
+      assertThat(sim.get(replicas[i].read(Value.EMPTY)).word()).isEqualTo(sum);
       assertThat(processes[i].failure()).isEmpty();
     }
   }

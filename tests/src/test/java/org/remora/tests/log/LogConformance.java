@@ -1,19 +1,17 @@
 package org.remora.tests.log;
 
 import static java.util.concurrent.TimeUnit.DAYS;
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.remora.tests.support.Await.await;
+import static org.remora.tests.members.Simulation.KEYS;
 
 import java.io.IOException;
-import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
@@ -21,11 +19,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.OverloadedException;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.Member;
 import org.remora.log.LeadershipListener;
 import org.remora.log.LeadershipListener.Reason;
 import org.remora.log.Log;
@@ -34,21 +32,19 @@ import org.remora.log.LogStatus.Health;
 import org.remora.log.Origin;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
-import org.remora.socket.Endpoint;
-import org.remora.socket.MemoryHost;
-import org.remora.socket.PreSharedKeys;
 import org.remora.socket.SocketProcess;
-import org.remora.tests.faults.Gate;
+import org.remora.tests.members.Simulation;
+import org.remora.tests.support.Seeds;
 
 /**
  * Fixes what {@link Log} means, for every implementation: results, exceptions, errors, overload,
- * closing and leadership. Three replicas and three memories run over sockets. Every connection
- * passes a {@link Gate}, which can stop passing bytes.
+ * closing and leadership. Three replicas and three memories run on simulated machines.
  */
 abstract class LogConformance {
-  private static final long SECONDS_MAX = 60;
-  private static final PreSharedKeys KEY = PreSharedKeys.ofGroup(new byte[32]);
   private static final Value COUNT = Value.of("count");
+
+  /** The time in which an isolated replica must notice its isolation. */
+  private static final Duration NOTICE = Duration.ofSeconds(3);
 
   /** The regions that the memories' hosts must define. */
   abstract List<Region> regions();
@@ -68,10 +64,10 @@ abstract class LogConformance {
   /** A beginning of a leadership, or with a reason its end. */
   private record Event(long term, @Nullable Reason why) {}
 
-  /** One replica, with the gates of all connections from and to it. */
+  /** One replica, with the events of its leadership. */
   private static final class Member implements LeadershipListener {
-    final List<Gate> gates = new ArrayList<>();
-    final List<Event> events = new CopyOnWriteArrayList<>();
+
+    final List<Event> events = new ArrayList<>();
     @Nullable Started started;
 
     Log log() {
@@ -150,41 +146,29 @@ abstract class LogConformance {
           new Failure("checked", IOException.class),
           new Failure("null", NullPointerException.class));
 
-  @TempDir private Path directory;
+  private final Simulation sim = new Simulation(Seeds.SEED);
   private final List<Member> members = List.of(new Member(), new Member(), new Member());
   private final List<AutoCloseable> running = new ArrayList<>();
 
   @BeforeEach
   void startAll() throws Exception {
     for (int m = 1; m <= 3; m++) {
-      Endpoint endpoint = Endpoint.unix(directory.resolve("m" + m));
-      running.add(MemoryHost.of(m, endpoint, KEY).regions(regions()).start());
+      running.add(sim.startMemory(m, host -> host.regions(regions())));
     }
-    for (int p = 1; p <= 3; p++) {
-      List<Endpoint> processes = new ArrayList<>();
-      List<Endpoint> memories = new ArrayList<>();
-      for (int to = 1; to <= 3; to++) {
-        memories.add(gate(p, p, "m" + to));
-        processes.add(to == p ? Endpoint.unix(directory.resolve("p" + p)) : gate(p, to, "p" + to));
-      }
-      SocketProcess.Group group = new SocketProcess.Group(processes, memories);
+    for (int p : List.of(1, 2, 3)) {
       Member member = members.get(p - 1);
-      member.started = start(p, SocketProcess.of(p, group, KEY), new Counter(p));
+      var settings = SocketProcess.of(p, sim.group(3, 3), KEYS);
+      member.started = sim.process(p).run(() -> start(p, settings, new Counter(p)));
       running.add(member.process());
       member.log().watchLeadership(member);
     }
     for (Member member : members) {
-      await("health").until(() -> summary(member).health(), seen -> seen == Health.UP);
+      sim.await("health", () -> summary(member).health() == Health.UP);
     }
   }
 
-  private Endpoint gate(int from, int to, String target) throws IOException {
-    Path path = directory.resolve(from + "-" + target);
-    Gate gate = new Gate(path, directory.resolve(target));
-    running.add(gate);
-    members.get(from - 1).gates.add(gate);
-    members.get(to - 1).gates.add(gate);
-    return Endpoint.unix(path);
+  private void isolate(Member member, boolean isolated) {
+    sim.process(member.log().process()).isolate(isolated);
   }
 
   /** Every test also checks that beginnings and ends alternate, and that the last one is an end. */
@@ -202,28 +186,24 @@ abstract class LogConformance {
     }
   }
 
-  private static <T extends @Nullable Object> T get(CompletableFuture<T> future) throws Exception {
-    return future.get(SECONDS_MAX, SECONDS);
-  }
-
   /** The exception exactly as a callback gets it. */
-  private static Throwable failure(CompletableFuture<?> future) throws Exception {
-    return get(future.handle((value, thrown) -> Objects.requireNonNull(thrown, "no failure")));
+  private Throwable failure(CompletableFuture<?> future) throws Exception {
+    return sim.get(future.handle((value, thrown) -> Objects.requireNonNull(thrown, "no failure")));
   }
 
-  private static LogStatus summary(Member member) throws Exception {
-    return get(member.log().summary());
+  private LogStatus summary(Member member) throws Exception {
+    return sim.get(member.log().summary());
   }
 
   private Member leader() throws Exception {
     List<Member> leaders = new ArrayList<>();
-    await("one leader")
-        .until(
-            () -> {
-              leaders.clear();
-              members.stream().filter(Member::leads).forEach(leaders::add);
-              return leaders.size() == 1;
-            });
+    sim.await(
+        "one leader",
+        () -> {
+          leaders.clear();
+          members.stream().filter(Member::leads).forEach(leaders::add);
+          return leaders.size() == 1;
+        });
     return leaders.get(0);
   }
 
@@ -231,8 +211,8 @@ abstract class LogConformance {
     return members.get(member.log().process() % 3);
   }
 
-  private static long count(Member member) throws Exception {
-    return get(member.log().read(COUNT)).word();
+  private long count(Member member) throws Exception {
+    return sim.get(member.log().read(COUNT)).word();
   }
 
   @Test
@@ -240,8 +220,8 @@ abstract class LogConformance {
     for (int p = 1; p <= 3; p++) {
       Member member = members.get(p - 1);
       assertThat(member.log().process()).isEqualTo(p);
-      assertThat(get(member.log().append(COUNT)).asText()).isEqualTo(originOf(p) + " #" + p);
-      assertThat(get(member.log().readStale(COUNT)).word()).isEqualTo(p);
+      assertThat(sim.get(member.log().append(COUNT)).asText()).isEqualTo(originOf(p) + " #" + p);
+      assertThat(sim.get(member.log().readStale(COUNT)).word()).isEqualTo(p);
       assertThat(count(other(member))).isEqualTo(p);
     }
   }
@@ -255,8 +235,8 @@ abstract class LogConformance {
       assertThatIllegalArgumentException().isThrownBy(() -> log.append(bad, 1).join());
     }
     assertThatIllegalArgumentException().isThrownBy(() -> log.append(COUNT, 0).join());
-    get(log.append(Value.EMPTY));
-    assertThat(get(log.append(Value.of(new byte[log.commandBytes()]))).asText()).endsWith("#2");
+    sim.get(log.append(Value.EMPTY));
+    assertThat(sim.get(log.append(Value.of(new byte[log.commandBytes()]))).asText()).endsWith("#2");
   }
 
   @Test
@@ -278,7 +258,7 @@ abstract class LogConformance {
       assertThat(failure(log.read(request))).isInstanceOf(each.type);
       assertThat(failure(log.readStale(request))).isInstanceOf(each.type);
     }
-    get(log.append(COUNT));
+    sim.get(log.append(COUNT));
     for (Member member : members) {
       assertThat(count(member)).isEqualTo(1);
     }
@@ -294,7 +274,7 @@ abstract class LogConformance {
     assertThat(count(other(broken))).isEqualTo(1);
   }
 
-  private static void assertHasStopped(Member member, Reason why) throws Exception {
+  private void assertHasStopped(Member member, Reason why) throws Exception {
     Log log = member.log();
     for (CompletableFuture<Value> refused :
         List.of(log.append(COUNT), log.append(COUNT, 1), log.read(COUNT), log.readStale(COUNT))) {
@@ -304,19 +284,19 @@ abstract class LogConformance {
     assertThat(status.health()).isEqualTo(Health.ENDED);
     assertThat(status.leads()).isFalse();
     assertThat(status.detail()).isNotEmpty();
-    get(log.close());
-    get(log.close());
+    sim.get(log.close());
+    sim.get(log.close());
     assertThat(member.last().why).isEqualTo(why);
   }
 
   /** Isolates a replica, and appends there until a command is refused. Returns the others. */
-  private static List<CompletableFuture<Value>> fill(Member member) throws Exception {
+  private List<CompletableFuture<Value>> fill(Member member) throws Exception {
     summary(member); // postpones the next health check, whose request would take up room
-    member.gates.forEach(Gate::shut);
+    isolate(member, true);
     List<CompletableFuture<Value>> sent = new ArrayList<>();
     while (true) {
       CompletableFuture<Value> result = member.log().append(COUNT);
-      get(member.log().readStale(COUNT)); // so the replica has taken up the command
+      sim.get(member.log().readStale(COUNT)); // so the replica has taken up the command
       if (result.isDone()) {
         assertThat(failure(result)).isInstanceOf(OverloadedException.class);
         return sent;
@@ -334,12 +314,12 @@ abstract class LogConformance {
         .isInstanceOf(OverloadedException.class);
     IntStream.range(0, 5).forEach(i -> sent.add(member.log().append(COUNT, Long.MAX_VALUE)));
     CompletableFuture<Value> read = member.log().read(COUNT);
-    await("the report").until(() -> !summary(member).health().serves());
+    sim.await("the report", () -> !summary(member).health().serves());
 
-    member.gates.forEach(Gate::open);
-    assertThat(get(read).word()).isBetween(0L, (long) sent.size());
+    isolate(member, false);
+    assertThat(sim.get(read).word()).isBetween(0L, (long) sent.size());
     for (CompletableFuture<Value> result : sent) {
-      get(result);
+      sim.get(result);
     }
     assertThat(count(other(member))).isEqualTo(sent.size());
   }
@@ -347,7 +327,7 @@ abstract class LogConformance {
   @Test
   void unansweredReadsAreLimited() throws Exception {
     Member member = members.get(0);
-    member.gates.forEach(Gate::shut);
+    isolate(member, true);
     CompletableFuture<Value> first = member.log().read(COUNT);
     for (int i = 1; i < 64 * 1_024; i++) {
       var unused = member.log().read(COUNT);
@@ -360,9 +340,9 @@ abstract class LogConformance {
   @Test
   void closingAnswersWhatIsPendingAndAnotherReplicaLeads() throws Exception {
     Member closed = leader();
-    get(closed.log().append(COUNT));
+    sim.get(closed.log().append(COUNT));
     CompletableFuture<Value> pending = closed.log().append(COUNT);
-    get(closed.log().close());
+    sim.get(closed.log().close());
     assertThat(pending).isCompleted();
     assertHasStopped(closed, Reason.CLOSED);
     assertThat(leader().last().term).isGreaterThan(closed.last().term);
@@ -377,7 +357,7 @@ abstract class LogConformance {
     pending.add(member.log().read(COUNT));
     CompletableFuture<@Nullable Void> closing = member.log().close();
     assertThat(failure(member.log().append(COUNT))).isInstanceOf(ClosedReplicaException.class);
-    get(closing);
+    sim.get(closing);
     for (CompletableFuture<Value> each : pending) {
       assertThat(failure(each)).isInstanceOf(ClosedReplicaException.class);
     }
@@ -386,10 +366,10 @@ abstract class LogConformance {
   @Test
   void theEndOfTheProcessCompletesEveryFuture() throws Exception {
     Member member = leader();
-    member.gates.forEach(Gate::shut);
+    isolate(member, true);
     CompletableFuture<Value> pending = member.log().append(COUNT);
     CompletableFuture<LogStatus> summary = member.log().summary();
-    get(member.log().readStale(COUNT));
+    sim.get(member.log().readStale(COUNT));
     member.process().close();
     assertThat(failure(pending)).isInstanceOf(ClosedReplicaException.class);
     assertThat(summary).isCompleted();
@@ -410,13 +390,13 @@ abstract class LogConformance {
     for (ThrowingCallable wait : waits) {
       assertThrowsOnTheLoop(member, wait);
     }
-    await("both commands").until(() -> count(member), seen -> seen == 2);
+    sim.await("both commands", () -> count(member) == 2);
     assertThrowsOnTheLoop(member, () -> log.close().join());
   }
 
-  private static void assertThrowsOnTheLoop(Member member, ThrowingCallable wait) throws Exception {
+  private void assertThrowsOnTheLoop(Member member, ThrowingCallable wait) throws Exception {
     assertThat(
-            get(
+            sim.get(
                 CompletableFuture.supplyAsync(
                     () -> catchThrowable(wait), member.process()::execute)))
         .isInstanceOf(IllegalStateException.class)
@@ -439,23 +419,24 @@ abstract class LogConformance {
                 throw new AssertionError("on purpose");
               }
             });
-    old.gates.forEach(Gate::shut);
-    await("the end of the leadership").until(() -> !old.leads());
+    isolate(old, true);
+    assertThat(sim.await("the end of the leadership", () -> !old.leads())).isLessThan(NOTICE);
     assertThat(old.last().why).isEqualTo(Reason.CUT_OFF);
     LogStatus status = summary(old);
     assertThat(status.health()).isEqualTo(Health.CUT_OFF);
     assertThat(status.leads()).isFalse();
     assertThat(leader().last().term).isGreaterThan(old.last().term);
 
-    old.gates.forEach(Gate::open);
-    get(old.log().append(COUNT));
-    await("health").until(() -> summary(old).health(), seen -> seen == Health.UP);
+    isolate(old, false);
+    sim.get(old.log().append(COUNT));
+    sim.await("health", () -> summary(old).health() == Health.UP);
   }
 
   @Test
   void aFollowerThatIsCutOffDoesNotLookHealthy() throws Exception {
     Member follower = other(leader());
-    follower.gates.forEach(Gate::shut);
-    await("the report").until(() -> summary(follower).health(), seen -> seen == Health.CUT_OFF);
+    isolate(follower, true);
+    assertThat(sim.await("the report", () -> summary(follower).health() == Health.CUT_OFF))
+        .isLessThan(NOTICE);
   }
 }

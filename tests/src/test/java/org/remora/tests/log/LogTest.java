@@ -2,14 +2,8 @@ package org.remora.tests.log;
 
 import java.io.IOException;
 import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
-import org.remora.byzantine.keys.Ed25519;
-import org.remora.byzantine.keys.Ed25519Signer;
-import org.remora.byzantine.keys.Membership;
-import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.log.ByzantineLog;
-import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.log.Backups;
 import org.remora.crash.log.ClientSessions;
 import org.remora.crash.log.DetailedStatus;
@@ -24,9 +18,10 @@ import org.remora.log.SignedRequests;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Region;
 import org.remora.socket.SocketProcess;
+import org.remora.tests.members.Simulation;
 import org.remora.tests.support.Integration;
 
-/** Both logs pass {@link LogConformance}. Their timeouts are long, for loaded machines. */
+/** Both logs pass {@link LogConformance}, with their default failure detectors. */
 @Integration
 class LogTest {
   static final List<Class<?>> FEATURES =
@@ -51,11 +46,7 @@ class LogTest {
         throws IOException {
       SocketProcess process = settings.start();
       LogSettings log = LogSettings.of(1).withRing(64, 8).withTiming(LogSettings.Timing.NETWORK);
-      return new Started(
-          process,
-          ReplicatedLog.starter(process, machine, log)
-              .heartbeats(HeartbeatOmega.Settings.DEFAULT.withPeriod(100_000_000))
-              .start());
+      return new Started(process, ReplicatedLog.starter(process, machine, log).start());
     }
 
     @Override
@@ -71,8 +62,7 @@ class LogTest {
 
   @Nested
   class Byzantine extends LogConformance {
-    private final ByzantineLog log = ByzantineLog.of(0, 3).withPatienceNanos(700_000_000);
-    private final List<PrivateKey> keys = Stream.generate(PrivateKey::generate).limit(3).toList();
+    private final ByzantineLog log = ByzantineLog.of(0, 3);
 
     @Override
     List<Region> regions() {
@@ -82,12 +72,8 @@ class LogTest {
     @Override
     Started start(int self, SocketProcess.Settings settings, StateMachine machine)
         throws IOException {
-      Membership all = new Membership(keys.stream().map(PrivateKey::publicKey).toList());
       SocketProcess process =
-          settings
-              .earlierRuns(EarlierRuns.NONE)
-              .signer(new Ed25519Signer(Ed25519.best(), self, keys.get(self - 1), all))
-              .start();
+          settings.earlierRuns(EarlierRuns.NONE).signer(Simulation.signer(self)).start();
       return new Started(process, log.join(process, machine).asLog());
     }
 

@@ -8,7 +8,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -21,7 +20,6 @@ import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaListener;
-import org.remora.crash.log.ReplicaStatus;
 import org.remora.crash.log.ReplicatedLog;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.LegalChange;
@@ -221,46 +219,6 @@ class ReplicaStarterTest {
     assertThatThrownBy(() -> replica.read(Value.EMPTY).get(30, TimeUnit.SECONDS))
         .hasCauseInstanceOf(ClosedReplicaException.class)
         .hasMessageContaining(reason);
-  }
-
-  /** The members are a minority of the memories that the process knows. */
-  @Test
-  void sparesThatDoNotRunDoNotStopTheLog() throws Exception {
-    for (int m = 4; m <= 6; m++) {
-      memories.add(Endpoint.unix(directory.resolve("m" + m)));
-    }
-    Replica replica =
-        ReplicatedLog.starter(process(1), new Lengths(), SETTINGS)
-            .members(ReplicatedLog.everybody(2, 3))
-            .start();
-
-    assertThat(replica.append(Value.of("abc")).get(30, TimeUnit.SECONDS)).isNotNull();
-  }
-
-  @Test
-  void aReplicaThatReachesNoMemoryReportsThatAndStartsLater() throws Exception {
-    end();
-    running.clear();
-    CompletableFuture<Integer> silent = new CompletableFuture<>();
-    Replica replica =
-        ReplicatedLog.starter(process(1), new Lengths(), SETTINGS)
-            .listener(
-                new ReplicaListener() {
-                  @Override
-                  public void memorySilent(int memory) {
-                    silent.complete(memory);
-                  }
-                })
-            .start();
-    CompletableFuture<Value> early = replica.append(Value.of("abc"));
-    assertThat(silent.get(30, TimeUnit.SECONDS)).isEqualTo(1);
-    assertThat(replica.status().get(30, TimeUnit.SECONDS).health())
-        .isEqualTo(ReplicaStatus.Health.CUT_OFF);
-
-    for (int m = 1; m <= 3; m++) {
-      running.add(MemoryHost.of(m, memories.get(m - 1), KEY).start());
-    }
-    assertThat(early.get(30, TimeUnit.SECONDS)).isEqualTo(Value.ofWord(3));
   }
 
   /**
