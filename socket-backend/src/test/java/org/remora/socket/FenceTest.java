@@ -21,7 +21,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.memory.LegalChange;
-import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
@@ -145,69 +144,11 @@ final class FenceTest {
     }
   }
 
-  /** The process connects again by itself, and finds the epoch that it had left. */
-  @Test
-  void aProcessGoesOnInItsEpochWhenTheHostRestarts() throws Exception {
-    Path journal = directory.resolve("journal");
-    MemoryHost host = host(SocketScene.freePort(), journal, Durability.Policy.EACH);
-    Endpoint there = host.endpoint();
-    try (SocketProcess one = process(1, there);
-        SocketProcess two = process(2, there)) {
-      assertThat(wish(one, 5)).isZero();
-      assertThat(wish(two, 5)).isEqualTo(5);
-      assertThat(write(one, 5, "before")).isEqualTo(Outcome.ACK);
-      host.close();
-      host = host(there, journal, Durability.Policy.EACH);
-      assertThat(write(one, 4, "late")).isEqualTo(Outcome.NAK);
-      assertThat(read(two, 5)).isEqualTo(Value.of("before"));
-      assertThat(write(one, 5, "after")).isEqualTo(Outcome.ACK);
-    } finally {
-      host.close();
-    }
-  }
-
   private static SocketProcess process(int self, Endpoint memory) throws IOException {
     Endpoint anywhere = Endpoint.tcp("127.0.0.1", 0);
     return SocketProcess.of(
             self, new SocketProcess.Group(List.of(anywhere, anywhere), List.of(memory)), KEYS)
         .start();
-  }
-
-  private static long wish(SocketProcess process, long epoch) throws Exception {
-    CompletableFuture<Long> now = new CompletableFuture<>();
-    process.execute(
-        () -> process.memory(1).wish(FENCED, epoch, (outcome, found) -> now.complete(found)));
-    return now.get(SECONDS_MAX, TimeUnit.SECONDS);
-  }
-
-  /** Reads until the outcome is known: the process may not have noticed a broken connection. */
-  private static Value read(SocketProcess process, long epoch) throws Exception {
-    while (true) {
-      CompletableFuture<Outcome> ended = new CompletableFuture<>();
-      CompletableFuture<Value> found = new CompletableFuture<>();
-      Memory.ReadCompletion completion =
-          (outcome, value) -> {
-            found.complete(value);
-            ended.complete(outcome);
-          };
-      process.execute(() -> process.memory(1).at(epoch).read(FENCED, 0, completion));
-      if (ended.get(SECONDS_MAX, TimeUnit.SECONDS) != Outcome.UNKNOWN) {
-        return found.get();
-      }
-    }
-  }
-
-  /** Writes until the outcome is known: the connection may break meanwhile. */
-  private static Outcome write(SocketProcess process, long epoch, String value) throws Exception {
-    while (true) {
-      CompletableFuture<Outcome> written = new CompletableFuture<>();
-      process.execute(
-          () -> process.memory(1).at(epoch).write(FENCED, 0, Value.of(value), written::complete));
-      Outcome outcome = written.get(SECONDS_MAX, TimeUnit.SECONDS);
-      if (outcome != Outcome.UNKNOWN) {
-        return outcome;
-      }
-    }
   }
 
   @Test

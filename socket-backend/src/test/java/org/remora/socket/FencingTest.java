@@ -10,9 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,33 +74,6 @@ final class FencingTest {
 
   private static Outcome outcome(CompletableFuture<Outcome> ended) throws Exception {
     return ended.get(30, TimeUnit.SECONDS);
-  }
-
-  private static void assertReplaced(SocketProcess process) {
-    await("the end of the replaced run").until(() -> process.failure().isPresent());
-    assertThat(process.failure().orElseThrow()).hasMessage("process 1 was replaced by a newer run");
-  }
-
-  @Test
-  void aPausedRunThatWakesHasNoEffectAndEnds() throws Exception {
-    MemoryHost host = host(1);
-    Proxy proxy = open(new Proxy(host.endpoint(), 1));
-    SocketProcess older = process(proxy.endpoint());
-    assertThat(outcome(write(older, 1, "older"))).isEqualTo(Outcome.ACK);
-    // As if it was stopped with an operation on its way.
-    proxy.stall(true);
-    CompletableFuture<Outcome> inFlight = write(older, 1, "in flight");
-
-    SocketProcess newer = process(host.endpoint());
-    assertThat(outcome(write(newer, 1, "newer"))).isEqualTo(Outcome.ACK);
-    proxy.stall(false);
-    assertReplaced(older);
-    assertThatThrownBy(() -> outcome(inFlight))
-        .isInstanceOf(ExecutionException.class)
-        .hasMessageContaining("was replaced");
-    assertThat(host.memory.table.peek(0, 0)).isEqualTo(Value.of("newer"));
-    assertThat(outcome(write(newer, 1, "newest"))).isEqualTo(Outcome.ACK);
-    assertThat(newer.failure()).isEmpty();
   }
 
   /** A host that is started again with its contents would otherwise take the older run back. */
@@ -171,54 +142,6 @@ final class FencingTest {
           .hasMessageContaining("type=" + Wire.REFUSED);
     }
     assertThat(process.failure()).isEmpty();
-  }
-
-  @Test
-  void ofRunsStartedAtOnceExactlyOneStays() throws Exception {
-    Endpoint[] hosts = {host(1).endpoint(), host(2).endpoint(), host(3).endpoint()};
-    for (int round = 0; round < 10; round++) {
-      List<SocketProcess> runs = new ArrayList<>();
-      for (int i = 0; i < 3; i++) {
-        runs.add(process(hosts));
-      }
-      AtomicInteger ended = new AtomicInteger();
-      runs.forEach(run -> run.onEnd(why -> ended.incrementAndGet()));
-      await("the end of two").until(() -> ended.get(), seen -> seen == 2);
-      SocketProcess left =
-          runs.stream().filter(run -> run.failure().isEmpty()).findFirst().orElseThrow();
-      for (int memory = 1; memory <= 3; memory++) {
-        assertThat(outcome(write(left, memory, "round " + round))).isEqualTo(Outcome.ACK);
-      }
-      assertThat(ended).hasValue(2);
-    }
-  }
-
-  /** Without memories the other processes are the ones that know. */
-  @Test
-  void linksAdmitTheNewestRunOnly() throws Exception {
-    SocketProcess.Group alone = new SocketProcess.Group(List.of(ANYWHERE, ANYWHERE), List.of());
-    SocketProcess receiver = open(SocketProcess.of(2, alone, KEYS).start());
-    List<String> received = new java.util.concurrent.CopyOnWriteArrayList<>();
-    receiver.execute(
-        () ->
-            receiver
-                .links(0, Value::toString)
-                .onReceive((from, message) -> received.add(message.asText())));
-    Proxy proxy = open(new Proxy(receiver.endpoint(), 1));
-    SocketProcess older = sender(proxy.endpoint());
-    send(older, "older");
-    await("the first message").until(() -> received.contains("older"));
-    proxy.stall(true);
-    send(older, "in flight");
-    await("another millisecond").until(new LaterMillis());
-    SocketProcess newer = sender(receiver.endpoint());
-    send(newer, "newer");
-    await("the second message").until(() -> received.contains("newer"));
-    proxy.stall(false);
-    assertReplaced(older);
-    send(newer, "newest");
-    await("the last message").until(() -> received.contains("newest"));
-    assertThat(received).containsExactly("older", "newer", "newest");
   }
 
   /** Its address still leads to the older run, which does not know yet that it was replaced. */

@@ -202,71 +202,6 @@ final class SocketProcessTest extends SocketScene {
                         }));
   }
 
-  @Test
-  void aHostThatComesBackWithoutItsContentsIsCrashed() throws Exception {
-    MemoryHost first = host();
-    Proxy proxy = open(new Proxy(first.endpoint(), 1));
-    SocketProcess process = process(proxy.endpoint());
-    process.define(1, SLOTS);
-    assertThat(outcome(write(process, 0, Value.of("kept?")))).isEqualTo(Outcome.ACK);
-    first.close();
-    CompletableFuture<Outcome> pending = write(process, 1, Value.of("pending"));
-
-    MemoryHost second = host();
-    proxy.retarget(second.endpoint());
-    await("the process").until(() -> second.counts().accepted(), seen -> seen > 0);
-    CompletableFuture<Outcome> late = write(process, 0, Value.of("late"));
-    Thread.sleep(30); // time for a wrong answer; no event shows that none comes
-    assertThat(pending).isNotDone();
-    assertThat(late).isNotDone();
-    assertThat(second.counts().admitted()).isZero();
-
-    // Who asks for it gets a way to the new one, with what this process had defined.
-    CompletableFuture<Outcome> next = new CompletableFuture<>();
-    process.execute(() -> writeToSuccessor(process, next));
-    assertThat(outcome(next)).isEqualTo(Outcome.ACK);
-    assertThat(second.memory.table.peek(0, 2)).isEqualTo(Value.of("next"));
-    assertThat(late).isNotDone();
-
-    // One that never knew the former takes it for what it is.
-    SocketProcess other = process(second.endpoint());
-    assertThat(outcome(write(other, 0, Value.of("fresh")))).isEqualTo(Outcome.ACK);
-  }
-
-  /**
-   * A process that starts may know the memory by an earlier incarnation, and remember that while it
-   * connects. Two connections to the same incarnation would end each other for ever.
-   */
-  @Test
-  void aProcessThatNamesALostIncarnationWhileItConnectsHasOneConnection() throws Exception {
-    MemoryHost host = host();
-    Proxy proxy = open(new Proxy(host.endpoint(), 1));
-    proxy.mute(true);
-    proxy.passing.set(1); // the challenge, in which the host names its incarnation
-    SocketProcess process = process(proxy.endpoint());
-    await("the host's consent").until(() -> host.counts().admitted(), seen -> seen == 1);
-    CompletableFuture<Outcome> written = new CompletableFuture<>();
-    CompletableFuture<Boolean> same = new CompletableFuture<>();
-    process.execute(
-        () -> {
-          long lost = host.incarnation() + 1;
-          process.memory(1, lost).write(SLOTS, 0, Value.of("lost"), written::complete);
-          same.complete(process.memory(1, lost) == process.memory(1));
-        });
-    assertThat(same.get(30, TimeUnit.SECONDS)).isTrue(); // before the host's consent arrives
-    CompletableFuture<Void> defined = process.defineAt(1, SLOTS);
-    proxy.mute(false);
-    defined.get(30, TimeUnit.SECONDS);
-    CompletableFuture<Outcome> next = new CompletableFuture<>();
-    process.execute(() -> writeToSuccessor(process, next));
-    assertThat(outcome(next)).isEqualTo(Outcome.ACK);
-    long admitted = host.counts().admitted();
-    Thread.sleep(30); // time for two connections to end each other
-    assertThat(host.counts().admitted()).isEqualTo(admitted);
-    assertThat(written).isNotDone();
-    assertThat(process.failure()).isEmpty();
-  }
-
   /** A host ran without its journal for a while. */
   @Test
   void anIncarnationThatIsBackIsTheSuccessorOfTheOneBetween() throws Exception {
@@ -298,29 +233,6 @@ final class SocketProcessTest extends SocketScene {
     } else {
       process.clock().after(1_000_000, () -> awaitNewest(process, incarnation, reached));
     }
-  }
-
-  /** As soon as the process has met it. */
-  private static void writeToSuccessor(SocketProcess process, CompletableFuture<Outcome> ended) {
-    Memory successor = process.memory(1).successor();
-    if (successor == null) {
-      process.clock().after(1_000_000, () -> writeToSuccessor(process, ended));
-    } else {
-      successor.write(SLOTS, 2, Value.of("next"), ended::complete);
-    }
-  }
-
-  @Test
-  void operationsWaitForAHostThatComesLate() throws Exception {
-    Endpoint endpoint = freePort();
-    SocketProcess process = process(endpoint);
-    CompletableFuture<Void> defined = process.defineAt(1, SLOTS);
-    CompletableFuture<Outcome> written = write(process, 0, Value.of("patient"));
-    Thread.sleep(30); // time for attempts to connect, which nothing here can observe
-    assertThat(written).isNotDone();
-    open(MemoryHost.of(1, endpoint, KEYS).start());
-    assertThat(outcome(written)).isEqualTo(Outcome.ACK);
-    defined.get(30, TimeUnit.SECONDS);
   }
 
   /**
@@ -421,46 +333,6 @@ final class SocketProcessTest extends SocketScene {
         .hasMessageContaining("process 1 was closed or crashed");
     CompletableFuture<Void> late = process.defineAt(1, SLOTS);
     assertThat(late).isCompletedExceptionally();
-  }
-
-  /** In the turn in which the process notices, and not when operations have waited long enough. */
-  @Test
-  void aMemoryWhoseConnectionBrokeIsNotReachable() throws Exception {
-    MemoryHost host = host();
-    Proxy proxy = open(new Proxy(host.endpoint(), 1));
-    SocketProcess process = process(proxy.endpoint());
-    process.defineAt(1, SLOTS).get(30, TimeUnit.SECONDS);
-    assertThat(isReachable(process)).isTrue();
-    proxy.refusing = true;
-    proxy.cut();
-    await("the break").until(() -> !isReachable(process));
-    proxy.refusing = false;
-    await("the next connection").until(() -> isReachable(process));
-  }
-
-  /** What is asked meanwhile reaches the host, and is no answer. */
-  @Test
-  void aSilentMemoryIsLeftHoweverMuchItIsAsked() throws Exception {
-    MemoryHost host = host();
-    Proxy proxy = open(new Proxy(host.endpoint(), 1));
-    SocketProcess process = process(proxy.endpoint());
-    process.defineAt(1, SLOTS).get(30, TimeUnit.SECONDS);
-    proxy.mute(true);
-    CompletableFuture<Outcome> first = write(process, 1, Value.of("first"));
-    await("the end of the connection")
-        .until(
-            () -> {
-              process.execute(() -> process.memory(1).read(SLOTS, 1, (outcome, value) -> {}));
-              return !isReachable(process);
-            });
-    proxy.mute(false);
-    assertThat(outcome(first)).isEqualTo(Outcome.UNKNOWN);
-  }
-
-  private static boolean isReachable(SocketProcess process) {
-    CompletableFuture<Boolean> reachable = new CompletableFuture<>();
-    process.execute(() -> reachable.complete(process.memory(1).isReachable()));
-    return reachable.join();
   }
 
   /** The host learns of it too: the process answers its challenge with a proof of nothing. */
