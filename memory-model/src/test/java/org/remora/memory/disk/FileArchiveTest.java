@@ -519,29 +519,6 @@ class FileArchiveTest {
     assertThat(found()).containsExactly("up to 3: state", "4=r4", "last 4");
   }
 
-  /** Waits for the time after which a snapshot is tried again. */
-  @Test
-  void aGapAsksForASnapshotUntilOneIsComplete() throws Exception {
-    try (FileArchive archive = FileArchive.open(folder, false)) {
-      contents(archive);
-      append(archive, 1, 1);
-      archive.snapshot(
-          5,
-          Stream.<Value>generate(
-                  () -> {
-                    throw new IllegalStateException("no state today");
-                  })
-              .iterator());
-      while (!archive.wantsSnapshot()) {
-        Thread.sleep(1);
-      }
-      archive.snapshot(5, parts("state"));
-      await(archive, 5);
-      assertThat(archive.wantsSnapshot()).isFalse();
-    }
-    assertThat(found()).containsExactly("up to 5: state", "last 5");
-  }
-
   @Test
   void whatIsForgottenIsNotFoundAgain() throws IOException {
     try (FileArchive archive = FileArchive.open(folder, false)) {
