@@ -330,9 +330,13 @@ class IdentityTest {
     assertThat(count(start(production, 1))).isEqualTo(6);
   }
 
-  /** A copy of the whole group has gone on by itself, and one of its stores comes back. */
-  @Test
-  void aReplicaWithAnotherHistoryStopsAndStaysStopped() throws Exception {
+  /**
+   * A copy of the whole group has gone on by itself, and one of its stores comes back. If it has
+   * missed many commands, a snapshot must not replace its history.
+   */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 40})
+  void aReplicaWithAnotherHistoryStopsAndStaysStopped(int missed) throws Exception {
     String file = write("a", "", 3);
     fill(file, 3);
     for (int n = 1; n <= 3; n++) {
@@ -351,12 +355,15 @@ class IdentityTest {
     }
     move(3, "a/member-3/replica", "lost");
     move(3, "b/member-3/replica", "a/member-3/replica");
-    List<Member> all = startAll(file);
-    add(all.get(0), 100); // so many that replica 3 could get a snapshot in place of its history
+    Member one = start(file, 1);
+    Member two = start(file, 2);
+    add(one, missed);
+    Member three = start(file, 3);
+    add(one, 100 - missed);
 
-    assertThat(refusal(all.get(2))).contains("its history differs", "from entry");
-    assertThat(count(all.get(1))).isEqualTo(107);
-    all.get(2).close();
+    assertThat(refusal(three)).contains("its history differs", "from entry");
+    assertThat(count(two)).isEqualTo(107);
+    three.close();
     assertThatThrownBy(() -> start(file, 3)).hasMessageContainingAll("barred", "history differs");
     move(3, "a/member-3/replica", "kept");
     assertThat(count(start(file, 3))).isEqualTo(107);

@@ -155,7 +155,7 @@ class LogArchiveTest {
     for (int i = 0; i < 100; i++) {
       append(1, 1);
     }
-    sim.process(3).forceTime(Duration.ofMillis(200)); // the stop comes while it writes the state
+
     start(3); // it needs a snapshot
     assertThat(sim.get(replicas[3].read(Value.EMPTY)).word()).isEqualTo(sum);
     append(5, 3);
@@ -166,6 +166,32 @@ class LogArchiveTest {
       assertThat(files.map(file -> file.getFileName().toString()))
           .anyMatch(name -> name.matches("snapshot-\\d+"));
     }
+    start(3);
+    assertThat(sim.get(replicas[3].read(Value.EMPTY)).word()).isEqualTo(sum);
+  }
+
+  /** The second state still waits behind the first one when the replica stops. */
+  @Test
+  void aStopCompletesAFetchedStateOnASlowDisk() throws Exception {
+    start(1);
+    start(2);
+    start(3);
+    append(3, 1, 2, 3);
+    // Only now: a replica blocks once, while it forces the identity of its log.
+    sim.process(3).forceTime(Duration.ofSeconds(10));
+    for (int round = 0; round < 2; round++) {
+      sim.process(3).isolate(true);
+      for (int i = 0; i < 100; i++) {
+        append(1, 1);
+      }
+      sim.process(3).isolate(false);
+      assertThat(sim.get(replicas[3].read(Value.EMPTY)).word()).isEqualTo(sum);
+    }
+    for (int i = 1; i <= 3; i++) {
+      end(i);
+    }
+    assertThat(archives[3].trouble()).isEmpty();
+    sim.process(3).forceTime(Duration.ZERO);
     start(3);
     assertThat(sim.get(replicas[3].read(Value.EMPTY)).word()).isEqualTo(sum);
   }
