@@ -14,11 +14,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.remora.crash.log.LossRecovery;
 import org.remora.crash.log.LossReport;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.OneThread;
 
 /** Members that start with damaged or incomplete stores. */
 @Integration
 @ParameterizedClass(name = "seed {0}")
 @MethodSource("org.remora.group.Site#seeds")
+@OneThread
 class DamageTest {
 
   private static final String FIRST_RECORDS = "records-0000000000000000001";

@@ -31,6 +31,7 @@ import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.disk.StoreCheck;
 import org.remora.socket.MemoryHost;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.OneThread;
 
 /**
  * Operators mix up stores, addresses and group files. Each test ends in right answers, or in a
@@ -39,6 +40,7 @@ import org.remora.tests.support.Integration;
 @Integration
 @ParameterizedClass(name = "seed {0}")
 @MethodSource("org.remora.group.Site#seeds")
+@OneThread
 class IdentityTest {
 
   private static final String ID = "id: 0a1b2c3d\n";
@@ -50,6 +52,7 @@ class IdentityTest {
     site = new Site(seed);
   }
 
+  @OneThread
   @AfterEach
   void stop() throws Exception {
     for (AutoCloseable each : started) {

@@ -23,11 +23,13 @@ import org.remora.socket.SocketProcess;
 import org.remora.tests.log.Sum;
 import org.remora.tests.members.Simulation;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.OneThread;
 
 /** The Byzantine log on memories that restart empty or belong to another log. */
 @Integration
 @ParameterizedClass(name = "seed {0}")
 @MethodSource(Simulation.SEEDS)
+@OneThread
 class RestartedMemoryTest {
 
   private final ByzantineLog log = ByzantineLog.of(0, 3).withGroup(Simulation.signer(1).group());

@@ -18,6 +18,7 @@ import org.remora.memory.Value;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.log.Sum;
 import org.remora.tests.members.Simulation;
+import org.remora.tests.support.OneThread;
 
 /**
  * A replica of the Byzantine log restarts without its state, after the others have discarded the
@@ -25,6 +26,7 @@ import org.remora.tests.members.Simulation;
  */
 @ParameterizedClass(name = "seed {0}")
 @MethodSource(Simulation.SEEDS)
+@OneThread
 class RestartedReplicaTest {
   private static final ByzantineLog LOG =
       ByzantineLog.of(0, 3).withCheckpoints(10, 20).withChunkBytes(64);
@@ -36,6 +38,7 @@ class RestartedReplicaTest {
     sim = new Simulation(seed);
   }
 
+  @OneThread
   @BeforeEach
   void startHosts() throws Exception {
     for (int memory = 1; memory <= 3; memory++) {

@@ -22,11 +22,13 @@ import org.remora.memory.Value;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.members.Simulation;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.OneThread;
 
 /** A replica founds a log while memories do not run. */
 @Integration
 @ParameterizedClass(name = "seed {0}")
 @MethodSource(Simulation.SEEDS)
+@OneThread
 class AbsentMemoryTest {
   private final Simulation sim;
 

@@ -15,9 +15,11 @@ import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
 import org.remora.sim.cluster.SimMachine;
 import org.remora.tests.members.Simulation;
+import org.remora.tests.support.OneThread;
 import org.remora.tests.support.Seeds;
 
 /** A replica's store whose fetched state could not be written, in simulated time. */
+@OneThread
 class ArchiveGapTest {
   private final Simulation sim = new Simulation(Seeds.SEED);
 

@@ -26,6 +26,7 @@ import org.remora.socket.MemoryHost;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.members.Simulation;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.OneThread;
 
 /**
  * All replicas stop, after many more entries than the memories hold, and restart from their
@@ -34,6 +35,7 @@ import org.remora.tests.support.Integration;
 @Integration
 @ParameterizedClass(name = "seed {0}")
 @MethodSource(Simulation.SEEDS)
+@OneThread
 class LogArchiveTest {
 
   /** Little is kept for others in memory, so that those that are behind need snapshots. */
@@ -54,6 +56,7 @@ class LogArchiveTest {
     sim = new Simulation(seed);
   }
 
+  @OneThread
   @BeforeEach
   void startMemories() throws IOException {
     for (int i = 1; i <= 3; i++) {

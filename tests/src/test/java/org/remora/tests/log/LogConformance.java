@@ -34,12 +34,14 @@ import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.members.Simulation;
+import org.remora.tests.support.OneThread;
 import org.remora.tests.support.Seeds;
 
 /**
  * Fixes what {@link Log} means, for every implementation: results, exceptions, errors, overload,
  * closing and leadership. Three replicas and three memories run on simulated machines.
  */
+@OneThread
 abstract class LogConformance {
   private static final Value COUNT = Value.of("count");
 
@@ -150,6 +152,7 @@ abstract class LogConformance {
   private final List<Member> members = List.of(new Member(), new Member(), new Member());
   private final List<AutoCloseable> running = new ArrayList<>();
 
+  @OneThread
   @BeforeEach
   void startAll() throws Exception {
     for (int m = 1; m <= 3; m++) {
@@ -172,6 +175,7 @@ abstract class LogConformance {
   }
 
   /** Every test also checks that beginnings and ends alternate, and that the last one is an end. */
+  @OneThread
   @AfterEach
   void closeAll() throws Exception {
     for (int i = running.size() - 1; i >= 0; i--) {

@@ -36,6 +36,7 @@ import org.remora.socket.MemoryHost;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.members.Simulation;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.OneThread;
 
 /**
  * Memories with journals that an operator restores from older copies, starts empty, adds and
@@ -44,6 +45,7 @@ import org.remora.tests.support.Integration;
 @Integration
 @ParameterizedClass(name = "seed {0}")
 @MethodSource(Simulation.SEEDS)
+@OneThread
 class RestoredMemoryTest {
   private static final LogSettings SETTINGS =
       LogSettings.of(1).withTiming(LogSettings.Timing.NETWORK).withRing(16, 4);

@@ -18,6 +18,7 @@ import org.remora.memory.Value;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.members.Simulation;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.OneThread;
 
 /**
  * Three replicas run a program that throws wherever the log calls it. Each request that causes an
@@ -26,6 +27,7 @@ import org.remora.tests.support.Integration;
 @Integration
 @ParameterizedClass(name = "seed {0}")
 @MethodSource(Simulation.SEEDS)
+@OneThread
 class ThrowingProgramTest {
   private static final int RING = 64;
 

@@ -25,6 +25,7 @@ import org.remora.socket.MemoryHost;
 import org.remora.socket.SocketProcess;
 import org.remora.tests.members.Simulation;
 import org.remora.tests.support.Integration;
+import org.remora.tests.support.OneThread;
 
 /**
  * The socket backend on simulated machines, whose memories and processes fall silent or restart.
@@ -32,6 +33,7 @@ import org.remora.tests.support.Integration;
 @Integration
 @ParameterizedClass(name = "seed {0}")
 @MethodSource(Simulation.SEEDS)
+@OneThread
 class ConnectionTimingTest {
   private static final Region SLOTS =
       Region.of(0, "slots", 64, 1_024, Permission.open(3), LegalChange.NEVER);
