@@ -78,7 +78,7 @@ final class MemberRun {
           case 1 -> byzantine ? 3 : 1;
           default -> 3;
         };
-    workload = new StoreWorkload();
+    workload = Workload.draw(random, size, byzantine);
     history = new History(workload);
     var builder = TestGroup.of(size, () -> made).seed(seed);
     if (byzantine) {
