@@ -20,6 +20,7 @@ import org.remora.coordination.wire.Refusal;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
+import org.remora.memory.platform.Platform;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -136,6 +137,10 @@ final class Client {
     return isOpen() && !isReadOnly() && !server.hasLease(timeoutMillis);
   }
 
+  boolean timesOutBefore(long nanos) {
+    return isOpen() && !isReadOnly() && 1_000_000L * timeoutMillis < nanos;
+  }
+
   /** Whether the client has sent anything since the previous call. */
   boolean wasHeard() {
     boolean was = heard;
@@ -207,7 +212,7 @@ final class Client {
       return;
     }
     if (lacksLease()) { // a paused server must not answer before its next round notices
-      server.closeWithoutLease();
+      server.closeExpiring(Client::lacksLease);
       return;
     }
     int xid = reader.takeInt();
@@ -233,7 +238,7 @@ final class Client {
       if (op == Ops.CLOSE_SESSION) {
         phase = Phase.ENDING;
       }
-      ClientRequest request = new ClientRequest(xid, op, body, identities, System.nanoTime());
+      var request = new ClientRequest(xid, op, body, identities, Platform.current().nanoTime());
       line.add(request);
       server
           .batches()
@@ -250,7 +255,7 @@ final class Client {
       // An empty command serves as a barrier: it is answered after all earlier requests.
       server.batches().add(new Command.Heard(List.of()), answer -> reconfigure(xid, body));
     } else {
-      ClientRequest request = new ClientRequest(xid, op, body, identities, System.nanoTime());
+      var request = new ClientRequest(xid, op, body, identities, Platform.current().nanoTime());
       if (line.isEmpty()) {
         read(request);
       } else {
@@ -471,7 +476,7 @@ final class Client {
       return;
     }
     if (lacksLease()) { // the answer is late, and a lock that it grants may be lost already
-      server.closeWithoutLease();
+      server.closeExpiring(Client::lacksLease);
       return;
     }
     reply(request.xid(), answer.zxid(), answer.error(), answer.body());

@@ -165,10 +165,8 @@ final class Clients implements StateObserver {
   }
 
   /** Closes the connections whose sessions the replicas may expire soon. */
-  void closeWithoutLease() {
-    close(
-        Client::lacksLease,
-        "the replicated log answers too slowly to keep their sessions from expiring");
+  void closeExpiring(Predicate<Client> which) {
+    close(which, "the replicated log answers too slowly to keep their sessions from expiring");
   }
 
   ReplicatedState state() {

@@ -14,6 +14,7 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import org.remora.coordination.wire.FrameReader;
 import org.remora.coordination.wire.Identity;
+import org.remora.memory.platform.Platform;
 import org.remora.socket.Pipe;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -50,8 +51,8 @@ class Connection {
   final InetSocketAddress from;
   final FrameReader frames;
 
-  /** When the connection was accepted or began to close: {@link System#nanoTime}. */
-  volatile long since = System.nanoTime();
+  /** When the connection was accepted or began to close: {@link Platform#nanoTime}. */
+  volatile long since = Platform.current().nanoTime();
 
   /** Whether the socket is closed. Frames that arrived before may still wait for the event loop. */
   volatile boolean isDropped;
@@ -133,7 +134,7 @@ class Connection {
 
   /** Closes the connection once all output is sent. */
   void finish() {
-    since = System.nanoTime();
+    since = Platform.current().nanoTime();
     finishing = true;
     flush();
   }
@@ -294,7 +295,8 @@ class Connection {
       if (count == 0) {
         break;
       }
-      long written = channel.write(buffers, 0, count);
+      boolean gathers = !sockets.platform.isSimulated();
+      long written = gathers ? channel.write(buffers, 0, count) : channel.write(buffers[0]);
       for (int i = 0; i < count && !buffers[i].hasRemaining(); i++) {
         out.poll();
       }

@@ -1,11 +1,14 @@
 package org.remora.coordination.server;
 
+import static java.util.concurrent.CompletableFuture.supplyAsync;
+
 import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 import java.math.BigDecimal;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.remora.coordination.server.Traffic.Series;
 import org.remora.coordination.tree.Node;
 import org.remora.crash.log.DetailedStatus;
@@ -13,6 +16,7 @@ import org.remora.crash.log.ReplicaStatus;
 import org.remora.log.Log;
 import org.remora.log.Origin;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.platform.Platform;
 
 /**
  * Collects the figures of a coordination server under the names that ZooKeeper gives them in {@code
@@ -29,7 +33,8 @@ final class Figures {
   private final Log log;
   private final Clients clients;
   private final SessionTracker tracker;
-  private final long startedAt = System.nanoTime();
+  private final Platform platform = Platform.current();
+  private final long startedAt = platform.nanoTime();
 
   Figures(ProcessContext process, Log log, Clients clients, SessionTracker tracker) {
     this.process = process;
@@ -55,13 +60,17 @@ final class Figures {
   }
 
   long uptimeMillis() {
-    return Traffic.millis(System.nanoTime() - startedAt);
+    return Traffic.millis(platform.nanoTime() - startedAt);
+  }
+
+  <T> CompletableFuture<T> inBackground(Supplier<T> work) {
+    return platform.isSimulated() ? supplyAsync(work, process::execute) : supplyAsync(work);
   }
 
   /** All figures: numbers and texts. May be called on any thread; completes on the event loop. */
   CompletableFuture<Map<String, Object>> collect() {
     // Counting file descriptors takes too long for the event loop.
-    return CompletableFuture.supplyAsync(Figures::ofProcess)
+    return inBackground(Figures::ofProcess)
         .thenComposeAsync(
             values -> {
               addOwn(values);

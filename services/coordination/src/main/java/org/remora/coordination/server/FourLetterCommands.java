@@ -103,7 +103,7 @@ final class FourLetterCommands {
   /** The sizes of the stores. Runs on another thread: a slow disk must not hold up the log. */
   CompletableFuture<Map<String, Object>> stores() {
     ServerSettings settings = clients.settings();
-    return CompletableFuture.supplyAsync(
+    return figures.inBackground(
         () ->
             new TreeMap<>(
                 Map.of(

@@ -1,8 +1,8 @@
 package org.remora.coordination.server;
 
-import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.remora.coordination.state.Fragment;
 import org.remora.coordination.state.ReplicatedState;
@@ -12,6 +12,7 @@ import org.remora.crash.log.Reconfigurable;
 import org.remora.log.Log;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
 
 /**
  * Generates the passwords of sessions, and decides whether the log gets only their hashes. Used on
@@ -31,7 +32,7 @@ final class Passwords {
   private final Log log;
   private final ReplicatedState state;
   private final Batches batches;
-  private final SecureRandom random = new SecureRandom();
+  private final Random random = Platform.current().random();
 
   /** Whether the group may have servers of an earlier release. */
   private final boolean needsNotes;

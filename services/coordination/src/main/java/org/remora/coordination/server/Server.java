@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.coordination.state.Command;
@@ -17,6 +16,7 @@ import org.remora.log.LogStatus;
 import org.remora.log.LogStatus.Health;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
 
 /** Creates and connects the parts of one coordination server. Thread-safe. */
 public final class Server {
@@ -54,8 +54,9 @@ public final class Server {
     this.process = process;
     this.state = state;
     this.log = log;
-    long run = ThreadLocalRandom.current().nextLong();
-    Batches batches = new Batches(process, log, run, System::currentTimeMillis);
+    Platform platform = Platform.current();
+    long run = platform.random().nextLong();
+    Batches batches = new Batches(process, log, run, platform::currentTimeMillis);
     clients = new Clients(process, log, state, batches, settings);
     tracker = new SessionTracker(process, log, clients);
     figures = new Figures(process, log, clients, tracker);
@@ -93,7 +94,7 @@ public final class Server {
     process.execute(
         () -> {
           if (forger == null) {
-            forger = new Forger(process, log, state, System::currentTimeMillis, clients);
+            forger = new Forger(process, log, state, clients.batches()::millis, clients);
             state.observe(forger);
           }
           forger.repeat(

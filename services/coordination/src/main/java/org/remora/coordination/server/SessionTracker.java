@@ -39,11 +39,11 @@ final class SessionTracker {
   /** Rounds per tick. The shortest time-out by default is 2 ticks, which is 8 rounds. */
   static final int ROUNDS_PER_TICK = 4;
 
-  /**
-   * This server counts as cut off after one tick without an answer from the log, but never before
-   * this time: a leader change or a start may take as long.
-   */
+  /** No connection closes before the log has been silent for this time, and for one tick. */
   private static final long SILENT_NANOS_MIN = 1_000_000_000L;
+
+  /** Covers the slowest leader change: the default failure detector takes up to 2.08 s. */
+  private static final long LEADER_CHANGE_NANOS = 3_000_000_000L;
 
   /** Among liars, a longer tick does not slow the rounds. */
   private static final long TICK_NANOS_MAX = 2_000_000_000L;
@@ -65,6 +65,7 @@ final class SessionTracker {
   private final boolean amongLiars;
   private final long roundNanos;
   private final long silentNanosMax;
+  private final long cutOffNanos;
   private Map<Long, Silence> silences = new HashMap<>();
   private Map<Origin, Silence> silentServers = new HashMap<>();
 
@@ -98,6 +99,7 @@ final class SessionTracker {
     amongLiars = replica.toleratesLies();
     long tick = 1_000_000L * clients.settings().tickMillis();
     silentNanosMax = Math.max(SILENT_NANOS_MIN, tick);
+    cutOffNanos = Math.max(silentNanosMax, Math.min(3 * tick / 2, LEADER_CHANGE_NANOS));
     if (amongLiars) { // the rounds must also renew the shortest lease, and the agreed time
       long shortest = 1_000_000L * clients.settings().sessionMillisMin();
       tick = Math.min(tick, Math.min(shortest / 2, TICK_NANOS_MAX));
@@ -132,7 +134,7 @@ final class SessionTracker {
 
   /** Whether the log answers: no batch has waited for too long. */
   boolean serves() {
-    return clients.batches().silentNanos() <= silentNanosMax;
+    return clients.batches().silentNanos() <= cutOffNanos;
   }
 
   /** Accepts clients again as soon as the log answers, without waiting for the next round. */
@@ -173,6 +175,9 @@ final class SessionTracker {
     }
     boolean serves = serves();
     clients.cutOff(!serves);
+    if (clients.batches().silentNanos() > silentNanosMax) { // short sessions cannot wait longer
+      clients.closeExpiring(client -> client.timesOutBefore(2 * cutOffNanos));
+    }
     if (serves) { // otherwise report them when the log answers again
       awaitsDeletions = false; // their batch may be lost
       List<Long> heard = clients.heard();
@@ -184,7 +189,7 @@ final class SessionTracker {
       clients.passwords().round();
     }
     if (amongLiars) {
-      clients.closeWithoutLease();
+      clients.closeExpiring(Client::lacksLease);
       admit();
       probe();
     } else {

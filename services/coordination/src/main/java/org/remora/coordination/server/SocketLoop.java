@@ -25,6 +25,8 @@ import org.remora.coordination.wire.FrameReader;
 import org.remora.coordination.wire.Identity;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,7 +52,7 @@ final class SocketLoop {
   /** The event loop counts as stuck after this many sweeps with the same task. */
   private static final int STUCK_SWEEPS = 2;
 
-  private static final long CLOSE_MILLIS_MAX = 5_000;
+  private static final long CLOSE_NANOS_MAX = 5_000_000_000L;
 
   /** The event loop writes answers itself if they are for no more connections than this. */
   private static final int WRITTEN_AT_ONCE = 4;
@@ -67,6 +69,7 @@ final class SocketLoop {
   /** Gathering also ends when it has lasted this long. */
   private static final long GATHER_NANOS_MAX = 500_000;
 
+  final Platform platform = Platform.current();
   private final ProcessContext process;
   private final Clients clients;
   private final Runnable afterRound;
@@ -75,7 +78,6 @@ final class SocketLoop {
   private final Selector selector;
   private final Listener first;
   private final @Nullable Listener encrypted;
-  private final Thread thread;
   private final ByteBuffer scratch = ByteBuffer.allocateDirect(SCRATCH_BYTES);
 
   /** Shared by all TLS connections. */
@@ -110,13 +112,17 @@ final class SocketLoop {
   private int stuckSweeps;
 
   private volatile boolean closing;
+  private @Nullable Worker worker;
+
+  /** The socket thread, during its steps only: the simulator has one thread for all workers. */
+  private @Nullable Thread thread;
 
   /** An address where clients connect. */
   private record Listener(
       ServerSocketChannel channel, InetSocketAddress address, @Nullable Tls tls) {
     static Listener open(Selector selector, InetSocketAddress at, @Nullable Tls tls)
         throws IOException {
-      ServerSocketChannel channel = ServerSocketChannel.open();
+      ServerSocketChannel channel = selector.provider().openServerSocketChannel();
       try {
         channel.setOption(StandardSocketOptions.SO_REUSEADDR, true);
         channel.bind(at, BACKLOG);
@@ -151,7 +157,7 @@ final class SocketLoop {
     this.fourLetterCommands = fourLetterCommands;
     perAddress = clients.settings().connectionsPerAddress();
     Tls tls = clients.settings().tls();
-    selector = Selector.open();
+    selector = platform.sockets().openSelector();
     try {
       boolean onlyTls = tls != null && at.getPort() != 0 && at.equals(tls.address());
       first = Listener.open(selector, at, onlyTls ? tls : null);
@@ -160,8 +166,6 @@ final class SocketLoop {
       closeListeners();
       throw e;
     }
-    thread = new Thread(this::run, "remora-coordination-clients");
-    thread.setDaemon(true);
   }
 
   InetSocketAddress address() {
@@ -176,8 +180,8 @@ final class SocketLoop {
 
   /** Starts the socket thread, unless it was started or closed before. */
   synchronized void start() {
-    if (!closing && thread.getState() == Thread.State.NEW) {
-      thread.start();
+    if (!closing && worker == null) {
+      worker = platform.start("remora-coordination-clients", this::step);
     }
   }
 
@@ -187,15 +191,11 @@ final class SocketLoop {
       return;
     }
     closing = true;
-    if (thread.getState() == Thread.State.NEW) {
+    if (worker == null) {
       end();
-      return;
-    }
-    selector.wakeup();
-    try {
-      thread.join(CLOSE_MILLIS_MAX);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+    } else {
+      selector.wakeup();
+      worker.awaitEnd(CLOSE_NANOS_MAX);
     }
   }
 
@@ -231,29 +231,36 @@ final class SocketLoop {
     round.add(client::proceed);
   }
 
-  private void run() {
+  /** Ends with the select, because the simulator waits only between steps. */
+  private long step() {
+    thread = Thread.currentThread();
+    long next = Worker.END;
     try {
-      while (!closing) {
-        if (round.isEmpty()) {
-          selector.select(this::ready, SWEEP_MILLIS);
-        } else {
-          selector.selectNow(this::ready); // the last writes have made room for further requests
-        }
-        gather();
-        handOver();
-        // Write the answers that are ready by now. The event loop may have run on this very thread,
-        // which nobody wakes for them.
-        for (Connection next = toFlush.poll(); next != null; next = toFlush.poll()) {
-          Connection connection = next;
-          attempt(connection, connection::write);
-        }
-        sweep();
+      gather();
+      handOver();
+      // Write the answers that are ready by now. The event loop may have run on this very thread,
+      // which nobody wakes for them.
+      for (Connection each = toFlush.poll(); each != null; each = toFlush.poll()) {
+        attempt(each, each::write);
       }
+      sweep();
+      if (closing) {
+        return Worker.END;
+      } else if (round.isEmpty()) {
+        selector.select(this::ready, SWEEP_MILLIS);
+      } else {
+        selector.selectNow(this::ready); // the last writes have made room for further requests
+      }
+      next = 0;
     } catch (IOException | ClosedSelectorException e) {
       LOG.error("the socket thread has failed, so this server no longer serves clients", e);
     } finally {
-      end();
+      if (next == Worker.END) {
+        end();
+      }
+      thread = null;
     }
+    return next;
   }
 
   /**
@@ -263,13 +270,13 @@ final class SocketLoop {
    * delayed by one pause at most.
    */
   private void gather() throws IOException {
-    long begin = System.nanoTime();
+    long begin = platform.nanoTime();
     int before = 0;
     while (unanswered >= GATHER_FROM
         && roundWrites > before
         && roundWrites == round.size()
         && toFlush.isEmpty()
-        && System.nanoTime() - begin < GATHER_NANOS_MAX) {
+        && platform.nanoTime() - begin < GATHER_NANOS_MAX) {
       before = roundWrites;
       // Not a wait in the selector: there, each request would wake this thread.
       LockSupport.parkNanos(GATHER_GAP_NANOS);
@@ -424,14 +431,14 @@ final class SocketLoop {
     }
   }
 
-  private long sweptAt = System.nanoTime();
+  private long sweptAt = platform.nanoTime();
 
   /**
    * Drops connections that have not opened a session in time, or that are closing and do not read
    * their last output. Resumes accepting connections, in case that has failed.
    */
   private void sweep() {
-    long now = System.nanoTime();
+    long now = platform.nanoTime();
     if (now - sweptAt < SWEEP_MILLIS * 1_000_000) {
       return;
     }

@@ -3,6 +3,7 @@ package org.remora.coordination.server;
 import java.math.BigDecimal;
 import org.jspecify.annotations.Nullable;
 import org.remora.coordination.wire.Ops;
+import org.remora.memory.platform.Platform;
 
 /**
  * Counts the frames that a coordination server exchanges with one client, or with all clients, and
@@ -47,13 +48,13 @@ final class Traffic {
   Series writes = new Series();
 
   /** When the connection was opened, in milliseconds since 1970. */
-  final long established = System.currentTimeMillis();
+  final long established = Platform.current().currentTimeMillis();
 
   private int lastOp = NONE;
   long lastXid = -1;
   long lastZxid = -1;
 
-  /** The time of the last answer. As in ZooKeeper, milliseconds of {@link System#nanoTime}. */
+  /** The time of the last answer. As in ZooKeeper, milliseconds of {@link Platform#nanoTime}. */
   long lastAnswer;
 
   Traffic(@Nullable Traffic total) {
@@ -76,7 +77,7 @@ final class Traffic {
 
   /** Records an answered request, and its latency. */
   void answered(ClientRequest request, long zxid) {
-    long now = System.nanoTime();
+    long now = Platform.current().nanoTime();
     long nanos = now - request.since();
     note(request.op(), request.xid(), zxid, now);
     latency.add(nanos);
@@ -88,7 +89,7 @@ final class Traffic {
 
   /** Records an answer whose latency does not count. */
   void noted(int op, int xid, long zxid) {
-    note(op, xid, zxid, System.nanoTime());
+    note(op, xid, zxid, Platform.current().nanoTime());
   }
 
   private void note(int op, int xid, long zxid, long now) {

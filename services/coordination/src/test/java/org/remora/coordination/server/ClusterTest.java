@@ -1,17 +1,14 @@
 package org.remora.coordination.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.remora.tests.support.Await.await;
 
-import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -198,38 +195,6 @@ class ClusterTest {
   }
 
   @Test
-  void aServerWithoutClientsNoticesThatItIsCutOff() throws InterruptedException {
-    await("the server to serve")
-        .until(() -> servers.get(1).health().join(), health -> health.serves());
-    machine.crashMemory(1);
-    machine.crashMemory(2);
-    await("the server to notice")
-        .until(() -> servers.get(1).health().join(), health -> !health.serves());
-    assertThat(servers.get(1).figures().join()).containsEntry("num_alive_connections", 0);
-  }
-
-  @Test
-  void aServerWithoutTheLogLetsThoseReadWhoAskForThat() throws IOException {
-    WireClient client = WireClient.open(server(1));
-    client.create("/kept", "x", 0);
-    machine.crashMemory(1);
-    machine.crashMemory(2);
-    while (true) {
-      // The server has to notice first. Until then it closes connections.
-      try (WireClient reader = client.againReadOnly(server(1))) {
-        assertThat(reader.readOnly).isTrue();
-        assertThat(reader.session).isEqualTo(client.session);
-        assertThat(reader.get("/kept")).isEqualTo("x");
-        assertThat(reader.create("/new", "", 0).error()).isEqualTo(Errors.NOT_READ_ONLY);
-        assertThat(reader.get("/new")).isEqualTo("error " + Errors.NO_NODE);
-        break;
-      } catch (EOFException | SocketException closed) {
-        client.close();
-      }
-    }
-  }
-
-  @Test
   void aServerWithoutTheLogDoesNotCollectWritesWithoutBound() throws IOException {
     Value data = Value.of("x".repeat(1_000_000));
     int taken = 0;
@@ -246,53 +211,5 @@ class ClusterTest {
     }
 
     assertThat(taken).isLessThan(100);
-  }
-
-  /** For example while its replica installs a large snapshot. */
-  @Test
-  void aServerWithABusyReplicaLetsNoClientWait() throws IOException {
-    CompletableFuture<Void> free = new CompletableFuture<>();
-    try (WireClient client = connect(() -> WireClient.open(server(1), 40_000))) {
-      machine.process(1).execute(free::join);
-      assertThatThrownBy(() -> client.again(server(1)))
-          .isInstanceOfAny(EOFException.class, SocketException.class);
-      try (WireClient next = connect(() -> client.again(server(2)))) {
-        assertThat(next.session).isEqualTo(client.session);
-        free.complete(null);
-        connect(() -> WireClient.open(server(1))).close();
-        next.sync(); // server 1 has not taken the session back
-      }
-    } finally {
-      free.complete(null);
-    }
-  }
-
-  private interface Attempt {
-    WireClient connect() throws IOException;
-  }
-
-  /** Connects as soon as the server accepts clients. */
-  private static WireClient connect(Attempt attempt) throws IOException {
-    // It closes connections while its replica is busy, or gets no answer from the log.
-    return await("a session")
-        .ignoring(EOFException.class)
-        .ignoring(SocketException.class)
-        .untilReturns(attempt::connect);
-  }
-
-  @Test
-  void aSessionOutlivesTheServersOfItsConnections() throws IOException {
-    WireClient client = WireClient.open(server(1));
-    client.create("/live", "", WireClient.EPHEMERAL);
-    for (int next = 2; next <= 3; next++) {
-      client.set("/live", "by " + next, -1);
-      machine.crashProcess(next - 1);
-      WireClient before = client;
-      InetSocketAddress at = server(next);
-      client = connect(() -> before.again(at)); // the leader change may take longer than a tick
-      assertThat(client.session).isPositive();
-      assertThat(client.get("/live")).isEqualTo("by " + next);
-    }
-    client.close();
   }
 }

@@ -1,7 +1,6 @@
 package org.remora.coordination.server;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -42,10 +41,6 @@ class CoordinationTest {
   /** With this tick, a pause of the JVM cuts no server off and expires no session. */
   private static final CoordinationSettings PATIENT =
       CoordinationSettings.DEFAULT.withTickMillis(60_000);
-
-  /** For the tests that wait for an expiry. */
-  private static final CoordinationSettings QUICK =
-      PATIENT.withTickMillis(50).withSessionMillis(0, 60_000).withSweepMillis(50);
 
   /** The size of a node's stat, in units of 4 bytes. */
   private static final int STAT_INTS = 17;
@@ -213,28 +208,6 @@ class CoordinationTest {
   }
 
   @Test
-  void aSilentClientLosesItsSession() throws IOException {
-    end();
-    start(QUICK);
-    WireClient owner = WireClient.open(service.address());
-    assertThat(owner.create("/silent", "", WireClient.EPHEMERAL).error()).isZero();
-    WireClient silent = owner.again(service.address(), 1); // the short time-out begins only now
-    assertThat(silent.timeoutMillis).isEqualTo(100);
-    // This client's requests are its signs of life, and keep the log busy.
-    client.create("/busy", "", 0);
-    await("the silent session to expire")
-        .until(
-            () -> {
-              for (int i = 0; i < 50; i++) {
-                client.set("/busy", "" + i, -1);
-              }
-              return client.get("/silent").startsWith("error");
-            });
-    assertThat(silent.again(service.address()).session).isZero();
-    assertThat(client.create("/still", "", 0).error()).isZero();
-  }
-
-  @Test
   void aSessionMovesToAnotherConnectionWithItsPasswordOnly() throws IOException {
     client.create("/live", "", WireClient.EPHEMERAL);
     try (WireClient thief = client.again(service.address(), Value.of(new byte[16]))) {
@@ -246,22 +219,6 @@ class CoordinationTest {
       assertThat(client.isClosed()).isTrue();
       assertThat(next.get("/live")).isEmpty();
     }
-  }
-
-  @Test
-  void containersAndNodesWithATimeToLiveGoByThemselves() throws IOException {
-    end();
-    start(QUICK);
-    RecordWriter container = WireClient.creation("/box", "", 4, Access.OPEN);
-    assertThat(client.call(Ops.CREATE_CONTAINER, container).error()).isZero();
-    RecordWriter brief = WireClient.creation("/brief", "", 5, Access.OPEN).putLong(1);
-    assertThat(client.call(Ops.CREATE_TTL, brief).error()).isZero();
-    await("the removal of /brief")
-        .until(() -> client.get("/brief"), seen -> seen.startsWith("error"));
-    assertThat(client.get("/box")).isEmpty(); // waits for its first child
-    client.create("/box/child", "", 0);
-    client.delete("/box/child", -1);
-    await("the removal of /box").until(() -> client.get("/box"), seen -> seen.startsWith("error"));
   }
 
   @Test

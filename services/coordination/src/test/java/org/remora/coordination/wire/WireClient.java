@@ -88,8 +88,7 @@ public final class WireClient implements AutoCloseable {
   }
 
   /** As {@link #again}, and is content to read what the server knows. */
-  public WireClient againReadOnly(InetSocketAddress at) throws IOException {
-    Socket next = new Socket(at.getAddress(), at.getPort());
+  public WireClient againReadOnly(Socket next) throws IOException {
     return new WireClient(next, session, password, seen, timeoutMillis, true);
   }
 
@@ -98,8 +97,8 @@ public final class WireClient implements AutoCloseable {
     return again(at, password);
   }
 
-  public WireClient again(InetSocketAddress at, int otherTimeoutMillis) throws IOException {
-    return new WireClient(at, session, password, seen, otherTimeoutMillis);
+  public WireClient again(Socket next, int otherTimeoutMillis) throws IOException {
+    return new WireClient(next, session, password, seen, otherTimeoutMillis, false);
   }
 
   public WireClient again(InetSocketAddress at, Value otherPassword) throws IOException {
