@@ -122,6 +122,13 @@
       <artifactId>slf4j-simple</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <!-- The tests of the ledger run on the simulated disk. -->
+      <groupId>org.remora</groupId>
+      <artifactId>remora-sim-backend</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

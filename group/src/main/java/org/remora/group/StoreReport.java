@@ -19,6 +19,7 @@ import org.remora.memory.Archive;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.disk.StoreCheck;
+import org.remora.memory.files.IoErrors;
 import org.remora.socket.JournalCheck;
 
 /**
@@ -103,7 +104,7 @@ public record StoreReport(
     try {
       find(path, DEPTH_MAX, new HashSet<>(), found);
     } catch (AccessDeniedException e) {
-      throw new IOException(reason(e), e);
+      throw new IOException(IoErrors.reason(e), e);
     } catch (UncheckedIOException e) {
       throw e.getCause();
     }
@@ -145,14 +146,16 @@ public record StoreReport(
       return kind == Kind.REPLICA ? ofReplica(store) : ofMemory(store);
     } catch (IOException e) {
       return new StoreReport(
-          store, kind, State.NOT_CHECKED, "", 0, false, List.of(reason(e)), List.of(), List.of());
+          store,
+          kind,
+          State.NOT_CHECKED,
+          "",
+          0,
+          false,
+          List.of(IoErrors.reason(e)),
+          List.of(),
+          List.of());
     }
-  }
-
-  private static String reason(IOException e) {
-    return e instanceof AccessDeniedException denied
-        ? "no permission to read " + denied.getFile()
-        : String.valueOf(e.getMessage());
   }
 
   private static StoreReport ofReplica(Path directory) throws IOException {
@@ -196,7 +199,7 @@ public record StoreReport(
     try {
       check.read(recovery);
     } catch (IOException e) {
-      throw new UncheckedIOException(reason(e), e);
+      throw new UncheckedIOException(IoErrors.reason(e), e);
     }
   }
 

@@ -2,12 +2,10 @@ package org.remora.apps.common;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.files.IoErrors;
 
 /**
  * A file that a command will write its results to. The command checks that the file is writable
@@ -56,13 +54,6 @@ public record OutputFile(String option, Path path) {
 
   /** The reason why a file could not be written, without its name. */
   public static @Nullable String reason(Exception e) {
-    if (e instanceof NoSuchFileException) {
-      return "there is no such directory";
-    } else if (e instanceof AccessDeniedException) {
-      return "permission denied";
-    }
-    return e instanceof FileSystemException refused && refused.getReason() != null
-        ? refused.getReason()
-        : e.getMessage();
+    return IoErrors.cause(e, "there is no such directory");
   }
 }

@@ -1,10 +1,10 @@
 package org.remora.apps.group;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -24,6 +24,7 @@ import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.ListenAddress;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
+import org.remora.memory.files.DurableFiles;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
@@ -245,12 +246,11 @@ public final class Servers {
     }
 
     private static void write(Path file, String text) {
-      Path draft = Path.of(file + ".part");
+      Path draft = file.resolveSibling(file.getFileName() + ".part");
       try {
-        Files.createDirectories(Objects.requireNonNull(file.getParent()));
+        DurableFiles.createDirectories(Objects.requireNonNull(file.getParent()));
         Files.deleteIfExists(draft);
-        Files.writeString(draft, text, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
-        Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+        DurableFiles.replace(file, draft, out -> out.write(text.getBytes(UTF_8)));
       } catch (IOException e) {
         throw OutputFile.notWritable("the learner's file", file, OutputFile.reason(e));
       }

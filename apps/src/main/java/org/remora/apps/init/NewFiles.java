@@ -2,7 +2,6 @@ package org.remora.apps.init;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.nio.file.LinkOption.NOFOLLOW_LINKS;
-import static java.nio.file.StandardOpenOption.SYNC;
 import static java.nio.file.StandardOpenOption.WRITE;
 
 import java.io.IOException;
@@ -18,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.keys.KeyFiles;
 import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PrivateKey;
+import org.remora.memory.files.DurableFiles;
 
 /**
  * Creates files below a directory, and overwrites none. Closing it before {@link #keep} deletes
@@ -62,15 +62,25 @@ final class NewFiles implements AutoCloseable {
     members.save(directory.resolve(name));
   }
 
-  /** Keeps the files. Returns their names, in the order of their creation. */
-  List<String> keep() {
+  /**
+   * Keeps the files, also through a power failure. Returns their names, in the order of their
+   * creation.
+   */
+  List<String> keep() throws IOException {
+    for (Path path : created) {
+      if (Files.isDirectory(path)) {
+        DurableFiles.forceName(path);
+      } else {
+        DurableFiles.force(path);
+      }
+    }
     created.clear();
     return List.copyOf(names);
   }
 
   private void fill(Path file, byte[] content) throws IOException {
     created.push(file);
-    Files.write(file, content, WRITE, SYNC);
+    Files.write(file, content, WRITE);
   }
 
   private Path place(String name) throws IOException {

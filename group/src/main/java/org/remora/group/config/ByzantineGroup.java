@@ -2,13 +2,11 @@ package org.remora.group.config;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -45,7 +43,7 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.disk.StateFile;
-import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
 import org.remora.memory.platform.Platform;
 import org.remora.socket.SocketGuest;
 import org.remora.socket.SocketProcess;
@@ -153,17 +151,19 @@ public final class ByzantineGroup {
     if (Files.exists(directory.resolve("members"))) {
       return;
     }
-    Files.createDirectories(directory);
+    DurableFiles.createDirectories(directory);
     List<PublicKey> keys = new ArrayList<>();
     for (int member = 1; member <= replicas + clients; member++) {
       byte[] seed = new byte[Ed25519.KEY_BYTES];
       random.nextBytes(seed);
       PrivateKey key = PrivateKey.ofSeed(seed);
       String name = member <= replicas ? "process-" + member : "client-" + (member - replicas);
-      KeyFiles.save(key, directory.resolve(name + ".pem"));
-      keys.add(key.publicKey());
+      keys.add(keyAt(directory.resolve(name + ".pem"), key));
     }
-    new Membership(keys).save(directory.resolve("members"));
+    Path draft = directory.resolve("members.part");
+    Files.deleteIfExists(draft);
+    new Membership(keys).save(draft);
+    DurableFiles.move(draft, directory.resolve("members"));
   }
 
   private Membership with(Replacement replacement) {
@@ -199,15 +199,19 @@ public final class ByzantineGroup {
 
   /** The public key of the private key in a file. A missing file is generated first, durably. */
   public static PublicKey keyAt(Path file) throws IOException {
-    if (Files.isRegularFile(file) && Files.size(file) == 0) {
-      Files.delete(file); // left by a command that was killed before it wrote the key
+    return keyAt(file, PrivateKey.generate());
+  }
+
+  private static PublicKey keyAt(Path file, PrivateKey ifMissing) throws IOException {
+    if (Files.isRegularFile(file)
+        && Files.readString(file, StandardCharsets.ISO_8859_1).chars().allMatch(c -> c == 0)) {
+      Files.delete(file); // left by a crash before the key was on the disk
     }
     if (!Files.exists(file)) {
-      KeyFiles.save(PrivateKey.generate(), file);
-      try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-        channel.force(true);
-      }
-      DirectorySync.force(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+      KeyFiles.save(ifMissing, file);
+    }
+    if (Files.isWritable(file)) { // also an existing one: its writer may have been killed
+      DurableFiles.force(file);
     }
     return KeyFiles.loadPrivate(file).publicKey();
   }

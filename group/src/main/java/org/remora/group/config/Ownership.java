@@ -11,7 +11,7 @@ import java.util.Optional;
 import org.remora.group.Group;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.disk.IdentityFile;
-import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
 import org.slf4j.LoggerFactory;
 
 /** Checks which group the files of a member belong to, and records that a group was founded. */
@@ -126,9 +126,11 @@ public final class Ownership {
     if (create(record, name)) {
       return;
     }
-    Path other = own.resolveSibling(new String(Files.readAllBytes(record), UTF_8));
+    // A power failure during the first start can leave zeros.
+    String recorded = new String(Files.readAllBytes(record), UTF_8).replace("\0", "");
+    Path other = own.resolveSibling(recorded);
     if (!Files.isRegularFile(other)) {
-      Files.writeString(record, name); // the group file was renamed
+      DurableFiles.force(Files.writeString(record, name)); // the group file was renamed
     } else if (!Files.isSameFile(own, other)) {
       throw new IOException(
           "%s holds the data of the group in %s, not of %s. Set another 'directory' in %s"
@@ -142,11 +144,11 @@ public final class Ownership {
       return false;
     }
     try {
-      Files.writeString(file, text, StandardOpenOption.CREATE_NEW, StandardOpenOption.SYNC);
+      Files.writeString(file, text, StandardOpenOption.CREATE_NEW);
     } catch (FileAlreadyExistsException byAnotherMember) {
       return false;
     }
-    DirectorySync.force(file.toAbsolutePath().resolveSibling(""));
+    DurableFiles.force(file);
     return true;
   }
 }

@@ -1,6 +1,7 @@
 package org.remora.group.config;
 
 import java.io.IOException;
+import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,7 +22,8 @@ import org.remora.memory.Signer;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
 import org.remora.memory.disk.IdentityFile;
-import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.IoErrors;
 import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.Security;
@@ -261,19 +263,13 @@ public final class Starts {
 
   /** Creates a directory and its parents, so that they are still there after a power failure. */
   static void createDirectory(Path directory) throws IOException {
-    Path parent = directory.toAbsolutePath().getParent();
-    if (parent == null || Files.isDirectory(directory)) {
-      return;
-    }
-    createDirectory(parent);
     try {
-      Files.createDirectories(directory); // another member in this directory may be faster
-      DirectorySync.force(parent);
+      DurableFiles.createDirectories(directory);
     } catch (FileSystemException e) {
       String why =
-          Files.exists(directory)
+          e instanceof FileAlreadyExistsException
               ? "a file has that name"
-              : e.getReason() == null ? "permission denied" : e.getReason();
+              : IoErrors.cause(e, "permission denied");
       throw new IOException(
           "cannot make the directory " + directory + ": " + why + "; set another 'directory'", e);
     }

@@ -6,17 +6,14 @@ import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.HexFormat;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.zip.CRC32C;
 import org.remora.group.GroupException;
 import org.remora.memory.EarlierRuns;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StartFile;
-import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
 
 /**
  * The files of one node. They keep its process and its memory from voting twice in an instance.
@@ -50,15 +47,9 @@ final class NodeDirectory {
     Path file = path.resolve("owner");
     String owner = FORMAT + number + " " + HEX.formatHex(cluster.derived("owner"), 0, 16);
     try {
-      Files.createDirectories(path);
+      // If the directory vanished in a power failure, the next start would look like the first.
+      DurableFiles.createDirectories(path);
       if (!Files.exists(file)) {
-        // A directory that vanished in a power failure would make the next start look like the
-        // first.
-        for (Path above = parent.toAbsolutePath(); above != null; above = above.getParent()) {
-          if (Files.isWritable(above) && Files.isReadable(above)) {
-            DirectorySync.force(above);
-          }
-        }
         write(file, owner);
       }
     } catch (FileSystemException e) {
@@ -127,11 +118,6 @@ final class NodeDirectory {
 
   /** The file appears whole or not at all, also if process and memory start at the same time. */
   private static void write(Path file, String line) throws IOException {
-    Path folder = Objects.requireNonNull(file.getParent());
-    Path partial = Files.createTempFile(folder, "partial-", "");
-    Files.writeString(
-        partial, line + "\n", ISO_8859_1, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
-    Files.move(partial, file, StandardCopyOption.ATOMIC_MOVE);
-    DirectorySync.force(folder);
+    DurableFiles.replace(file, out -> out.write((line + "\n").getBytes(ISO_8859_1)));
   }
 }

@@ -10,13 +10,11 @@ import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
 import java.util.Iterator;
 import java.util.List;
@@ -36,6 +34,7 @@ import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
 
 /**
  * The formats of the files in which a {@link FileArchive} keeps a replica's log records and
@@ -289,17 +288,12 @@ final class ArchiveFiles {
     }
   }
 
-  /** Forces all files of records to the disk. */
+  /** Forces all files of records to the disk, with their names. */
   static void forceRecords(Path directory) throws IOException {
     for (Path file : files(directory, Kind.RECORDS).values()) {
-      force(file);
+      DurableFiles.forceContents(file);
     }
-  }
-
-  static void force(Path file) throws IOException {
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      channel.force(true);
-    }
+    DirectorySync.force(directory);
   }
 
   static void markForgotten(Path directory) throws IOException {

@@ -12,6 +12,8 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.IoErrors;
 import org.remora.memory.platform.Platform;
 
 /**
@@ -42,18 +44,17 @@ final class DamagedFiles {
     Path copy = partly == null ? note : directory.resolve(prefix + partly.getFileName());
     try {
       if (partly != null) {
-        ArchiveFiles.force(Files.copy(partly, copy));
+        DurableFiles.force(Files.copy(partly, copy));
       }
       String when = Instant.ofEpochSecond(Platform.current().currentTimeMillis() / 1000).toString();
-      ArchiveFiles.force(Files.writeString(note, findings + " (found " + when + ")\n"));
-      DirectorySync.force(directory);
+      byte[] text = (findings + " (found " + when + ")\n").getBytes(UTF_8);
+      DurableFiles.replace(note, ArchiveFiles.unfinished(note), out -> out.write(text));
     } catch (IOException e) {
       // Otherwise each attempt to start would leave more of them on a disk that is full.
       Files.deleteIfExists(copy);
       Files.deleteIfExists(note);
       throw new IOException(
-          findings + ". Keeping a copy failed, so nothing was changed: " + FileArchive.reason(e),
-          e);
+          findings + ". Keeping a copy failed, so nothing was changed: " + IoErrors.reason(e), e);
     }
     for (Path file : check.unusable) {
       Files.move(file, directory.resolve(prefix + file.getFileName()));

@@ -6,13 +6,13 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.IoErrors;
 
 /**
  * The file in a replica's store that names the store's log. It has one line: {@code remora log},
@@ -54,7 +54,7 @@ public final class IdentityFile {
     try (InputStream in = Files.newInputStream(file)) {
       line = LINE.matcher(new String(in.readNBytes(BYTES_MAX), ISO_8859_1));
     } catch (IOException e) {
-      throw new IOException("cannot read " + file + ": " + FileArchive.reason(e), e);
+      throw new IOException("cannot read " + file + ": " + IoErrors.reason(e), e);
     }
     if (line.matches() && !line.group(1).equals(Integer.toString(VERSION))) {
       throw new IOException(
@@ -84,25 +84,17 @@ public final class IdentityFile {
             "the store %s belongs to log %s, not to log %s. It is unchanged: move it away"
                 .formatted(directory, recorded.get(), log));
       }
+      DirectorySync.force(directory); // The writer may have been killed before it did so.
       return;
     }
     Path file = directory.resolve(NAME);
-    Path unfinished = ArchiveFiles.unfinished(file);
+    String line = "remora log " + VERSION + " " + log + " " + checksum(log) + "\n";
     try {
-      if (!Files.isDirectory(directory)) {
-        Files.createDirectories(directory);
-      }
-      Files.writeString(
-          unfinished,
-          "remora log " + VERSION + " " + log + " " + checksum(log) + "\n",
-          StandardOpenOption.CREATE,
-          StandardOpenOption.TRUNCATE_EXISTING,
-          StandardOpenOption.WRITE,
-          StandardOpenOption.SYNC);
-      Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
-      DirectorySync.force(directory);
+      DurableFiles.createDirectories(directory);
+      DurableFiles.replace(
+          file, ArchiveFiles.unfinished(file), out -> out.write(line.getBytes(ISO_8859_1)));
     } catch (IOException e) {
-      throw new IOException("cannot write " + file + ": " + FileArchive.reason(e), e);
+      throw new IOException("cannot write " + file + ": " + IoErrors.reason(e), e);
     }
   }
 

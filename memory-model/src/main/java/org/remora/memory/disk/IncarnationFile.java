@@ -5,14 +5,14 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.remora.memory.Memory;
-import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.IoErrors;
 
 /**
  * A file that lets a memory's host refuse to start after the memory has lost its contents. A memory
@@ -74,14 +74,11 @@ public final class IncarnationFile {
         write(file, "remora incarnation " + VERSION + " " + present + "\n");
         return true;
       }
+      DurableFiles.forceName(file); // The writer may have been killed before it did so.
+
     } catch (IOException e) {
       throw new IOException(
-          "cannot record the start of memory "
-              + memory
-              + " in "
-              + file
-              + ": "
-              + FileArchive.reason(e),
+          "cannot record the start of memory " + memory + " in " + file + ": " + IoErrors.reason(e),
           e);
     }
     Matcher line = LINE.matcher(text);
@@ -107,8 +104,12 @@ public final class IncarnationFile {
   }
 
   private static void write(Path file, String line) throws IOException {
-    Files.writeString(
-        file, line, StandardOpenOption.CREATE, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
-    DirectorySync.force(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+    if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+      // An operator has prepared the file, and its directory may be read-only.
+      DurableFiles.force(Files.writeString(file, line));
+    } else {
+      DurableFiles.replace(
+          file, ArchiveFiles.unfinished(file), out -> out.write(line.getBytes(ISO_8859_1)));
+    }
   }
 }

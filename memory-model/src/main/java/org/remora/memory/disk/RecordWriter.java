@@ -14,6 +14,7 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.IoErrors;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
 
@@ -249,7 +250,7 @@ final class RecordWriter {
       }
       taken.clear();
     } catch (IOException e) {
-      trouble = "writing to " + directory + " failed: " + FileArchive.reason(e);
+      trouble = "writing to " + directory + " failed: " + IoErrors.reason(e);
       spares.refuse();
       if (!retries()) {
         closeChannel();
@@ -472,7 +473,7 @@ final class RecordWriter {
       try (open) {
         open.truncate(reached); // an overwritten file may be longer
       } catch (IOException e) {
-        trouble = "closing a file in " + directory + " failed: " + FileArchive.reason(e);
+        trouble = "closing a file in " + directory + " failed: " + IoErrors.reason(e);
       }
     }
   }
@@ -490,7 +491,7 @@ final class RecordWriter {
       // A power failure must not leave the note without the records: that would count as damage.
       ArchiveFiles.forceRecords(directory);
     } catch (IOException e) {
-      trouble = "closing " + directory + " failed: " + FileArchive.reason(e);
+      trouble = "closing " + directory + " failed: " + IoErrors.reason(e);
       return;
     }
     try (FileChannel note =
@@ -503,7 +504,7 @@ final class RecordWriter {
       note.force(true);
       DirectorySync.force(directory);
     } catch (IOException e) {
-      trouble = "closing " + directory + " failed: " + FileArchive.reason(e);
+      trouble = "closing " + directory + " failed: " + IoErrors.reason(e);
     }
   }
 

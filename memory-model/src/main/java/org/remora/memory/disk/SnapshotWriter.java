@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
@@ -120,7 +121,7 @@ final class SnapshotWriter {
         }
       }
     } catch (IOException e) {
-      why = "writing a snapshot to " + directory + " failed: " + FileArchive.reason(e);
+      why = "writing a snapshot to " + directory + " failed: " + IoErrors.reason(e);
       spares.refuse();
     } catch (RuntimeException e) {
       // The parts come from the application.
@@ -231,7 +232,7 @@ final class SnapshotWriter {
     try {
       LargeFiles.delete(file);
     } catch (IOException e) {
-      trouble = "deleting " + file + " failed: " + FileArchive.reason(e);
+      trouble = "deleting " + file + " failed: " + IoErrors.reason(e);
     }
   }
 

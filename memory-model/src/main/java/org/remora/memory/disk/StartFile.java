@@ -1,14 +1,12 @@
 package org.remora.memory.disk;
 
 import java.io.IOException;
-import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.Objects;
 import org.remora.memory.EarlierRuns;
-import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.IoErrors;
 
 /**
  * An empty file that records that a process has been started. If a starting process finds the file,
@@ -31,15 +29,16 @@ public final class StartFile {
     if (Files.isDirectory(file)) {
       throw new IOException(failure + "it is a directory");
     }
-    try (FileChannel created =
-        FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      created.force(true);
-      DirectorySync.force(Objects.requireNonNull(file.toAbsolutePath().getParent()));
-      return EarlierRuns.NONE;
-    } catch (FileAlreadyExistsException recorded) {
-      return EarlierRuns.SOME;
+    try {
+      try {
+        DurableFiles.force(Files.createFile(file));
+        return EarlierRuns.NONE;
+      } catch (FileAlreadyExistsException recorded) {
+        DurableFiles.forceName(file); // The first run may have been killed before it did so.
+        return EarlierRuns.SOME;
+      }
     } catch (IOException e) {
-      throw new IOException(failure + FileArchive.reason(e), e);
+      throw new IOException(failure + IoErrors.reason(e), e);
     }
   }
 }

@@ -9,11 +9,11 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Iterator;
 import org.remora.memory.Value;
-import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.IoErrors;
 
 /**
  * A backup: the whole state of a replica in one file. The file begins with a magic number, the
@@ -123,7 +123,7 @@ public final class StateFile {
   }
 
   private static IOException unreadable(IOException why) {
-    return new IOException(FileArchive.reason(why), why);
+    return new IOException(IoErrors.reason(why), why);
   }
 
   /**
@@ -188,13 +188,6 @@ public final class StateFile {
    * file of that name. So a crash of the machine never leaves an incomplete file under that name.
    */
   public void moveTo(Path target) throws IOException {
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      channel.force(true);
-    }
-    Files.move(file, target, StandardCopyOption.ATOMIC_MOVE);
-    Path directory = target.toAbsolutePath().getParent();
-    if (directory != null) {
-      DirectorySync.force(directory);
-    }
+    DurableFiles.move(file, target);
   }
 }

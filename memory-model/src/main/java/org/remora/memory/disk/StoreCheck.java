@@ -15,6 +15,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.disk.ArchiveFiles.Kind;
+import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LockFile;
 
 /**
@@ -101,7 +102,7 @@ public final class StoreCheck {
       }
       return check;
     } catch (FileSystemException e) {
-      throw new IOException("cannot read " + directory + ": " + FileArchive.reason(e), e);
+      throw new IOException("cannot read " + directory + ": " + IoErrors.reason(e), e);
     }
   }
 

@@ -3,8 +3,9 @@ package org.remora.memory.files;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,18 +39,10 @@ public final class DurableFiles {
    */
   public static void replace(Path file, Path draft, Content content) throws IOException {
     try {
-      try (FileChannel channel =
-          FileChannel.open(
-              draft,
-              StandardOpenOption.CREATE,
-              StandardOpenOption.WRITE,
-              StandardOpenOption.TRUNCATE_EXISTING)) {
-        OutputStream out = new BufferedOutputStream(Channels.newOutputStream(channel), 1 << 16);
+      try (OutputStream out = new BufferedOutputStream(Files.newOutputStream(draft), 1 << 16)) {
         content.writeTo(out);
-        out.flush();
-        channel.force(true); // or the name could reach the disk before the contents
       }
-      Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+      rename(draft, file);
     } catch (IOException | RuntimeException e) {
       // Only after a failure: once the draft is renamed, its name may be another writer's.
       try {
@@ -80,5 +73,60 @@ public final class DurableFiles {
   /** Forces the directory that holds a file or another directory. */
   public static void forceName(Path file) throws IOException {
     DirectorySync.force(Objects.requireNonNull(file.toAbsolutePath().getParent()));
+  }
+
+  /** Gives a complete file another name in its directory, in place of any file of that name. */
+  public static void move(Path draft, Path file) throws IOException {
+    rename(draft, file);
+    forceName(file);
+  }
+
+  private static void rename(Path draft, Path file) throws IOException {
+    forceContents(draft); // or the name could reach the disk before the contents
+    Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  /** Forces the contents of a file, but not its name. */
+  public static void forceContents(Path file) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      channel.force(true);
+    }
+  }
+
+  /** Forces a file that was written in place, and its name. Until then it may be left as zeros. */
+  public static void force(Path file) throws IOException {
+    forceContents(file);
+    forceName(file);
+  }
+
+  /** Creates a directory and its parents, as far as they are missing. */
+  public static void createDirectories(Path directory) throws IOException {
+    Path parent = directory.toAbsolutePath().getParent();
+    if (parent == null) {
+      return;
+    }
+    if (!Files.isDirectory(directory)) { // Java 17 takes a link to a directory for a file
+      if (!Files.exists(parent) || Files.isDirectory(parent)) {
+        createDirectories(parent);
+      }
+      try {
+        Files.createDirectories(directory); // another process may be faster
+      } catch (FileAlreadyExistsException e) {
+        throw new FileAlreadyExistsException(e.getFile(), null, "it exists and is no directory");
+      }
+    } else if (!Files.isWritable(parent) || !isEmpty(directory)) {
+      return; // An empty one may be left by a process that was killed before the next step.
+    }
+    if (Files.isReadable(parent)) { // Without that permission it cannot be forced.
+      forceName(directory);
+    }
+  }
+
+  private static boolean isEmpty(Path directory) throws IOException {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
+      return !files.iterator().hasNext();
+    } catch (AccessDeniedException notMadeByUs) {
+      return false;
+    }
   }
 }

@@ -30,7 +30,7 @@ final class SimDiskTest {
   }
 
   private static ByteBuffer sectors(String letters) {
-    return UTF_8.encode(letters.replaceAll(".", "$0".repeat(512)));
+    return UTF_8.encode(letters.replaceAll("[a-z]", "$0".repeat(512)));
   }
 
   /** The files after many cuts, with one letter for each sector. */

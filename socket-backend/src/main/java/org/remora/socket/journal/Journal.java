@@ -578,7 +578,7 @@ public final class Journal {
       placed = next.file.key;
       if (directory != null) {
         // The new file survives a power failure only when its directory has been forced.
-        rules.forceDirectory(directory);
+        directory.force();
       }
       current = next.file;
       forced = next.file.position();

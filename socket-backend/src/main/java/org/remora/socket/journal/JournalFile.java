@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.zip.CRC32C;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.remora.memory.files.BootId;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.files.OperatingSystem;
 

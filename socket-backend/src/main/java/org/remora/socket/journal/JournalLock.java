@@ -2,11 +2,10 @@ package org.remora.socket.journal;
 
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.AccessDeniedException;
-import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
+import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LockFile;
 
 /**
@@ -97,14 +96,10 @@ public final class JournalLock {
   /** An error whose message names the cause. Messages of the system mostly name the file only. */
   static IOException explained(String what, Path file, Throwable e) {
     Path directory = file.toAbsolutePath().getParent();
-    String why = String.valueOf(e.getMessage());
-    if (directory != null && !Files.isDirectory(directory)) {
-      why = "there is no directory " + directory;
-    } else if (e instanceof AccessDeniedException) {
-      why = "permission denied";
-    } else if (e instanceof FileSystemException reasoned && reasoned.getReason() != null) {
-      why = reasoned.getReason();
-    }
+    String why =
+        directory != null && !Files.isDirectory(directory)
+            ? "there is no directory " + directory
+            : IoErrors.cause(e, "no such file");
     return new IOException(what + " " + file + ": " + why, e);
   }
 }

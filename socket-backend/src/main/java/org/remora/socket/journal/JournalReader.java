@@ -11,6 +11,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.memory.files.BootId;
 
 /**
  * Reads and verifies a {@link JournalFile}, and changes nothing.

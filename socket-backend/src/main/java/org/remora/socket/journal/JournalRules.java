@@ -1,8 +1,5 @@
 package org.remora.socket.journal;
 
-import java.io.IOException;
-import org.remora.memory.files.DirectorySync;
-
 /**
  * The safety rules that a memory host's {@link Journal} follows when it handles files. The comment
  * on each rule says why the rule is needed. Tests disable one rule at a time, to show that a
@@ -43,13 +40,5 @@ class JournalRules {
    */
   boolean addsToCompaction() {
     return true;
-  }
-
-  /**
-   * Forces the directory to the disk after the journal's name was given to a new file. Otherwise a
-   * power failure can bring back the previous file, or none.
-   */
-  void forceDirectory(DirectorySync directory) throws IOException {
-    directory.force();
   }
 }

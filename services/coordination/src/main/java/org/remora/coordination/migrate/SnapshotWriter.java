@@ -4,12 +4,8 @@ import java.io.BufferedOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.nio.channels.Channels;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.nio.file.StandardOpenOption;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +19,7 @@ import org.remora.coordination.tree.Tree;
 import org.remora.coordination.wire.Access;
 import org.remora.coordination.wire.RecordWriter;
 import org.remora.coordination.wire.Records;
-import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
 
 /**
  * Writes the state of the service as a ZooKeeper snapshot, in the form that all releases since 3.4
@@ -61,23 +57,15 @@ public final class SnapshotWriter {
   /** Writes the snapshot into a {@code dataDir}. It appears once it is complete and on the disk. */
   public static Path write(ReplicatedState state, Path directory) throws IOException {
     requireUnused(directory);
-    Path inner = Files.createDirectories(directory.resolve(DataDirectory.VERSION_2));
+    Path inner = directory.resolve(DataDirectory.VERSION_2);
+    DurableFiles.createDirectories(inner);
     Path file = inner.resolve("snapshot." + Long.toHexString(state.zxid()));
-    Path draft = Files.createTempFile(inner, "export", ".tmp"); // only its owner may read it
     try {
-      try (FileChannel channel = FileChannel.open(draft, StandardOpenOption.WRITE)) {
-        new SnapshotWriter(Channels.newOutputStream(channel)).write(state);
-        channel.force(true);
-      } catch (UncheckedIOException e) {
-        throw e.getCause();
-      }
-      Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
-      DirectorySync.force(inner);
-      DirectorySync.force(directory);
-      return file;
-    } finally {
-      Files.deleteIfExists(draft);
+      DurableFiles.replace(file, out -> new SnapshotWriter(out).write(state));
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
     }
+    return file;
   }
 
   /** Whether ZooKeeper accepts the password that the client of a session has. */

@@ -4,9 +4,7 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -18,6 +16,7 @@ import org.remora.group.Group;
 import org.remora.group.StoreReport;
 import org.remora.group.StoreReport.State;
 import org.remora.memory.Value;
+import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LockFile;
 import org.remora.ordering.OrdererSettings;
 import org.remora.ordering.config.Blocks;
@@ -49,7 +48,7 @@ public final class Ordering implements OrderingModule {
       }
       bytes = in.readNBytes(bytesMax);
     } catch (IOException e) {
-      throw new IOException(file + ": " + reason(e), e);
+      throw new IOException(file + ": " + IoErrors.cause(e, "no such file"), e);
     }
     try {
       ChannelConfig config =
@@ -58,12 +57,6 @@ public final class Ordering implements OrderingModule {
     } catch (Refusal e) {
       throw new IOException("cannot join a channel with " + file + ": " + e.getMessage(), e);
     }
-  }
-
-  private static String reason(IOException e) {
-    return e instanceof NoSuchFileException
-        ? "no such file"
-        : e instanceof AccessDeniedException ? "permission denied" : String.valueOf(e.getMessage());
   }
 
   @Override
@@ -88,7 +81,7 @@ public final class Ordering implements OrderingModule {
           ? List.of(report(directory, State.INTACT, List.of(), List.of("no channel")))
           : reports;
     } catch (IOException e) {
-      String problem = "cannot check " + directory + ": " + reason(e);
+      String problem = "cannot check " + directory + ": " + IoErrors.cause(e, "no such file");
       return List.of(report(directory, State.NOT_CHECKED, List.of(problem), List.of()));
     }
   }

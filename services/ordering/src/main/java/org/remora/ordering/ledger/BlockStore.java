@@ -7,7 +7,6 @@ import java.io.Closeable;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +18,9 @@ import java.util.function.Consumer;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.BlockMetadata;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.IoErrors;
+import org.remora.memory.files.UninterruptibleFile;
 import org.remora.ordering.ledger.RecordFile.Entry;
 
 /**
@@ -42,12 +43,11 @@ final class BlockStore implements Closeable {
   /** The length of a file of records, and the number after its highest block. */
   record Extent(long bytes, long height) {}
 
-  private final Disk disk;
   private final Consumer<String> damage;
   private final Path checkpoint;
   private final RecordFile records;
-  private final RandomAccessFile out;
-  private final RandomAccessFile index;
+  private final UninterruptibleFile out;
+  private final UninterruptibleFile index;
 
   // Guarded by this.
   private final Ranges blocks = new Ranges();
@@ -68,8 +68,7 @@ final class BlockStore implements Closeable {
    *
    * @param damage receives a description of each damaged place, now or at a later read
    */
-  static BlockStore open(Path directory, String owner, Disk disk, Consumer<String> damage)
-      throws IOException {
+  static BlockStore open(Path directory, String owner, Consumer<String> damage) throws IOException {
     Path path = directory.resolve(RecordFile.NAME);
     RecordFile records = Files.exists(path) ? RecordFile.open(path) : null;
     if (records == null) {
@@ -81,9 +80,8 @@ final class BlockStore implements Closeable {
         Files.move(path, kept);
         damage.accept("the first line of " + path + " is damaged; the file is kept as " + kept);
       }
-      Files.createDirectories(directory);
-      DirectorySync.force(directory.resolveSibling("."));
-      disk.replace(path, RecordFile.firstLine(owner));
+      DurableFiles.createDirectories(directory);
+      replace(path, RecordFile.firstLine(owner));
       records = RecordFile.open(path);
       if (records == null) {
         throw new IOException("the disk did not keep what was written to " + path);
@@ -96,11 +94,11 @@ final class BlockStore implements Closeable {
             "%s belongs to %s, not to %s. It is unchanged: move its directory away"
                 .formatted(path, records.owner, owner));
       }
-      RandomAccessFile out = new RandomAccessFile(path.toFile(), "rw");
+      UninterruptibleFile out = UninterruptibleFile.writing(path);
       opened.add(out);
-      RandomAccessFile index = new RandomAccessFile(directory.resolve("index").toFile(), "rw");
+      UninterruptibleFile index = UninterruptibleFile.writing(directory.resolve("index"));
       opened.add(index);
-      BlockStore store = new BlockStore(records, out, index, disk, damage);
+      BlockStore store = new BlockStore(records, out, index, damage);
       store.recover();
       opened.clear();
       return store;
@@ -113,24 +111,29 @@ final class BlockStore implements Closeable {
 
   private BlockStore(
       RecordFile records,
-      RandomAccessFile out,
-      RandomAccessFile index,
-      Disk disk,
+      UninterruptibleFile out,
+      UninterruptibleFile index,
       Consumer<String> damage) {
     this.records = records;
     this.out = out;
     this.index = index;
-    this.disk = disk;
+
     this.damage = damage;
     checkpoint = records.path.resolveSibling(CHECKPOINT);
   }
 
+  private static void replace(Path file, byte[] bytes) throws IOException {
+    Path draft = file.resolveSibling(file.getFileName() + ".unfinished");
+    DurableFiles.replace(file, draft, out -> out.write(bytes));
+  }
+
   private void recover() throws IOException {
     indexedEnd = records.start;
-    if (!readCheckpoint() && Files.deleteIfExists(checkpoint)) {
-      // It could seem valid again when the files have grown.
-      DirectorySync.force(checkpoint.resolveSibling("."));
+    if (!readCheckpoint()) {
+      Files.deleteIfExists(checkpoint); // It could seem valid again when the files have grown.
     }
+    // For that deletion, and because a killed process may have left the file's name unforced.
+    DurableFiles.forceName(records.path);
     end =
         records.scan(
             indexedEnd,
@@ -141,9 +144,9 @@ final class BlockStore implements Closeable {
               }
             },
             damage);
-    out.setLength(end);
+    out.truncate(end);
     // A killed process leaves records that only the operating system's cache holds.
-    disk.force(out);
+    out.force();
     forcedEnd = end;
     forcedSignedHeight = signedHeight;
   }
@@ -157,10 +160,10 @@ final class BlockStore implements Closeable {
     long covered = in.readLong();
     if (covered > records.length()) {
       damage.accept(
-          "%s has %s bytes, but had at least %s".formatted(records.path, out.length(), covered));
+          "%s has %s bytes, but had at least %s".formatted(records.path, out.size(), covered));
       return false;
     }
-    if (in.readLong() > index.length()) {
+    if (in.readLong() > index.size()) {
       return false;
     }
     indexedEnd = covered;
@@ -219,7 +222,7 @@ final class BlockStore implements Closeable {
 
   private void append(Entry entry) throws IOException {
     byte[] bytes = records.encode(entry, end);
-    disk.write(out, end, bytes);
+    out.write(bytes, end);
     long slot = slot(entry.kind(), entry.number());
     unforced.add(slot);
     note(slot, end);
@@ -235,7 +238,7 @@ final class BlockStore implements Closeable {
   /** Forces all that was added. After a failure here or in an addition, call {@link #rollBack}. */
   void force() throws IOException {
     if (end != forcedEnd) {
-      disk.force(out);
+      out.force();
       unforced.clear();
       forcedEnd = end;
       forcedSignedHeight = signedHeight();
@@ -254,7 +257,7 @@ final class BlockStore implements Closeable {
     unforced.clear();
     signedHeight = forcedSignedHeight;
     end = forcedEnd;
-    out.setLength(end);
+    out.truncate(end);
   }
 
   /** Whether a start would have much to scan. */
@@ -267,7 +270,7 @@ final class BlockStore implements Closeable {
     Map<Long, Long> written = writeIndex();
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try {
-      disk.force(index);
+      index.force();
     } catch (IOException e) {
       synchronized (this) {
         unindexed.putAll(written);
@@ -278,14 +281,14 @@ final class BlockStore implements Closeable {
     data.writeInt(CHECKPOINT_VERSION);
     data.writeLong(records.salt);
     data.writeLong(end);
-    data.writeLong(index.length());
+    data.writeLong(index.size());
     synchronized (this) {
       data.writeLong(signedHeight);
       blocks.writeTo(data);
       signed.writeTo(data);
     }
     data.writeInt(RecordFile.checksum(bytes.toByteArray(), 0, bytes.size()));
-    disk.replace(checkpoint, bytes.toByteArray());
+    replace(checkpoint, bytes.toByteArray());
     indexedEnd = end;
   }
 
@@ -296,7 +299,7 @@ final class BlockStore implements Closeable {
       run.writeBytes(ByteBuffer.allocate(8).putLong(entry.getValue()).array());
       long next = entry.getKey() + 1;
       if (!unindexed.containsKey(next)) {
-        disk.write(index, 8 * next - run.size(), run.toByteArray());
+        index.write(run.toByteArray(), 8 * next - run.size());
         run.reset();
       }
     }
@@ -334,8 +337,7 @@ final class BlockStore implements Closeable {
     try {
       Long offset = unindexed.get(slot);
       if (offset == null) {
-        index.seek(8 * slot);
-        offset = index.readLong();
+        offset = index.from(8 * slot).readLong();
       }
       Entry entry = records.read(offset, withBody);
       if (entry != null && slot(entry.kind(), entry.number()) == slot) {
@@ -343,7 +345,8 @@ final class BlockStore implements Closeable {
       }
       problem = records.damaged(number, offset);
     } catch (IOException e) {
-      problem = "cannot read block %s in %s: %s".formatted(number, records.path, Disk.reason(e));
+      problem =
+          "cannot read block %s in %s: %s".formatted(number, records.path, IoErrors.reason(e));
     }
     ranges(slot).remove(number);
     damage.accept(problem);

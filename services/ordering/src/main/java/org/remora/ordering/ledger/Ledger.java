@@ -17,6 +17,7 @@ import java.util.concurrent.Future;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.BlockMetadata;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.files.IoErrors;
 import org.remora.memory.remote.LogThrottle;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.ledger.LedgerStatus.State;
@@ -351,13 +352,13 @@ public final class Ledger {
       } catch (IOException e) {
         mustRollBack = true;
         retryAt = System.nanoTime() + ledgers.timeoutNanos / 10;
-        diskProblem = "cannot write to " + directory() + ": " + Disk.reason(e);
+        diskProblem = "cannot write to " + directory() + ": " + IoErrors.reason(e);
         warn("write", diskProblem + ". Trying again");
         try {
           // At once: a restart would take the records of a failed force for written.
           rollBack();
         } catch (IOException again) {
-          warn("cut", "cannot cut off the failed write either: " + Disk.reason(again));
+          warn("cut", "cannot cut off the failed write either: " + IoErrors.reason(again));
         }
       }
     }
@@ -378,8 +379,7 @@ public final class Ledger {
   private Parts open() throws IOException {
     Parts open = parts;
     if (open == null) {
-      BlockStore store =
-          BlockStore.open(directory(), key.owner(ledgers.log), ledgers.disk, this::damaged);
+      BlockStore store = BlockStore.open(directory(), key.owner(ledgers.log), this::damaged);
       Signatures signatures = new Signatures(ledgers, store);
       open =
           new Parts(
@@ -580,7 +580,7 @@ public final class Ledger {
         open.store.close();
       }
     } catch (IOException e) {
-      LOG.warn("cannot close the files in {}: {}", directory(), Disk.reason(e));
+      LOG.warn("cannot close the files in {}: {}", directory(), IoErrors.reason(e));
     } finally {
       if (isLast) {
         closed.complete(null);

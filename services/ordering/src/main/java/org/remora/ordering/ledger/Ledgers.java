@@ -2,6 +2,7 @@ package org.remora.ordering.ledger;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -24,6 +25,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.disk.IdentityFile;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.files.LockFile;
 import org.slf4j.Logger;
@@ -56,12 +59,12 @@ public final class Ledgers implements Closeable {
    * @param timeoutNanos how long a source may be silent, or a block wait for signatures
    * @param backlogBytesMax the most bytes of blocks that wait for the disk
    */
-  record Internals(Disk disk, LedgerRules rules, long timeoutNanos, long backlogBytesMax) {}
+  record Internals(LedgerRules rules, long timeoutNanos, long backlogBytesMax) {}
 
   final Path directory;
   final String log;
   final Credentials credentials;
-  final Disk disk;
+
   final LedgerRules rules;
   final long timeoutNanos;
   final AtomicLong backlog = new AtomicLong();
@@ -96,11 +99,11 @@ public final class Ledgers implements Closeable {
     this.reserveBytes = reserveBytes;
     this.credentials = credentials;
     this.lock = lock;
-    disk = internals.disk;
+
     rules = internals.rules;
     timeoutNanos = internals.timeoutNanos;
     backlogBytesMax = internals.backlogBytesMax;
-    usableBytes = disk.usableBytes(directory);
+    usableBytes = measure();
   }
 
   /**
@@ -118,8 +121,7 @@ public final class Ledgers implements Closeable {
         log,
         reserveBytes,
         credentials,
-        new Internals(
-            new Disk(), new LedgerRules(), TimeUnit.SECONDS.toNanos(10), backlogBytesMax));
+        new Internals(new LedgerRules(), TimeUnit.SECONDS.toNanos(10), backlogBytesMax));
   }
 
   static Ledgers open(
@@ -128,9 +130,7 @@ public final class Ledgers implements Closeable {
     LockFile lock = null;
     Path real;
     try {
-      if (!Files.isDirectory(directory)) {
-        DirectorySync.force(Files.createDirectories(directory).resolve(".."));
-      }
+      DurableFiles.createDirectories(directory);
       real = directory.toRealPath();
       lock = LockFile.claim(real.resolve(LOCK_FILE));
       if (lock == null || !LockFile.tryLock(lock.open())) {
@@ -141,7 +141,7 @@ public final class Ledgers implements Closeable {
       if (lock != null) {
         lock.close();
       }
-      throw new IOException("cannot keep blocks in " + directory + ": " + Disk.reason(e), e);
+      throw new IOException("cannot keep blocks in " + directory + ": " + IoErrors.reason(e), e);
     }
     Ledgers ledgers = new Ledgers(real, log, reserveBytes, credentials, internals, lock);
     ledgers.threads.execute(ledgers::tick);
@@ -263,10 +263,22 @@ public final class Ledgers implements Closeable {
     return channels.values().stream().map(Ledger::diskProblem).filter(p -> !p.isEmpty()).findAny();
   }
 
+  /** The free bytes. A disk that cannot be measured counts as full. */
+  private long measure() {
+    if (directory.getFileSystem().equals(FileSystems.getDefault())) {
+      return directory.toFile().getUsableSpace(); // A FileStore needs the table of mounts.
+    }
+    try {
+      return Files.getFileStore(directory).getUsableSpace();
+    } catch (IOException gone) {
+      return 0;
+    }
+  }
+
   private void tick() {
     try {
       for (boolean wasNearlyFull = false; ; Thread.sleep(TICK_MILLIS)) {
-        usableBytes = disk.usableBytes(directory);
+        usableBytes = measure();
         if (isNearlyFull() && !wasNearlyFull) {
           LOG.warn("{}. Envelopes are refused until there is room", fullDisk());
         } else if (wasNearlyFull && !isNearlyFull()) {
@@ -304,7 +316,7 @@ public final class Ledgers implements Closeable {
         }
       }
     } catch (IOException e) {
-      LOG.warn("cannot delete a removed channel in {}: {}", directory, Disk.reason(e));
+      LOG.warn("cannot delete a removed channel in {}: {}", directory, IoErrors.reason(e));
     }
   }
 

@@ -7,7 +7,6 @@ import com.google.protobuf.UnsafeByteOperations;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +17,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.files.UninterruptibleFile;
 
 /**
  * The format of a channel's file {@code blocks}, and reads from it. The file only grows.
@@ -70,14 +70,14 @@ final class RecordFile implements Closeable {
   /** The offset of the first record. */
   final long start;
 
-  private final RandomAccessFile file;
+  private final UninterruptibleFile file;
 
   private RecordFile(Path path, Matcher line) throws IOException {
     this.path = path;
     owner = line.group(3);
     salt = HexFormat.fromHexDigitsToLong(line.group(4));
     start = line.end();
-    file = new RandomAccessFile(path.toFile(), "r");
+    file = UninterruptibleFile.reading(path);
   }
 
   /** The content of a new file. */
@@ -104,7 +104,7 @@ final class RecordFile implements Closeable {
   }
 
   long length() throws IOException {
-    return file.length();
+    return file.size();
   }
 
   /** The bytes of a record that is to stand at this offset. */
@@ -211,8 +211,7 @@ final class RecordFile implements Closeable {
   private byte[] bytes(long offset, int count) throws IOException {
     byte[] bytes = new byte[(int) Math.max(0, Math.min(count, length() - offset))];
     if (bytes.length > 0) {
-      file.seek(offset);
-      file.readFully(bytes);
+      file.from(offset).readFully(bytes);
     }
     return bytes;
   }

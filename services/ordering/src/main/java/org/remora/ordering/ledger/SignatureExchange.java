@@ -8,6 +8,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.hyperledger.fabric.protos.common.Block;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.files.IoErrors;
 import org.remora.memory.remote.Backoff;
 import org.remora.ordering.config.ChannelConfig;
 
@@ -73,7 +74,7 @@ final class SignatureExchange implements AutoCloseable {
           }
         }
       } catch (IOException e) {
-        peer.disconnect(Disk.reason(e));
+        peer.disconnect(IoErrors.reason(e));
       }
     }
   }
@@ -100,7 +101,7 @@ final class SignatureExchange implements AutoCloseable {
           peer.source =
               Source.ask(ledgers, orderers, address, Source.Kind.SIGNATURES, first, -1, wake);
         } catch (IOException e) {
-          peer.disconnect(Disk.reason(e));
+          peer.disconnect(IoErrors.reason(e));
         }
       }
     }

@@ -33,6 +33,7 @@ import org.hyperledger.fabric.protos.orderer.SeekInfo;
 import org.hyperledger.fabric.protos.orderer.SeekPosition;
 import org.hyperledger.fabric.protos.orderer.SeekSpecified;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.files.IoErrors;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.ParsedEnvelope;
 import org.remora.ordering.msp.MspException;
@@ -242,7 +243,7 @@ final class Source extends ClientCall.Listener<ByteString> implements AutoClosea
       }
       onNews.run();
     } catch (IOException e) {
-      fail(Disk.reason(e));
+      fail(IoErrors.reason(e));
     }
   }
 

@@ -22,13 +22,14 @@ import org.hyperledger.fabric.protos.common.BlockMetadata;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.sim.disk.SimDisk;
 import org.remora.tests.support.Seeds;
 
 class BlockStoreTest {
   private static final int BLOCKS = 3;
 
-  @TempDir Path directory;
-  private final TestDisk disk = new TestDisk();
+  private final SimDisk disk = new SimDisk(Seeds.SEED);
+  private Path directory = disk.path("/ledger");
   private final List<String> damage = new ArrayList<>();
 
   /** The offset of the first record, and the end of each. */
@@ -36,7 +37,7 @@ class BlockStoreTest {
 
   private BlockStore open() throws IOException {
     damage.clear();
-    return BlockStore.open(directory, "me", disk, damage::add);
+    return BlockStore.open(directory, "me", damage::add);
   }
 
   private Path file(String name) {
@@ -233,7 +234,7 @@ class BlockStoreTest {
       Files.deleteIfExists(file("index"));
       hasFailed = false;
       try (BlockStore store = open()) {
-        disk.operationsLeft = operations;
+        TestOrderers.failAfter(disk, operations);
         while (!Files.exists(file("checkpoint"))) {
           try {
             for (int record : lost(store)) {
@@ -243,12 +244,14 @@ class BlockStoreTest {
             store.checkpoint();
           } catch (IOException e) {
             hasFailed = true;
-            disk.operationsLeft = Long.MAX_VALUE;
+            TestOrderers.repair(disk);
             store.rollBack();
           }
         }
       }
-      disk.operationsLeft = Long.MAX_VALUE;
+      disk.powerCut();
+      directory = disk.path("/ledger");
+      TestOrderers.repair(disk);
       try (BlockStore store = open()) {
         assertThat(lost(store)).as("after %s operations", operations).isEmpty();
         assertThat(damage).isEmpty();
@@ -257,9 +260,24 @@ class BlockStoreTest {
   }
 
   @Test
+  void anInterruptedReaderClosesNoFile(@TempDir Path real) throws IOException {
+    directory = real;
+    fill(true);
+    try (BlockStore store = open()) {
+      Thread.currentThread().interrupt();
+      try {
+        assertThat(lost(store)).isEmpty();
+      } finally {
+        assertThat(Thread.interrupted()).isTrue();
+      }
+      assertThat(lost(store)).isEmpty();
+    }
+  }
+
+  @Test
   void aForeignOrNewerFileIsRefusedAndUnchanged() throws IOException {
     byte[] whole = fill(true);
-    assertThatThrownBy(() -> BlockStore.open(directory, "you", disk, damage::add))
+    assertThatThrownBy(() -> BlockStore.open(directory, "you", damage::add))
         .isInstanceOf(UnusableException.class)
         .hasMessageContaining("belongs to me, not to you");
     assertThat(file("blocks")).hasBinaryContent(whole);

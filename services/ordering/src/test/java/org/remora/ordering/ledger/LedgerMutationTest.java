@@ -3,13 +3,11 @@ package org.remora.ordering.ledger;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
-import java.nio.file.Path;
 import java.util.Collection;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.BlockHeader;
 import org.hyperledger.fabric.protos.common.MetadataSignature;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.Refusal;
 import org.remora.ordering.msp.Identity;
@@ -19,7 +17,6 @@ import org.remora.tests.support.Integration;
 /** Breaks each rule of {@link LedgerRules}. {@link LedgerTest} passes the same scenarios. */
 @Integration
 class LedgerMutationTest {
-  @TempDir Path directory;
 
   private interface Scenario {
     void run(TestOrderers orderers) throws Exception;
@@ -27,7 +24,7 @@ class LedgerMutationTest {
 
   private void isCaught(ChannelProfile profile, Scenario scenario, LedgerRules broken)
       throws Exception {
-    try (TestOrderers orderers = new TestOrderers(directory, profile)) {
+    try (TestOrderers orderers = new TestOrderers(profile)) {
       orderers.rules = broken;
       assertThatThrownBy(() -> scenario.run(orderers)).isInstanceOf(AssertionError.class);
     }

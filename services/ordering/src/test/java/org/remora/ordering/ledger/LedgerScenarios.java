@@ -23,7 +23,12 @@ final class LedgerScenarios {
     orderers.decide(5);
     Node node = orderers.node(1).start().apply().durable();
     List<ByteString> shown = node.showsTheChain();
-    node.disk.losePower();
+    for (int cut = 0; cut < 20; cut++) { // a single one may spare unforced records
+      assertThat(LedgerCheck.of(node.disk.copyAfterPowerCut().path("/orderer")))
+          .extracting(LedgerCheck::height)
+          .containsExactly(6L);
+    }
+    node.disk.powerCut();
     node.start().restore();
     await(
         "the files", () -> !node.ledger.status().equals(new LedgerStatus(State.ONBOARDING, 0, "")));

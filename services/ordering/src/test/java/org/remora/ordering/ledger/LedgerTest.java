@@ -8,7 +8,6 @@ import static org.remora.ordering.ledger.TestOrderers.await;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -16,29 +15,32 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.BlockData;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.memory.files.UninterruptibleFile;
 import org.remora.ordering.ledger.LedgerStatus.State;
 import org.remora.ordering.ledger.TestOrderers.Node;
 import org.remora.ordering.network.ChannelProfile;
 import org.remora.ordering.network.Organization.Role;
+import org.remora.sim.disk.SimDisk.Operation;
 import org.remora.tests.support.Integration;
 
 @Integration
 class LedgerTest {
-  @TempDir Path directory;
+
   private TestOrderers orderers;
 
   private TestOrderers create(ChannelProfile profile) throws Exception {
-    orderers = new TestOrderers(directory, profile);
+    orderers = new TestOrderers(profile);
     return orderers;
   }
 
@@ -185,8 +187,7 @@ class LedgerTest {
   @Test
   void blocksThatAreAddedDuringTheSearchMakeNoGap() throws Exception {
     Node node = create(RAFT).node(1).start();
-    try (BlockStore store =
-        BlockStore.open(directory.resolve("growing"), "me", new TestDisk(), finding -> {})) {
+    try (BlockStore store = BlockStore.open(node.disk.path("/growing"), "me", finding -> {})) {
       CatchUp catchUp = new CatchUp(node.ledgers, node.ledger, store);
       FutureTask<Boolean> writer =
           new FutureTask<>(
@@ -347,24 +348,21 @@ class LedgerTest {
   }
 
   private static void flip(Path path, long offset) throws IOException {
-    try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
-      file.seek(offset);
-      int old = file.read();
-      file.seek(offset);
-      file.write(~old);
+    try (UninterruptibleFile file = UninterruptibleFile.writing(path)) {
+      file.write(new byte[] {(byte) ~file.from(offset).read()}, offset);
     }
   }
 
   @Test
   void aFullDiskRefusesEarlyLosesNothingAndRecovers() throws Exception {
     Node node = create(RAFT).node(1).start().apply().durable();
-    node.disk.usable = TestOrderers.RESERVE - 1;
+    node.disk.capacity(TestOrderers.RESERVE - 1);
     await("the refusal", () -> node.ledger.refusal().isPresent());
     assertThat(node.ledger.refusal().orElseThrow()).contains("nearly full: less than 4 MiB");
     orderers.decide(2);
     node.apply().showsTheChain();
 
-    node.disk.usable = 0;
+    node.disk.capacity(0);
     await("the measurement", node.ledgers::isFull);
     orderers.decide(200);
     var durable = node.apply().ledgers.durable();
@@ -372,11 +370,12 @@ class LedgerTest {
     assertThat(durable).isNotDone();
     assertThat(node.ledger.status().height()).isEqualTo(3);
 
-    int forces = node.disk.forces;
-    node.disk.usable = Long.MAX_VALUE;
+    AtomicInteger forces = new AtomicInteger();
+    node.disk.hook((operation, path) -> forces.addAndGet(operation == Operation.FORCE ? 1 : 0));
+    node.disk.capacity(Long.MAX_VALUE);
     durable.get(60, TimeUnit.SECONDS);
     node.showsTheChain();
-    assertThat(node.disk.forces).as("one force for all blocks").isEqualTo(forces + 1);
+    assertThat(forces).as("one force for all blocks").hasValue(1);
     assertThat(node.ledger.refusal()).isEmpty();
     assertThat(node.ledgers.problem()).isEmpty();
   }
@@ -387,15 +386,15 @@ class LedgerTest {
     Node source = orderers.node(1).start();
     orderers.backlogBytesMax = 30_000;
     Node node = orderers.node(2).start().apply().durable();
-    node.disk.operationsLeft = 1;
+    TestOrderers.failAfter(node.disk, 1);
     orderers.decide(100);
     var durable = node.apply().ledgers.durable();
     node.awaitCause("cannot write to");
-    assertThat(node.ledger.refusal().orElseThrow()).containsAnyOf("No space left", "Input/output");
+    assertThat(node.ledger.refusal().orElseThrow()).contains("Input/output");
     assertThat(node.ledger.isBacklogged()).isTrue();
     assertThat(node.ledgers.backlog.get()).isLessThan(35_000);
 
-    node.disk.operationsLeft = Long.MAX_VALUE;
+    TestOrderers.repair(node.disk);
     node.awaitCause("fetching blocks");
     assertThat(durable).isNotDone();
     source.apply();
@@ -408,13 +407,10 @@ class LedgerTest {
   @Test
   void aBlockWhoseForceHasFailedIsSignedAgain() throws Exception {
     Node node = create(RAFT).node(1).start().apply().durable();
-    node.disk.operationsLeft = 2; // the block and its signatures, but not the force
+    node.disk.fail(Operation.FORCE);
     orderers.decide(1);
     node.apply().awaitCause("cannot write to");
-    TestDisk disk = node.disk;
-    synchronized (disk) { // a failing write would overwrite the number
-      disk.operationsLeft = Long.MAX_VALUE;
-    }
+    node.disk.fail();
     node.showsTheChain();
   }
 
@@ -422,12 +418,15 @@ class LedgerTest {
   void aDiskThatHangsSendsReadersAway() throws Exception {
     Node node = create(RAFT).node(1).start().apply().durable();
     orderers.decide(1);
-    TestDisk disk = node.disk;
-    synchronized (disk) { // holds up every write
+    CompletableFuture<Void> resumed = new CompletableFuture<>();
+    node.disk.hook((operation, path) -> resumed.join());
+    try {
       node.apply();
       await("the delay", () -> node.ledger.delay().contains("is too slow"));
       node.awaitCause("is too slow");
       await("the problem", () -> node.ledgers.problem().orElse("").contains("is too slow"));
+    } finally {
+      resumed.complete(null);
     }
     node.durable().showsTheChain();
     assertThat(node.ledger.delay()).isEmpty();

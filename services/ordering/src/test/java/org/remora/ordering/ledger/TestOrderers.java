@@ -17,11 +17,13 @@ import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import org.hyperledger.fabric.protos.common.Block;
 import org.hyperledger.fabric.protos.common.BlockData;
@@ -39,6 +41,10 @@ import org.remora.ordering.msp.SigningIdentity;
 import org.remora.ordering.network.ChannelProfile;
 import org.remora.ordering.network.DevelopmentNetwork;
 import org.remora.ordering.network.Enrollment;
+import org.remora.sim.disk.SimDisk;
+import org.remora.sim.disk.SimDisk.Operation;
+import org.remora.tests.support.Await;
+import org.remora.tests.support.Seeds;
 
 /** Three orderers' ledgers with a plain Deliver service each. The test plays the log. */
 @SuppressWarnings("AddressSelection") // the certificates name 127.0.0.1
@@ -60,9 +66,9 @@ final class TestOrderers implements AutoCloseable {
 
   private final List<ByteString> envelopes = new ArrayList<>();
 
-  TestOrderers(Path directory, ChannelProfile profile) throws Exception {
+  TestOrderers(ChannelProfile profile) throws Exception {
     for (int number = 1; number <= 3; number++) {
-      nodes.add(new Node(directory.resolve("orderer-" + number)));
+      nodes.add(new Node());
     }
     network = DevelopmentNetwork.generate(nodes.stream().map(Node::address).toList());
     for (int number = 1; number <= 3; number++) {
@@ -117,14 +123,31 @@ final class TestOrderers implements AutoCloseable {
   }
 
   static void await(String what, Callable<Boolean> condition) throws Exception {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    while (!condition.call()) {
-      if (System.nanoTime() - deadline > 0) {
-        // Not an AssertionError, which would count as a caught mutation.
-        throw new IllegalStateException("waited in vain for " + what);
+    try {
+      Await.await(what).until(condition);
+    } catch (AssertionError e) {
+      if (String.valueOf(e.getMessage())
+          .matches("(?s)(waited|failed while|interrupted while) .*")) {
+        throw new IllegalStateException(e); // An AssertionError would count as a caught mutation.
       }
-      Thread.sleep(2);
+      throw e;
     }
+  }
+
+  /** Lets so many writes and forces succeed, and no later ones. */
+  static void failAfter(SimDisk disk, int operations) {
+    AtomicInteger left = new AtomicInteger(operations);
+    disk.hook(
+        (operation, path) -> {
+          if ((operation == Operation.WRITE || operation == Operation.FORCE)
+              && left.getAndDecrement() <= 0) {
+            throw new IOException("Input/output error");
+          }
+        });
+  }
+
+  static void repair(SimDisk disk) {
+    disk.hook((operation, path) -> {});
   }
 
   @Override
@@ -136,20 +159,20 @@ final class TestOrderers implements AutoCloseable {
   }
 
   final class Node {
-    final Path directory;
+    final SimDisk disk = new SimDisk(Seeds.SEED);
+    Path directory;
     final Server server;
     volatile SigningIdentity signer;
     volatile Ledgers ledgers;
     volatile Ledger ledger;
-    TestDisk disk;
 
     /** Changes each block that is served; null withholds it and all later ones. */
     volatile UnaryOperator<Block> lie = block -> block;
 
     private int applied;
 
-    Node(Path directory) throws IOException {
-      this.directory = directory;
+    Node() throws IOException {
+
       server =
           NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))
               .addService(
@@ -171,7 +194,7 @@ final class TestOrderers implements AutoCloseable {
     /** Starts, or restarts with a log that applies all blocks again. */
     Node start() throws IOException {
       stop();
-      disk = new TestDisk();
+      directory = disk.path("/orderer");
       ledgers =
           Ledgers.open(
               directory,
@@ -183,7 +206,7 @@ final class TestOrderers implements AutoCloseable {
                   () -> ByteString.EMPTY,
                   List.of()),
               new Ledgers.Internals(
-                  disk, rules, TimeUnit.MILLISECONDS.toNanos(timeoutMillis), backlogBytesMax));
+                  rules, TimeUnit.MILLISECONDS.toNanos(timeoutMillis), backlogBytesMax));
       ledger = ledgers.open(key);
       applied = 0;
       return this;
@@ -280,11 +303,11 @@ final class TestOrderers implements AutoCloseable {
             served != null && Long.compareUnsigned(number, last) <= 0;
             number++) {
           Blocks blocks = served.blocks(view);
-          while (seek.getBehavior() == SeekInfo.SeekBehavior.BLOCK_UNTIL_READY
-              && number >= blocks.height()
-              && !served.hasEnded()
-              && !call.isCancelled()) {
-            Thread.sleep(1);
+          long next = number;
+          if (seek.getBehavior() == SeekInfo.SeekBehavior.BLOCK_UNTIL_READY) {
+            Await.await("block " + next)
+                .within(Duration.ofHours(1))
+                .until(() -> next < blocks.height() || served.hasEnded() || call.isCancelled());
           }
           boolean headerOnly = seek.getContentType() != SeekInfo.SeekContentType.BLOCK;
           Block block = lie.apply(Block.parseFrom(blocks.read(number, headerOnly)));
@@ -293,7 +316,7 @@ final class TestOrderers implements AutoCloseable {
           }
           call.sendMessage(DeliverResponse.newBuilder().setBlock(block).build());
         }
-      } catch (IOException | InterruptedException e) {
+      } catch (IOException e) {
         status = Status.SERVICE_UNAVAILABLE;
       }
       call.sendMessage(DeliverResponse.newBuilder().setStatus(status).build());

@@ -1,4 +1,4 @@
-package org.remora.socket.journal;
+package org.remora.memory.files;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -9,12 +9,12 @@ import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.remora.memory.Value;
-import org.remora.memory.files.OperatingSystem;
 import org.remora.memory.remote.Authentication;
 
 /** An identifier of this start of the operating system. */
-final class BootId {
-  static final int BYTES = 16;
+public final class BootId {
+  /** The length of an identifier. */
+  public static final int BYTES = 16;
 
   private static final Value CURRENT =
       OperatingSystem.isMac()
@@ -29,7 +29,7 @@ final class BootId {
   private BootId() {}
 
   /** The identifier of the system that holds a file. */
-  static Value current(Path file) {
+  public static Value current(Path file) {
     FileSystem system = file.getFileSystem();
     return system.equals(FileSystems.getDefault()) ? CURRENT : read(system);
   }

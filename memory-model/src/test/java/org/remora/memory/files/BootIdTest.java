@@ -1,4 +1,4 @@
-package org.remora.socket.journal;
+package org.remora.memory.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

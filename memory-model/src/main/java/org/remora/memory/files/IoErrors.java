@@ -1,0 +1,41 @@
+package org.remora.memory.files;
+
+import java.io.IOException;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
+import java.nio.file.NoSuchFileException;
+import java.util.Objects;
+
+/** Words an I/O error for users. Java's own message is often nothing but a path. */
+public final class IoErrors {
+  private IoErrors() {}
+
+  /** The reason, with the name of the file if the error has one. */
+  public static String reason(IOException e) {
+    if (e instanceof AccessDeniedException denied) {
+      return "no permission for " + denied.getFile();
+    } else if (e instanceof NoSuchFileException missing) {
+      return missing.getFile() + " does not exist";
+    } else if (e instanceof FileAlreadyExistsException taken && taken.getReason() == null) {
+      return taken.getFile() + " exists already";
+    }
+    return Objects.requireNonNullElse(e.getMessage(), e.toString());
+  }
+
+  /**
+   * The reason alone, for a message that names the file itself.
+   *
+   * @param ifMissing the words for a path that does not exist
+   */
+  public static String cause(Throwable e, String ifMissing) {
+    if (e instanceof AccessDeniedException) {
+      return "permission denied";
+    } else if (e instanceof NoSuchFileException) {
+      return ifMissing;
+    }
+    return e instanceof FileSystemException refused && refused.getReason() != null
+        ? refused.getReason()
+        : Objects.requireNonNullElse(e.getMessage(), e.toString());
+  }
+}
