@@ -14,9 +14,6 @@ import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Arrays;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.memory.LegalChange;
@@ -26,6 +23,7 @@ import org.remora.memory.Value;
 import org.remora.socket.journal.Journal;
 import org.remora.socket.journal.JournalFile;
 import org.remora.socket.wire.Wire;
+import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
 
 /** Tests damaged, moved, deleted and replaced journal files, and files that are not journals. */
@@ -51,14 +49,6 @@ final class JournalFilesTest {
     try (RawClient client = RawClient.ready(host, 1, KEYS)) {
       client.write(0, register, Value.of(text));
       assertThat(Objects.requireNonNull(client.next()).body().byteAt(0)).isEqualTo((byte) Wire.ACK);
-    }
-  }
-
-  private static void await(String what, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);
-    while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("still awaiting " + what).isLessThan(deadline);
-      LockSupport.parkNanos(1_000_000);
     }
   }
 
@@ -140,15 +130,15 @@ final class JournalFilesTest {
       host.define(SLOTS);
       write(host, 1, "first");
       Files.delete(file);
-      await("a new file", () -> Files.exists(file));
+      Await.await("a new file").until(() -> Files.exists(file));
       write(host, 2, "second");
 
       Path away = directory.resolve("away");
       Files.move(place, away);
-      await("silence", () -> isSilent(host));
+      Await.await("silence").until(() -> isSilent(host));
       Files.createDirectory(place);
-      await("a new file", () -> Files.exists(file));
-      await("answers", () -> !isSilent(host));
+      Await.await("a new file").until(() -> Files.exists(file));
+      Await.await("answers").until(() -> !isSilent(host));
       write(host, 3, "third");
     }
     try (MemoryHost host = host(file)) {
@@ -171,9 +161,9 @@ final class JournalFilesTest {
       Journal journal = Objects.requireNonNull(host.memory.journal);
       synchronized (journal.forcing) {
         client.write(0, 1, Value.of("not on the disk"));
-        await("the write", () -> !host.memory.table.peek(0, 1).isBottom());
+        Await.await("the write").until(() -> !host.memory.table.peek(0, 1).isBottom());
         Files.move(place, directory.resolve("away"));
-        await("the failure", journal::hasFailed);
+        Await.await("the failure").until(journal::hasFailed);
       }
       assertThat(client.next()).isNull();
     }
@@ -197,7 +187,7 @@ final class JournalFilesTest {
       assertThatThrownBy(() -> host.define(SLOTS)).isInstanceOf(UncheckedIOException.class);
       assertThat(Thread.interrupted()).isTrue();
 
-      await("answers", () -> !isSilent(host));
+      Await.await("answers").until(() -> !isSilent(host));
       host.define(SLOTS);
       write(host, 1, "goes on");
     }
@@ -279,10 +269,10 @@ final class JournalFilesTest {
       Path other = Files.writeString(directory.resolve("other"), "another's");
       Files.move(file, away);
       Files.move(other, file, java.nio.file.StandardCopyOption.REPLACE_EXISTING);
-      await("silence", () -> isSilent(host));
+      Await.await("silence").until(() -> isSilent(host));
       assertThat(Files.readString(file)).isEqualTo("another's");
       Files.delete(file);
-      await("answers", () -> !isSilent(host));
+      Await.await("answers").until(() -> !isSilent(host));
       write(host, 1, "goes on");
     }
   }

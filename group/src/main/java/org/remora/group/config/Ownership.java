@@ -130,11 +130,14 @@ public final class Ownership {
     String recorded = new String(Files.readAllBytes(record), UTF_8).replace("\0", "");
     Path other = own.resolveSibling(recorded);
     if (!Files.isRegularFile(other)) {
-      DurableFiles.force(Files.writeString(record, name)); // the group file was renamed
+      Files.writeString(record, name); // the group file was renamed
     } else if (!Files.isSameFile(own, other)) {
       throw new IOException(
           "%s holds the data of the group in %s, not of %s. Set another 'directory' in %s"
               .formatted(directory, other, own, name));
+    }
+    if (Files.isWritable(record)) { // also if it is unchanged: its writer may have been killed
+      DurableFiles.force(record);
     }
   }
 

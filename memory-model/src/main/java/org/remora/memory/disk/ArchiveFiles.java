@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
 import org.remora.memory.files.DurableFiles;
+import org.remora.memory.files.UninterruptibleFile;
 
 /**
  * The formats of the files in which a {@link FileArchive} keeps a replica's log records and
@@ -56,6 +57,7 @@ import org.remora.memory.files.DurableFiles;
  *   barred            text; if it exists, the archive does not open, for that reason
  *   identity          a line of text that names the log; see {@link IdentityFile}
  *   lock              empty
+ *   .forced           see {@link ForcedNote}
  *   damaged-N.*       see {@link DamagedFiles}
  * </pre>
  *
@@ -100,6 +102,7 @@ final class ArchiveFiles {
   private static final String FORGOTTEN = "forgotten";
 
   private static final long MAGIC = 0x524d524152434856L; // RMRARCHV
+  private static final int REWRITE_BYTES = 1 << 18;
   private static final String PART_OF_FILE = ".part";
   private static final Pattern OURS =
       Pattern.compile(
@@ -285,6 +288,24 @@ final class ArchiveFiles {
     }
     try (DataInputStream in = new DataInputStream(Files.newInputStream(note))) {
       return readHeader(note, Kind.CLOSED, in);
+    }
+  }
+
+  /**
+   * Writes the records after a number again, in place. After a failed force the system shows them
+   * from its cache, but no later force would write them.
+   */
+  static void rewriteAfter(Path directory, long forced) throws IOException {
+    NavigableMap<Long, Path> files = files(directory, Kind.RECORDS);
+    long first = Objects.requireNonNullElse(files.floorKey(forced + 1), 0L);
+    for (Map.Entry<Long, Path> each : files.tailMap(first).entrySet()) {
+      long at =
+          readRecords(each.getValue(), each.getKey(), (number, record) -> number <= forced).offset;
+      try (UninterruptibleFile file = UninterruptibleFile.writing(each.getValue())) {
+        for (; at < file.size(); at += REWRITE_BYTES) {
+          file.write(file.from(at).readNBytes(REWRITE_BYTES), at);
+        }
+      }
     }
   }
 

@@ -5,7 +5,6 @@ import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -15,7 +14,9 @@ import java.util.Optional;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.FinalWrites;
+import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LockFile;
 
 /**
@@ -83,6 +84,14 @@ public final class FileArchive implements Archive {
               + " is damaged, and no other replica has the state. Nothing was changed. Put back an"
               + " intact copy of that file, or restore a backup into a new group");
     }
+    if (!check.isWhole()) {
+      // A killed process leaves records and names that only the system's cache holds. This run
+      // counts them as kept, and deletes the files that they replace.
+      if (forces) {
+        ArchiveFiles.rewriteAfter(directory, check.forced.number());
+      }
+      ArchiveFiles.forceRecords(directory);
+    }
     DamagedFiles.keep(directory, check);
     damage = DamagedFiles.notes(directory);
     ArchiveFiles.clearForgotten(directory);
@@ -125,14 +134,13 @@ public final class FileArchive implements Archive {
   private static FileArchive open(Path directory, boolean forces, boolean isOnlyCopy)
       throws IOException {
     try {
-      if (!Files.isDirectory(directory)) { // Java 17 takes a link to a directory for a file
-        Files.createDirectories(directory);
-      }
+      DurableFiles.createDirectories(directory);
     } catch (FileAlreadyExistsException file) {
       throw new IOException(
           directory + " is a file, but a replica's store must be a directory", file);
     } catch (IOException e) {
-      throw new IOException("cannot make the directory " + directory + ": " + reason(e), e);
+      throw new IOException(
+          "cannot make the directory " + directory + ": " + IoErrors.reason(e), e);
     }
     try {
       ArchiveFiles.checkOurs(directory);
@@ -148,7 +156,7 @@ public final class FileArchive implements Archive {
         throw e;
       }
     } catch (java.nio.file.FileSystemException e) {
-      throw new IOException("cannot use the directory " + directory + ": " + reason(e), e);
+      throw new IOException("cannot use the directory " + directory + ": " + IoErrors.reason(e), e);
     }
   }
 
@@ -172,30 +180,20 @@ public final class FileArchive implements Archive {
     }
   }
 
-  /** A reason that helps a user: Java's own messages are often nothing but a path. */
-  static String reason(IOException e) {
-    if (e instanceof java.nio.file.AccessDeniedException denied) {
-      return "no permission for " + denied.getFile();
-    }
-    if (e instanceof java.nio.file.NoSuchFileException missing) {
-      return missing.getFile() + " does not exist";
-    }
-    return String.valueOf(e.getMessage());
-  }
-
   /**
    * Deletes the files of records after a skip, and the snapshots before the recovered one. A lost
    * file can look like a skip, so the only copy of such records is kept under another name.
    */
   private void deleteUseless(boolean isOnlyCopy) throws IOException {
     ArchiveFiles.deleteUnfinished(directory);
+    // The file for the next record stays, because it shows that a torn tail before it is old.
     // The last file first: after a crash, the others must still look like a skip.
     for (Map.Entry<Long, Path> file :
         ArchiveFiles.files(directory, ArchiveFiles.Kind.RECORDS)
-            .tailMap(last, false)
+            .tailMap(last + 1, false)
             .descendingMap()
             .entrySet()) {
-      if (isOnlyCopy && file.getKey() > last + 1) {
+      if (isOnlyCopy) {
         ArchiveFiles.setAside(file.getValue(), "skipped");
       } else {
         Files.delete(file.getValue());
@@ -350,15 +348,10 @@ public final class FileArchive implements Archive {
   @Override
   public String bar(String why) {
     try {
-      Files.writeString(
-          directory.resolve(ArchiveFiles.BARRED),
-          why,
-          StandardOpenOption.CREATE,
-          StandardOpenOption.SYNC);
-      DirectorySync.force(directory);
+      DurableFiles.force(Files.writeString(directory.resolve(ArchiveFiles.BARRED), why));
       return "";
     } catch (IOException e) {
-      return "cannot write to " + directory + ": " + reason(e);
+      return "cannot write to " + directory + ": " + IoErrors.reason(e);
     }
   }
 

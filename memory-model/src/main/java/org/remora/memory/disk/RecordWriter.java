@@ -13,7 +13,9 @@ import java.util.List;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
+import org.remora.memory.files.BootId;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
@@ -56,6 +58,11 @@ final class RecordWriter {
   private final boolean forces;
   private final long gatherMillis;
   private final SpareFiles spares;
+  private final Value bootId;
+
+  /** The last record of earlier runs. The start has forced it. */
+  private final long recovered;
+
   private final Platform platform = Platform.current();
   private final Worker worker;
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
@@ -111,6 +118,9 @@ final class RecordWriter {
   private long pausedAt;
   private @Nullable FileChannel channel;
 
+  /** The file of the {@link ForcedNote}, once this run has forced it. */
+  private @Nullable FileChannel forcedNote;
+
   /** The open file, or the last one. */
   private @Nullable Path file;
 
@@ -137,6 +147,8 @@ final class RecordWriter {
     this.forces = forces;
     this.gatherMillis = gatherMillis;
     this.spares = spares;
+    bootId = BootId.current(directory);
+    recovered = last;
     written = last;
     kept = last;
     queue.add(new Item(last + 1, null));
@@ -237,7 +249,7 @@ final class RecordWriter {
   private long step() {
     long nanos = take();
     if (nanos == Worker.END) {
-      closeChannel();
+      closeFiles();
       note();
     }
     if (nanos != 0) {
@@ -248,12 +260,16 @@ final class RecordWriter {
         done = write(taken, done);
         trouble = "";
       }
+      if (forcedNote != null && !taken.isEmpty()) {
+        ForcedNote.write(forcedNote, bootId, forced());
+        trouble = "";
+      }
       taken.clear();
     } catch (IOException e) {
       trouble = "writing to " + directory + " failed: " + IoErrors.reason(e);
       spares.refuse();
       if (!retries()) {
-        closeChannel();
+        closeFiles();
         return Worker.END;
       }
     }
@@ -453,9 +469,13 @@ final class RecordWriter {
       filled = 0;
       mask++; // the leftovers of other files must not match
       end = write(made, ArchiveFiles.header(number, mask), 0);
-      if (forces) {
-        made.force(true);
+      // The header is forced with the first records. The first file of a run needs its name before
+      // the new note, which no longer excuses a torn tail in the previous file.
+      if (forces || forcedNote == null) {
         DirectorySync.force(directory);
+      }
+      if (forcedNote == null) {
+        forcedNote = openForcedNote();
       }
       channel = made;
       file = path;
@@ -463,6 +483,36 @@ final class RecordWriter {
     } catch (IOException e) {
       made.close();
       throw e;
+    }
+  }
+
+  private FileChannel openForcedNote() throws IOException {
+    Path path = ForcedNote.file(directory);
+    FileChannel opened =
+        FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    try {
+      ForcedNote.write(opened, bootId, forced());
+      DurableFiles.force(path);
+      return opened;
+    } catch (IOException e) {
+      opened.close();
+      throw e;
+    }
+  }
+
+  /** The record up to which all are on the disk. */
+  private synchronized long forced() {
+    return forces ? kept : Math.max(recovered, covered);
+  }
+
+  private void closeFiles() {
+    closeChannel();
+    try {
+      if (forcedNote != null) {
+        forcedNote.close();
+      }
+    } catch (IOException e) {
+      trouble = "closing a file in " + directory + " failed: " + IoErrors.reason(e);
     }
   }
 
@@ -503,6 +553,7 @@ final class RecordWriter {
       write(note, ArchiveFiles.header(ArchiveFiles.Kind.CLOSED, number), 0);
       note.force(true);
       DirectorySync.force(directory);
+      Files.deleteIfExists(ForcedNote.file(directory));
     } catch (IOException e) {
       trouble = "closing " + directory + " failed: " + IoErrors.reason(e);
     }

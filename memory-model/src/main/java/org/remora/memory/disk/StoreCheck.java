@@ -33,6 +33,9 @@ import org.remora.memory.files.LockFile;
  *       that case the process has skipped records, and crashed before it had stored their snapshot.
  * </ul>
  *
+ * <p>After a power failure the last two signs count only for a record that the {@link ForcedNote}
+ * covers.
+ *
  * <p>A snapshot gets its name only after it was forced to the disk, so any fault in it is damage.
  */
 public final class StoreCheck {
@@ -56,6 +59,8 @@ public final class StoreCheck {
   /** The size of the usable records. */
   long recordBytes;
 
+  final ForcedNote forced;
+
   private String log = "";
   private long snapshot = -1;
   private long last;
@@ -65,6 +70,7 @@ public final class StoreCheck {
   /** Reads a store whose lock the caller holds. */
   StoreCheck(Path directory) throws IOException {
     this.directory = directory;
+    forced = ForcedNote.read(directory);
     barred = ArchiveFiles.barred(directory).orElse(null);
     keptAside =
         Stream.concat(
@@ -136,6 +142,10 @@ public final class StoreCheck {
     }
     NavigableMap<Long, Path> later = files.tailMap(last + 1, false);
     long rest = end == null ? 0 : Files.size(end.file()) - end.offset();
+    if (forced.excuses(last + 1) && closedAfter < 0 && badSnapshots.isEmpty()) {
+      tornBytes = rest;
+      return;
+    }
     if (end != null && rest > 0) {
       if (closedAfter > last || !later.isEmpty() || RecordSearch.findsAfter(end)) {
         partlyUsable = end.file();

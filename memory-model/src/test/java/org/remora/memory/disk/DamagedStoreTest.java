@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
 
 /** Damage to a store is named and kept. The remains of a crash are not taken for damage. */
@@ -41,9 +42,7 @@ class DamagedStoreTest {
       contents(archive);
       archive.snapshot(2, List.of(Value.of("s2")).iterator());
       append(archive, 3, 5);
-      while (archive.kept() < 5) {
-        Thread.sleep(1);
-      }
+      Await.await("the records").until(() -> archive.kept() >= 5);
     }
     try (FileArchive archive = FileArchive.open(store, false)) {
       contents(archive);
@@ -142,9 +141,11 @@ class DamagedStoreTest {
         assertThat(files().values()).containsAll(damaged.values());
         // The repair: the rest comes from another replica.
         archive.snapshot(7, List.of(Value.of("s7")).iterator());
-        while (archive.kept() < 7 || !Files.exists(store.resolve("snapshot-0000000000000000007"))) {
-          Thread.sleep(1);
-        }
+        Await.await("the records")
+            .until(
+                () ->
+                    archive.kept() >= 7
+                        && Files.exists(store.resolve("snapshot-0000000000000000007")));
       }
       StoreCheck repaired = StoreCheck.of(store);
       assertThat(repaired.damage()).isEmpty();
@@ -262,9 +263,7 @@ class DamagedStoreTest {
         if (run > 0) {
           append(archive, 1, 1);
           archive.hurry();
-          while (archive.kept() < 1) {
-            Thread.onSpinWait();
-          }
+          Await.await("the records").until(() -> archive.kept() >= 1);
         }
         archive.forget();
       }

@@ -25,6 +25,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
 
 @Integration
@@ -64,11 +65,13 @@ class FileArchiveTest {
     LongStream.rangeClosed(from, to).forEach(i -> archive.append(i, Value.of("r" + i)));
   }
 
-  private static void await(Archive archive, long kept) throws InterruptedException {
-    while (archive.kept() < kept) {
-      archive.hurry();
-      Thread.sleep(1);
-    }
+  private static void await(Archive archive, long kept) {
+    Await.await("the records")
+        .until(
+            () -> {
+              archive.hurry();
+              return archive.kept() >= kept;
+            });
   }
 
   private static Iterator<Value> parts(String... parts) {
@@ -193,9 +196,7 @@ class FileArchiveTest {
       append(archive, 11, 12);
       Path snapshot = folder.resolve("snapshot-0000000000000000010");
       Path before = folder.resolve("records-0000000000000000001");
-      while (!Files.exists(snapshot) || Files.exists(before)) {
-        Thread.sleep(1);
-      }
+      Await.await("the files").until(() -> Files.exists(snapshot) && !Files.exists(before));
     }
     assertThat(found()).containsExactly("up to 10: a b", "11=r11", "12=r12", "last 12");
   }
@@ -212,9 +213,8 @@ class FileArchiveTest {
     append(archive, 101, 103);
     archive.hurry();
     Path later = folder.resolve("records-0000000000000000101");
-    while (!Files.exists(later) || Files.size(later) <= ArchiveFiles.RECORDS_HEADER_BYTES) {
-      Thread.sleep(1);
-    }
+    Await.await("the files")
+        .until(() -> Files.exists(later) && Files.size(later) > ArchiveFiles.RECORDS_HEADER_BYTES);
     assertThat(archive.kept()).isEqualTo(2);
     copy(crashed);
     mayEnd.countDown();
@@ -301,13 +301,11 @@ class FileArchiveTest {
     CountDownLatch begun = new CountDownLatch(1);
     archive.snapshot(
         last, Stream.of("s" + last).peek(part -> await(begun)).map(Value::of).iterator());
-    while (!Files.exists(next) || Files.size(next) < ArchiveFiles.RECORDS_HEADER_BYTES) {
-      Thread.sleep(1);
-    }
+    Await.await("the files")
+        .until(() -> Files.exists(next) && Files.size(next) >= ArchiveFiles.RECORDS_HEADER_BYTES);
     begun.countDown();
-    while (ArchiveFiles.numbers(folder, ArchiveFiles.Kind.RECORDS).size() > 1) {
-      Thread.sleep(1);
-    }
+    Await.await("the files")
+        .until(() -> ArchiveFiles.numbers(folder, ArchiveFiles.Kind.RECORDS).size() <= 1);
   }
 
   private static void await(CountDownLatch latch) {
@@ -433,10 +431,12 @@ class FileArchiveTest {
       append(archive, 2, 2);
       archive.snapshot(2, parts("s2"));
       append(archive, 3, 3);
-      while (archive.trouble().isEmpty() || Files.exists(spare)) {
-        archive.hurry();
-        Thread.sleep(1);
-      }
+      Await.await("a failure")
+          .until(
+              () -> {
+                archive.hurry();
+                return !archive.trouble().isEmpty() && !Files.exists(spare);
+              });
       Files.delete(inTheWay);
       await(archive, 3);
       replace(archive, 3);
@@ -489,9 +489,7 @@ class FileArchiveTest {
                     throw new IllegalStateException("no state today");
                   })
               .iterator());
-      while (archive.trouble().isEmpty()) {
-        Thread.sleep(1);
-      }
+      Await.await("a failure").until(() -> !archive.trouble().isEmpty());
       assertThat(archive.trouble()).contains("no state today");
       append(archive, 3, 3);
     }
@@ -507,10 +505,12 @@ class FileArchiveTest {
       await(archive, 2);
       Files.delete(folder.resolve("records-0000000000000000001"));
       append(archive, 3, 3);
-      while (!archive.wantsSnapshot()) {
-        archive.hurry();
-        Thread.sleep(1);
-      }
+      Await.await("the request for a snapshot")
+          .until(
+              () -> {
+                archive.hurry();
+                return archive.wantsSnapshot();
+              });
       assertThat(archive.kept()).isEqualTo(2);
       archive.snapshot(3, parts("state"));
       append(archive, 4, 4);

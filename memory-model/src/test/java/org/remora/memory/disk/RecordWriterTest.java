@@ -3,20 +3,70 @@ package org.remora.memory.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
+import org.remora.memory.platform.Worker;
 
-/** The writer would gather records for an hour here, so only a limit or a request ends its wait. */
+/** The writer would gather records for ever here, so only a limit or a request ends its wait. */
 class RecordWriterTest {
+  /** Runs the writer on the test's thread, if it was woken. Time stands still. */
+  private static final class Stepper extends Platform implements Worker {
+    private Steps steps;
+    private long next;
+
+    RecordWriter writer(Path folder) {
+      Platform previous = enter(this);
+      try {
+        return new RecordWriter(folder, true, 0, new SpareFiles());
+      } finally {
+        enter(previous);
+      }
+    }
+
+    void run() {
+      while (next == 0) {
+        next = steps.step();
+      }
+    }
+
+    @Override
+    public boolean isSimulated() {
+      return true;
+    }
+
+    @Override
+    public long nanoTime() {
+      return 0;
+    }
+
+    @Override
+    public Worker start(String name, boolean isDaemon, Steps given) {
+      steps = given;
+      return this;
+    }
+
+    @Override
+    public void wake() {
+      next = Math.min(next, 0);
+    }
+
+    @Override
+    public boolean awaitEnd(long nanosMax) {
+      run();
+      return next == END;
+    }
+  }
+
+  private final Stepper stepper = new Stepper();
   private RecordWriter writer;
 
   @BeforeEach
   void start(@TempDir Path folder) {
-    writer = new RecordWriter(folder, true, 0, new SpareFiles(), TimeUnit.HOURS.toMillis(1));
+    writer = stepper.writer(folder);
   }
 
   @AfterEach
@@ -30,31 +80,29 @@ class RecordWriterTest {
     }
   }
 
-  private void await(long kept) throws InterruptedException {
-    while (writer.kept() < kept) {
-      Thread.sleep(1);
-    }
+  private void assertKept(long kept) {
+    stepper.run();
+    assertThat(writer.kept()).isEqualTo(kept);
   }
 
   @Test
   void recordsWaitUntilTheyReachTheLimit() throws Exception {
     writer.gatherAtMost(4);
     add(1, 3); // the beginning of the first file is the fourth item
-    await(3);
+    assertKept(3);
     add(4, 6);
-    Thread.sleep(50); // time for a write that must not happen
-    assertThat(writer.kept()).isEqualTo(3);
+    assertKept(3);
     add(7, 7);
-    await(7);
+    assertKept(7);
   }
 
   @Test
   void aLowerLimitAppliesToWaitingRecords() throws Exception {
     add(1, 3);
     writer.gatherAtMost(0);
-    await(3);
+    assertKept(3);
     add(4, 4);
-    await(4);
+    assertKept(4);
     assertThat(writer.trouble()).isEmpty();
   }
 
@@ -62,7 +110,7 @@ class RecordWriterTest {
   void hurryAndCloseEndTheWait() throws Exception {
     add(1, 2);
     writer.hurry();
-    await(2);
+    assertKept(2);
     add(3, 3);
     writer.close();
     assertThat(writer.kept()).isEqualTo(3);

@@ -15,6 +15,7 @@ final class Sectors {
   private static final int BYTES = 512;
   private static final int VERSIONS_MAX = 8;
   private static final byte[] ZERO = new byte[BYTES];
+  private static final ByteBuffer ROOM = ByteBuffer.allocate(1 << 16);
 
   /** The sectors as reads see them. Absent ones are zero. */
   private final NavigableMap<Long, byte[]> cached = new TreeMap<>();
@@ -49,7 +50,11 @@ final class Sectors {
   void write(ByteBuffer bytes, long from) {
     long end = from + bytes.remaining();
     byte[] next = new byte[BYTES];
-    for (long at = from; at < end; at += BYTES - at % BYTES) {
+    // New room is mostly filled with zeros, and those need no sectors.
+    int zeros = from < size() ? 0 : bytes.mismatch(ROOM);
+    zeros = zeros < 0 ? bytes.remaining() : zeros;
+    bytes.position(bytes.position() + zeros);
+    for (long at = from + zeros; at < end; at += BYTES - at % BYTES) {
       Long sector = at / BYTES;
       byte[] old = cached.getOrDefault(sector, ZERO);
       System.arraycopy(old, 0, next, 0, BYTES);

@@ -23,6 +23,7 @@ import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 import org.remora.socket.Durability;
 import org.remora.socket.host.HostMemory;
+import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Seeds;
 
@@ -216,15 +217,17 @@ final class CompactionTest {
     while (!Files.exists(directory.resolve("journal.new"))) {
       write(journal, contents, 1);
     }
-    while (first.equals(Journal.keyOf(durability.file()))) {
-      synchronized (journal) {
-        if (contents.copiedFirst && !contents.mayEnd) {
-          write(journal, contents, 0);
-          contents.mayEnd = true;
-        }
-      }
-      Thread.sleep(1);
-    }
+    Await.await("the compaction")
+        .until(
+            () -> {
+              synchronized (journal) {
+                if (contents.copiedFirst && !contents.mayEnd) {
+                  write(journal, contents, 0);
+                  contents.mayEnd = true;
+                }
+              }
+              return !first.equals(Journal.keyOf(durability.file()));
+            });
     journal.close();
     Contents found = new Contents();
     Journal.open(durability, 1, (t, r, i, value) -> found.registers.put(i, value), found).close();

@@ -1,28 +1,23 @@
 package org.remora.socket.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.remora.memory.Value;
-import org.remora.memory.files.DirectorySync;
+import org.remora.sim.disk.SimDisk;
+import org.remora.sim.disk.SimDisk.Operation;
 import org.remora.socket.Durability;
-import org.remora.tests.support.Integration;
 
 /**
  * Tests a journal that forces each write under random sequences of faults: the host stops, is
@@ -30,7 +25,6 @@ import org.remora.tests.support.Integration;
  * must survive each fault, and no other file may change. With any one of the {@link JournalRules}
  * disabled, some sequence must violate that.
  */
-@Integration
 final class JournalFaultsTest {
   private static final int LIVES = 12;
   private static final int STEPS = 16;
@@ -39,17 +33,9 @@ final class JournalFaultsTest {
   /** So large that some pages belong to one record alone. */
   private static final int VALUE_BYTES = 3 * PAGE_BYTES;
 
-  // Positions in the header of a journal.
-  private static final int BOOT_AT = 24;
-  private static final int CLEAN_AT = 40;
-  private static final int END_AT = 48;
-
-  @TempDir Path directory;
-
   /** A rule that is broken. */
   enum Broken {
     REPLACE_SMALL_FILES,
-    FORGET_DIRECTORY,
     TRUST_CACHE
   }
 
@@ -70,30 +56,19 @@ final class JournalFaultsTest {
     assertThat(seed).as("lives without a violation").isLessThan(LIVES);
   }
 
-  /** Pages that the system could not write, although it shows them until it goes down. */
-  private record Unwritten(Path file, long from, long to) {}
-
   /** One journal, and the disk below it. */
   private final class Life extends JournalRules {
     private final SplittableRandom random;
     private final @Nullable Broken broken;
-    private final Path place;
-    private final Path file;
-
-    /** The file that has the journal's name on the disk, if there is one. */
-    private final Path onDisk;
-
-    private final List<Unwritten> unwritten = new ArrayList<>();
+    private final SimDisk disk;
     private final Map<Integer, Value> expected = new TreeMap<>();
     private final Map<Integer, Value> contents = new TreeMap<>();
     private int others;
 
-    Life(int seed, @Nullable Broken broken) throws IOException {
+    Life(int seed, @Nullable Broken broken) {
       random = new SplittableRandom(seed);
       this.broken = broken;
-      place = Files.createDirectory(directory.resolve(broken + "-" + seed));
-      file = place.resolve("journal");
-      onDisk = place.resolve("on-disk");
+      disk = new SimDisk(seed);
     }
 
     @Override
@@ -108,35 +83,23 @@ final class JournalFaultsTest {
       return broken != Broken.TRUST_CACHE && super.writesAnew();
     }
 
-    @Override
-    void forceDirectory(DirectorySync sync) throws IOException {
-      if (broken != Broken.FORGET_DIRECTORY) {
-        super.forceDirectory(sync);
-        Files.deleteIfExists(onDisk);
-        if (Files.exists(file)) {
-          Files.createLink(onDisk, file);
-        }
-      }
-    }
-
     /** The violation found; empty if there is none. */
     String run() throws IOException {
-      Journal journal = open(file);
+      Journal journal = open(disk.path("journal"));
       for (int step = 0; step < STEPS; step++) {
         switch (random.nextInt(8)) {
           case 0 -> {
             journal.close();
-            journal = open(file);
+            journal = open(disk.path("journal"));
           }
           case 1 -> {
             kill(journal);
-            journal = open(file);
+            journal = open(disk.path("journal"));
           }
           case 2 -> {
-            journal.close();
-            losePower();
+            disk.powerCut();
             try {
-              journal = open(file);
+              journal = open(disk.path("journal"));
             } catch (DamagedJournalException e) {
               return "in step " + step + " a power failure lost forced records: " + e.finding();
             }
@@ -195,33 +158,16 @@ final class JournalFaultsTest {
      * all the same.
      */
     private void kill(Journal journal) throws IOException {
-      long from = end();
       write(journal);
-      long to = end();
-      journal.close();
-      patch(file, CLEAN_AT, new byte[Integer.BYTES]);
-      Path same = place.resolve("unwritten-" + unwritten.size());
-      Files.createLink(same, file);
-      unwritten.add(
-          new Unwritten(same, (from / PAGE_BYTES + 1) * PAGE_BYTES, to / PAGE_BYTES * PAGE_BYTES));
-    }
-
-    /** What is not on the disk is gone, and the system starts again. */
-    private void losePower() throws IOException {
-      for (Unwritten pages : unwritten) {
-        patch(pages.file, pages.from, new byte[(int) (pages.to - pages.from)]);
-      }
-      Files.delete(file);
-      if (Files.exists(onDisk)) {
-        Files.createLink(file, onDisk);
-        patch(file, CLEAN_AT, new byte[Integer.BYTES]);
-        patch(file, BOOT_AT, Value.ofWord(random.nextLong()).toBytes());
-      }
+      disk.fail(Operation.FORCE);
+      assertThatThrownBy(journal::settle).hasMessageContaining("to the disk failed");
+      disk.kill();
+      disk.fail();
     }
 
     /** Whether a file that is no journal is refused, and stays as it was. */
     private boolean leavesAlone() throws IOException {
-      Path other = place.resolve("other-" + others++);
+      Path other = disk.path("other-" + others++);
       byte[] bytes = new byte[random.nextInt(2 * JournalFile.HEADER_BYTES)];
       random.nextBytes(bytes);
       Files.write(other, bytes);
@@ -234,21 +180,6 @@ final class JournalFaultsTest {
       } finally {
         contents.putAll(before);
       }
-    }
-
-    /** The end that the header notes. */
-    private long end() throws IOException {
-      try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ)) {
-        ByteBuffer end = ByteBuffer.allocate(Long.BYTES);
-        assertThat(channel.read(end, END_AT)).isEqualTo(Long.BYTES);
-        return end.getLong(0);
-      }
-    }
-  }
-
-  private static void patch(Path file, long at, byte[] bytes) throws IOException {
-    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      channel.write(ByteBuffer.wrap(bytes), at);
     }
   }
 }

@@ -1,0 +1,77 @@
+package org.remora.tests.disk;
+
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.remora.ordering.ledger.LedgerDiskScenarios;
+import org.remora.socket.Durability.Policy;
+import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Search;
+import org.remora.tests.support.Seeds;
+import org.remora.verbs.HostJournalScenario;
+
+/** Runs all code that keeps files on a disk that loses power, fills up, fails and hangs. */
+final class DiskFaultsTest {
+  /** A scenario, and the number of its seeds. */
+  record Case(String name, int seeds, Trial.Scenario scenario) {
+    @Override
+    public String toString() {
+      return name;
+    }
+  }
+
+  /** The quick ones first. */
+  static List<Case> cases() {
+    return List.of(
+        new Case("identity", 20, SmallFileScenarios::identity),
+        new Case("incarnation", 20, SmallFileScenarios::incarnation),
+        new Case("start", 20, SmallFileScenarios::start),
+        new Case("backup", 20, SmallFileScenarios::backup),
+        new Case("succession", 20, SmallFileScenarios::succession),
+        new Case("ownership", 20, SmallFileScenarios::ownership),
+        new Case("keys", 20, SmallFileScenarios::keys),
+        new Case("sparse node", 20, SmallFileScenarios::sparseNode),
+        new Case("learner", 20, SmallFileScenarios::learner),
+        new Case("init", 3, SmallFileScenarios::init),
+        new Case("export", 3, SmallFileScenarios::export),
+        new Case("barred store", 3, trial -> new StoreScenarios(trial, true).barred()),
+        new Case("hanging store", 3, trial -> new StoreScenarios(trial, true).hanging()),
+        new Case("large snapshot", 1, trial -> new StoreScenarios(trial, true).largeSnapshot()),
+        new Case("forgotten store", 10, trial -> new StoreScenarios(trial, true).forgotten()),
+        new Case("damaged store", 10, trial -> new StoreScenarios(trial, true).damaged()),
+        new Case("uncompared history", 30, trial -> new StoreScenarios(trial, true).uncompared()),
+        new Case("forced store", 30, trial -> new StoreScenarios(trial, true).life()),
+        new Case("unforced store", 30, trial -> new StoreScenarios(trial, false).life()),
+        new Case("ledger", 20, trial -> new LedgerDiskScenarios(trial).life()),
+        new Case("channel", 2, trial -> new LedgerDiskScenarios(trial).channel()),
+        new Case("RDMA host", 2, HostJournalScenario::run),
+        new Case(
+            "hanging journal", 1, trial -> new JournalScenarios(trial, Policy.INTERVAL).hanging()),
+        new Case("room", 1, trial -> new JournalScenarios(trial, Policy.EACH).room()),
+        new Case("unforced journal", 6, trial -> new JournalScenarios(trial, Policy.NONE).life()),
+        new Case(
+            "interval journal", 3, trial -> new JournalScenarios(trial, Policy.INTERVAL).life()),
+        new Case("forced journal", 10, trial -> new JournalScenarios(trial, Policy.EACH).life()),
+        new Case("compaction", 1, trial -> new JournalScenarios(trial, Policy.EACH).compaction()));
+  }
+
+  @ParameterizedTest
+  @MethodSource("cases")
+  void promisesHold(Case each) {
+    run(each, each.seeds);
+  }
+
+  @Nightly
+  @Search
+  @ParameterizedTest
+  @MethodSource("cases")
+  void promisesHoldWithManySeeds(Case each) {
+    run(each, 30 * each.seeds);
+  }
+
+  private static void run(Case each, int seeds) {
+    for (int i = 0; i < seeds; i++) {
+      Trial.run(Seeds.SEED * 1_000_000L + i, each.scenario);
+    }
+  }
+}

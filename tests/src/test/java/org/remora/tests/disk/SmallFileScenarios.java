@@ -1,0 +1,186 @@
+package org.remora.tests.disk;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.lang.reflect.Method;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.platform.commons.support.ReflectionSupport;
+import org.remora.apps.common.BadInputException;
+import org.remora.coordination.migrate.SnapshotWriter;
+import org.remora.coordination.state.ReplicatedState;
+import org.remora.crash.Neighbourhoods;
+import org.remora.group.Group;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.group.sparse.SparseCluster;
+import org.remora.memory.Value;
+import org.remora.memory.disk.IdentityFile;
+import org.remora.memory.disk.IncarnationFile;
+import org.remora.memory.disk.StartFile;
+import org.remora.memory.disk.StateFile;
+import org.remora.memory.files.DurableFiles;
+import org.remora.socket.Endpoint;
+
+/**
+ * The small files of members and commands. An interrupted write can be repeated, and a completed
+ * one survives a power cut.
+ */
+final class SmallFileScenarios {
+  private SmallFileScenarios() {}
+
+  /** Calls a method that is not public. A text names the class of a static one. */
+  private static Object call(Object target, String name, Object... arguments) throws Exception {
+    Class<?> type =
+        target instanceof String text ? Class.forName("org.remora." + text) : target.getClass();
+    Method method =
+        Stream.of(type.getDeclaredMethods())
+            .filter(
+                each -> each.getName().equals(name) && each.getParameterCount() == arguments.length)
+            .findAny()
+            .orElseThrow();
+    return ReflectionSupport.invokeMethod(method, target, arguments);
+  }
+
+  private static Trial.Action has(String file, String text) {
+    return disk -> assertThat(Files.readString(disk.path(file))).contains(text);
+  }
+
+  private static Trial.Action absentOr(String file, Trial.Action check) {
+    return disk -> {
+      if (Files.exists(disk.path(file))) {
+        check.on(disk);
+      }
+    };
+  }
+
+  /** The file appears whole or not at all. */
+  private static void writes(Trial trial, String file, String text, Trial.Action action)
+      throws Exception {
+    trial.complete(action, absentOr(file, has(file, text)), has(file, text));
+  }
+
+  static void identity(Trial trial) throws Exception {
+    writes(trial, "/a/b/identity", "log-1", disk -> IdentityFile.claim(disk.path("/a/b"), "log-1"));
+  }
+
+  static void incarnation(Trial trial) throws Exception {
+    writes(trial, "/first", "abc\n", disk -> IncarnationFile.check(disk.path("/first"), 1, 0xabc));
+    IncarnationFile.check(Files.createFile(trial.disk.path("/prepared")), 1, 0xabc);
+    trial.afterCuts(has("/prepared", "abc\n"));
+  }
+
+  static void start(Trial trial) throws Exception {
+    writes(trial, "/started", "", disk -> StartFile.record(disk.path("/started")));
+  }
+
+  static void backup(Trial trial) throws Exception {
+    Trial.Action isWhole = disk -> StateFile.open(disk.path("/backup")).check();
+    trial.complete(
+        disk -> {
+          try (OutputStream out = Files.newOutputStream(disk.path("/draft"))) {
+            StateFile.write(out, 1, List.of(trial.value(2000)).iterator());
+          }
+          StateFile.open(disk.path("/draft")).moveTo(disk.path("/backup"));
+        },
+        absentOr("/backup", isWhole),
+        isWhole);
+  }
+
+  static void succession(Trial trial) throws Exception {
+    DurableFiles.Content state = out -> out.write("state".getBytes(UTF_8));
+    writes(
+        trial,
+        "/a/final",
+        "state",
+        disk -> call("group.config.Successions", "write", disk.path("/a/final"), state));
+  }
+
+  static void ownership(Trial trial) throws Exception {
+    Endpoint unused = Endpoint.tcp("127.0.0.1", 0);
+    Files.writeString(trial.disk.path("/key"), "ab".repeat(32));
+    Files.writeString(
+        trial.disk.path("/old.yaml"),
+        Group.builder().set("key-file", "key").member(unused, unused).toYaml());
+    Files.createDirectory(trial.disk.path("/data"));
+    trial.disk.sync();
+    trial.complete(claim("/old.yaml"), claim("/old.yaml"), has("/data/group", "old.yaml"));
+    Files.move(trial.disk.path("/old.yaml"), trial.disk.path("/new.yaml"));
+    claim("/new.yaml").on(trial.disk);
+    trial.afterCuts(has("/data/group", "new.yaml"));
+  }
+
+  private static Trial.Action claim(String file) {
+    return disk ->
+        call("group.config.Ownership", "claimDefaultDirectory", Group.read(disk.path(file)));
+  }
+
+  static void keys(Trial trial) throws Exception {
+    Trial.Action create =
+        disk -> ByzantineGroup.createKeys(disk.path("/keys"), 1, 0, trial.random());
+    Trial.Action hasKey = has("/keys/process-1.pem", "END PRIVATE KEY");
+    trial.complete(create, absentOr("/keys/members", hasKey), hasKey);
+    String members = Files.readString(trial.disk.path("/keys/members"));
+    trial.afterCuts(
+        disk -> {
+          create.on(disk);
+          has("/keys/members", members).on(disk);
+        });
+  }
+
+  static void sparseNode(Trial trial) throws Exception {
+    SparseCluster cluster =
+        SparseCluster.overSockets(
+            Neighbourhoods.complete(1),
+            List.of(Endpoint.tcp("127.0.0.1", 1)),
+            List.of(Endpoint.tcp("127.0.0.1", 2)),
+            new byte[32]);
+    writes(
+        trial,
+        "/a/node-1/instance-1.decided",
+        ":78\n",
+        disk ->
+            call(
+                call("group.sparse.NodeDirectory", "open", disk.path("/a"), cluster, 1),
+                "keep",
+                1,
+                Value.of("x")));
+  }
+
+  static void learner(Trial trial) throws Exception {
+    writes(
+        trial,
+        "/learners/shop",
+        "client",
+        disk -> {
+          try {
+            call("apps.group.Servers$AddLearner", "write", disk.path("/learners/shop"), "client");
+          } catch (BadInputException e) {
+            throw new IOException(e);
+          }
+        });
+  }
+
+  static void init(Trial trial) throws Exception {
+    var constructor =
+        Class.forName("org.remora.apps.init.NewFiles").getDeclaredConstructor(Path.class);
+    constructor.setAccessible(true);
+    Object files = constructor.newInstance(trial.disk.path("/demo"));
+    call(files, "writeSecret", "keys/secret", "text");
+    call(files, "keep");
+    trial.afterCuts(has("/demo/keys/secret", "text"));
+  }
+
+  static void export(Trial trial) throws Exception {
+    Path file = SnapshotWriter.write(new ReplicatedState(), trial.disk.path("/a/b"));
+    trial.afterCuts(
+        disk ->
+            assertThat(Files.readAllBytes(disk.path(file.toString())))
+                .isNotEmpty()
+                .isEqualTo(Files.readAllBytes(file)));
+  }
+}

@@ -1,0 +1,252 @@
+package org.remora.tests.disk;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.remora.memory.Archive;
+import org.remora.memory.Value;
+import org.remora.memory.disk.FileArchive;
+import org.remora.memory.disk.StoreCheck;
+import org.remora.memory.files.UninterruptibleFile;
+import org.remora.sim.disk.SimDisk;
+import org.remora.sim.disk.SimDisk.Operation;
+
+/** The real store of a replica under the faults of a disk. */
+final class StoreScenarios {
+  private static final String STORE = "/data/replica";
+
+  private final Trial trial;
+  private final boolean forces;
+  private final Map<Long, Value> records = new HashMap<>();
+  private FileArchive archive;
+  private long last;
+
+  /** The last record that must survive a power cut. */
+  private long promised;
+
+  StoreScenarios(Trial trial, boolean forces) {
+    this.trial = trial;
+    this.forces = forces;
+  }
+
+  /** No fault loses a promised record, brings a wrong one, or is taken for damage. */
+  void life() throws Exception {
+    trial.injectFaults(30, forces, this::verify);
+    trial.retry(this::open);
+    for (int step = 0; step < 80; step++) {
+      int choice = trial.random().nextInt(24);
+      if (choice == 0) {
+        archive.close();
+        trial.crash(trial.random().nextBoolean());
+      } else if (choice == 1) {
+        trial.crash(trial.random().nextBoolean());
+      } else if (choice == 2) {
+        snapshot(last + 5);
+      } else if (choice == 3 || archive.wantsSnapshot()) {
+        snapshot(last);
+      } else if (choice < 12) {
+        append(3);
+      } else if (choice == 12) {
+        trial.disk.capacity(Long.MAX_VALUE);
+      }
+      trial.step();
+      if (trial.isDown()) {
+        trial.retry(this::open);
+      }
+    }
+    trial.heal();
+    append(1);
+    trial.until(
+        () -> {
+          if (archive.wantsSnapshot()) {
+            snapshot(last);
+          }
+          return archive.kept() == last;
+        });
+    archive.close();
+    trial.afterCuts(this::verify);
+    trial.afterCuts(disk -> assertThat(StoreCheck.of(disk.path(STORE)).isWhole()).isTrue());
+  }
+
+  private void open(SimDisk disk) throws IOException {
+    notePromise();
+    archive = FileArchive.open(disk.path(STORE), forces);
+    last = archive.recover(new Compared());
+    if (trial.random().nextInt(4) == 0) {
+      archive.onKept(this::notePromise);
+    }
+  }
+
+  private void notePromise() {
+    if (forces && archive != null) {
+      promised = Math.max(promised, archive.kept());
+    }
+  }
+
+  private void append(int count) {
+    for (int i = 0; i < count; i++) {
+      records.put(++last, trial.value(1500));
+      archive.append(last, records.get(last));
+    }
+  }
+
+  private void snapshot(long number) {
+    last = number;
+    archive.snapshot(number, List.of(Value.ofWord(number)).iterator());
+  }
+
+  private void awaitKept() {
+    trial.until(() -> archive.kept() == last);
+  }
+
+  private void verify(SimDisk disk) throws IOException {
+    notePromise();
+    StoreCheck check = StoreCheck.of(Files.createDirectories(disk.path(STORE)));
+    assertThat(check.damage()).isEmpty();
+    assertThat(check.keptAside()).isEmpty();
+    assertThat(check.last()).as("the last record").isGreaterThanOrEqualTo(promised);
+    assertThat(!check.isWhole() || check.last() == last).as("a whole store has all").isTrue();
+    check.read(new Compared());
+  }
+
+  private final class Compared implements Archive.Recovery {
+    @Override
+    public void snapshot(long number, Iterator<Value> parts) {
+      assertThat(parts.next().word()).isEqualTo(number);
+    }
+
+    @Override
+    public void record(long number, Value record) {
+      assertThat(record).isEqualTo(records.get(number));
+    }
+  }
+
+  /** While a force of records hangs, appends return and a snapshot is completed. */
+  void hanging() throws Exception {
+    open(trial.disk);
+    append(1);
+    awaitKept();
+    trial.disk.hook(
+        (operation, path) -> {
+          if (operation == Operation.FORCE) {
+            trial.heal();
+            append(5);
+            assertThat(archive.kept()).isEqualTo(1);
+            snapshot(last);
+            awaitKept();
+            append(1);
+            trial.afterCuts(this::verify);
+          }
+        });
+    append(1);
+    awaitKept();
+    assertThat(last).isEqualTo(8);
+    trial.afterCuts(this::verify);
+  }
+
+  /** A large snapshot never leaves much for one force, which others would wait for. */
+  void largeSnapshot() throws Exception {
+    open(trial.disk);
+    List<Long> sizes = new ArrayList<>();
+    trial.disk.hook(
+        (operation, path) -> {
+          if (operation == Operation.FORCE && path.toString().endsWith(".part")) {
+            sizes.add(Files.size(path) >> 20);
+          }
+        });
+    archive.snapshot(++last, List.of(Value.of(new byte[2 << 20])).iterator());
+    awaitKept();
+    assertThat(sizes).startsWith(1L, 2L);
+  }
+
+  /** Leaves the store open, with two files of three records. */
+  private void fill() throws IOException {
+    open(trial.disk);
+    append(3);
+    archive.close();
+    open(trial.disk);
+    append(3);
+    awaitKept();
+  }
+
+  private static Map<Path, Value> files(SimDisk disk, String glob) throws IOException {
+    Map<Path, Value> files = new TreeMap<>();
+    try (DirectoryStream<Path> all = Files.newDirectoryStream(disk.path(STORE), glob)) {
+      for (Path file : all) {
+        files.put(file, Value.of(Files.readAllBytes(file)));
+      }
+    }
+    return files;
+  }
+
+  /** Starts under faults. After any power cut, another start must end in the expected state. */
+  private void restart(Trial.Action expected) throws Exception {
+    Trial.Action start = disk -> FileArchive.open(disk.path(STORE), forces).close();
+    Trial.Action check =
+        disk -> {
+          start.on(disk);
+          expected.on(disk);
+        };
+    trial.complete(disk -> archive = FileArchive.open(disk.path(STORE), forces), check, check);
+  }
+
+  /** A lost sector of forced records is damage, also after a power cut, and all bytes are kept. */
+  void damaged() throws Exception {
+    fill();
+    int first = trial.random().nextBoolean() ? 1 : 4;
+    try (var file =
+        UninterruptibleFile.writing(trial.disk.path(STORE + "/records-%019d".formatted(first)))) {
+      file.write(new byte[16], 28 + 16L + records.get((long) first).length()); // the second record
+    }
+    trial.disk.sync();
+    trial.crash(true);
+    Map<Path, Value> before = files(trial.disk, "records-*");
+    restart(
+        disk -> {
+          assertThat(files(disk, "*").values()).containsAll(before.values());
+          StoreCheck check = StoreCheck.of(disk.path(STORE));
+          assertThat(check.last()).isEqualTo(first);
+          assertThat(check.keptAside()).isNotEmpty().allMatch(note -> note.startsWith(STORE));
+        });
+    trial.afterCuts(disk -> assertThat(StoreCheck.of(disk.path(STORE)).damage()).isEmpty());
+  }
+
+  void forgotten() throws Exception {
+    fill();
+    archive.forget();
+    restart(disk -> assertThat(StoreCheck.of(disk.path(STORE)).last()).isZero());
+  }
+
+  void barred() throws Exception {
+    fill();
+    assertThat(archive.bar("another history")).isEmpty();
+    trial.afterCuts(
+        disk -> assertThatThrownBy(() -> open(disk)).hasMessageContaining("another history"));
+  }
+
+  /** A history that a fetched state replaces is kept, wherever the replacement is interrupted. */
+  void uncompared() throws Exception {
+    fill();
+    Trial.Action isKept = disk -> assertThat(files(disk, "*records-*{01,04}")).hasSize(2);
+    assertThat(archive.keepReplaced()).isNotEmpty();
+    snapshot(20);
+    trial.disk.hook(
+        (operation, path) -> {
+          if (operation != Operation.READ && trial.random().nextInt(8) == 0) {
+            trial.crash(true);
+          }
+        });
+    trial.until(() -> trial.isDown() || archive.kept() == 20);
+    restart(isKept);
+  }
+}
