@@ -64,7 +64,9 @@ final class DamagedFiles {
     DirectorySync.force(directory);
     if (partly != null) {
       try (FileChannel file = FileChannel.open(partly, StandardOpenOption.WRITE)) {
-        file.truncate(check.usableBytes).force(true);
+        // Not forced. If the cut is lost, a start finds the same damage again, unless a newer file
+        // continues the records. Then the rest of this one is never read.
+        file.truncate(check.usableBytes);
       }
     }
   }

@@ -79,7 +79,7 @@ final class SimChannel extends FileChannel {
   public int write(ByteBuffer bytes, long at) throws IOException {
     beforeChange(Operation.WRITE);
     int count = open().get(disk -> store(disk, bytes, at));
-    if (isSynchronous && count > 0) {
+    if (isSynchronous && count > 0 && !mount.disk().ignoresForce.getAsBoolean()) {
       forceRange(at, at + count);
     }
     return count;

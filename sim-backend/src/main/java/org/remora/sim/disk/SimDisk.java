@@ -120,8 +120,8 @@ public final class SimDisk {
   }
 
   /**
-   * Makes forces succeed without effect. The condition is tested at each force, and when a file is
-   * opened for synchronous writes.
+   * Makes forces succeed without effect. The condition is tested at each force or synchronous
+   * write, and when a file is opened for synchronous writes.
    */
   public void ignoreForces(BooleanSupplier condition) {
     ignoresForce = Objects.requireNonNull(condition);

@@ -38,8 +38,9 @@ public final class LedgerDiskScenarios {
       block.getDataBuilder().addData(ByteString.copyFrom(trial.value(1500).toBytes()));
       chain.add(block.build());
     }
+    trial.complete(
+        this::open, this::verified, disk -> assertThat(disk.path("/channel/blocks")).exists());
     trial.injectFaults(10, false, this::verified);
-    trial.retry(this::open);
     for (int step = 0; step < 15; step++) {
       try {
         write();

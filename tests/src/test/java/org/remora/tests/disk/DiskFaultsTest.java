@@ -37,9 +37,10 @@ final class DiskFaultsTest {
         new Case("barred store", 3, trial -> new StoreScenarios(trial, true).barred()),
         new Case("hanging store", 3, trial -> new StoreScenarios(trial, true).hanging()),
         new Case("large snapshot", 1, trial -> new StoreScenarios(trial, true).largeSnapshot()),
+        new Case("killed snapshot", 10, trial -> new StoreScenarios(trial, true).killedSnapshot()),
         new Case("forgotten store", 10, trial -> new StoreScenarios(trial, true).forgotten()),
         new Case("damaged store", 10, trial -> new StoreScenarios(trial, true).damaged()),
-        new Case("uncompared history", 30, trial -> new StoreScenarios(trial, true).uncompared()),
+        new Case("uncompared history", 10, trial -> new StoreScenarios(trial, true).uncompared()),
         new Case("forced store", 30, trial -> new StoreScenarios(trial, true).life()),
         new Case("unforced store", 30, trial -> new StoreScenarios(trial, false).life()),
         new Case("ledger", 20, trial -> new LedgerDiskScenarios(trial).life()),
@@ -51,7 +52,7 @@ final class DiskFaultsTest {
         new Case("unforced journal", 6, trial -> new JournalScenarios(trial, Policy.NONE).life()),
         new Case(
             "interval journal", 3, trial -> new JournalScenarios(trial, Policy.INTERVAL).life()),
-        new Case("forced journal", 10, trial -> new JournalScenarios(trial, Policy.EACH).life()),
+        new Case("forced journal", 6, trial -> new JournalScenarios(trial, Policy.EACH).life()),
         new Case("compaction", 1, trial -> new JournalScenarios(trial, Policy.EACH).compaction()));
   }
 

@@ -104,7 +104,10 @@ final class JournalScenarios {
     write(trial.value(2000));
     answer();
     trial.afterCuts(this::verify);
+    trial.beforeForces(() -> trial.afterCuts(this::verify));
+    write(trial.value(2000));
     store.close();
+    trial.heal();
     trial.crash(true);
     assertThat(verified(trial.disk).incarnation()).as("after a clean stop").isEqualTo(incarnation);
   }

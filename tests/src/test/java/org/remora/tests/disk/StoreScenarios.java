@@ -42,7 +42,7 @@ final class StoreScenarios {
   /** No fault loses a promised record, brings a wrong one, or is taken for damage. */
   void life() throws Exception {
     trial.injectFaults(30, forces, this::verify);
-    trial.retry(this::open);
+    trial.retry(this::start);
     for (int step = 0; step < 80; step++) {
       int choice = trial.random().nextInt(24);
       if (choice == 0) {
@@ -61,7 +61,7 @@ final class StoreScenarios {
       }
       trial.step();
       if (trial.isDown()) {
-        trial.retry(this::open);
+        trial.retry(this::start);
       }
     }
     trial.heal();
@@ -82,8 +82,12 @@ final class StoreScenarios {
     notePromise();
     archive = FileArchive.open(disk.path(STORE), forces);
     last = archive.recover(new Compared());
-    if (trial.random().nextInt(4) == 0) {
-      archive.onKept(this::notePromise);
+  }
+
+  private void start(SimDisk disk) throws IOException {
+    open(disk);
+    if (trial.random().nextInt(8) == 0) {
+      archive.onKept(this::notePromise); // also fills files with zeros ahead
     }
   }
 
@@ -218,6 +222,9 @@ final class StoreScenarios {
           assertThat(check.last()).isEqualTo(first);
           assertThat(check.keptAside()).isNotEmpty().allMatch(note -> note.startsWith(STORE));
         });
+    last = archive.recover(new Compared());
+    append(1);
+    awaitKept();
     trial.afterCuts(disk -> assertThat(StoreCheck.of(disk.path(STORE)).damage()).isEmpty());
   }
 
@@ -236,17 +243,37 @@ final class StoreScenarios {
 
   /** A history that a fetched state replaces is kept, wherever the replacement is interrupted. */
   void uncompared() throws Exception {
-    fill();
-    Trial.Action isKept = disk -> assertThat(files(disk, "*records-*{01,04}")).hasSize(2);
+    open(trial.disk);
+    snapshot(3);
+    append(3);
+    awaitKept();
+    Trial.Action isKept = disk -> assertThat(files(disk, "*{snapshot-*03,records-*04}")).hasSize(2);
     assertThat(archive.keepReplaced()).isNotEmpty();
-    snapshot(20);
-    trial.disk.hook(
-        (operation, path) -> {
-          if (operation != Operation.READ && trial.random().nextInt(8) == 0) {
-            trial.crash(true);
+    killWhenNamed(20);
+    trial.afterCuts(
+        disk -> {
+          FileArchive.open(disk.path(STORE), forces).close();
+          isKept.on(disk);
+        });
+    restart(isKept);
+  }
+
+  /** A start must not delete the records that a snapshot with an unforced name replaces. */
+  void killedSnapshot() throws Exception {
+    fill();
+    killWhenNamed(last);
+    restart(this::verify);
+  }
+
+  private void killWhenNamed(long number) {
+    Path file = trial.disk.path(STORE + "/snapshot-%019d".formatted(number));
+    snapshot(number);
+    trial.beforeForces(
+        () -> {
+          if (Files.exists(file)) {
+            trial.crash(false);
           }
         });
-    trial.until(() -> trial.isDown() || archive.kept() == 20);
-    restart(isKept);
+    trial.until(trial::isDown);
   }
 }

@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.remora.memory.Value;
 import org.remora.memory.platform.Platform;
@@ -32,12 +33,14 @@ public final class Trial extends Platform {
   private final Random random;
   private final List<Stepped> workers = new ArrayList<>();
   private long now;
+  private final long seed;
   private int faults;
   private int writesInARow;
   private boolean isDown;
   private volatile Throwable violation;
 
   private Trial(long seed) {
+    this.seed = seed;
     random = new Random(new SplittableRandom(seed).nextLong());
     disk = new SimDisk(random.nextLong());
   }
@@ -59,7 +62,9 @@ public final class Trial extends Platform {
   /** Keeps the first failure, because the product may catch one that a hook throws. */
   private void check(SimDisk on, Action check) {
     try {
-      check.on(on);
+      if (violation == null) {
+        check.on(on);
+      }
     } catch (Exception | AssertionError e) {
       violation = violation == null ? e : violation;
     }
@@ -125,6 +130,16 @@ public final class Trial extends Platform {
     return isDown;
   }
 
+  /** Replaces the faults by an action before each force. */
+  public void beforeForces(Runnable action) {
+    disk.hook(
+        (operation, path) -> {
+          if (operation == Operation.FORCE) {
+            action.run();
+          }
+        });
+  }
+
   /** Ends the faults. */
   public void heal() {
     disk.hook((operation, path) -> {});
@@ -151,7 +166,19 @@ public final class Trial extends Platform {
 
   /** Completes an action under faults. Its result must then survive a power cut. */
   public void complete(Action action, Action always, Action result) throws Exception {
-    injectFaults(8, false, always);
+    if (seed % 10 < 5) { // The rarest moments: the change is visible, but not yet durable.
+      AtomicLong forcesLeft = new AtomicLong(seed % 10);
+      beforeForces(
+          () -> {
+            afterCuts(always);
+            if (forcesLeft.getAndDecrement() == 0) {
+              faults++;
+              crash(false);
+            }
+          });
+    } else {
+      injectFaults(8, false, always);
+    }
     retry(action);
     heal();
     afterCuts(result);
