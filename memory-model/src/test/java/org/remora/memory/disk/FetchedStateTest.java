@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.files.LockFile;
+import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
 
 /** An archive loses neither a state from another process, nor the history that it replaces. */
@@ -39,16 +40,12 @@ class FetchedStateTest {
         .iterator();
   }
 
-  /**
-   * Closes an archive, and opens the gate once the closing thread is in that state or has ended.
-   */
-  private static void close(Archive archive, Thread.State waiting, Semaphore gate)
-      throws InterruptedException {
+  /** Closes an archive, and opens the gate once the closing thread waits or has ended. */
+  private static void close(Archive archive, Semaphore gate) throws InterruptedException {
     Thread closer = new Thread(archive::close);
     closer.start();
-    while (closer.isAlive() && closer.getState() != waiting) {
-      closer.join(1);
-    }
+    Await.await("the closing thread")
+        .until(() -> !closer.isAlive() || closer.getState() == Thread.State.TIMED_WAITING);
     gate.release();
     closer.join();
   }
@@ -61,7 +58,7 @@ class FetchedStateTest {
     archive.snapshot(
         100, Stream.of(Value.of("state")).peek(part -> gate.acquireUninterruptibly()).iterator());
     archive.append(101, Value.of("answered"));
-    close(archive, Thread.State.TIMED_WAITING, gate);
+    close(archive, gate);
 
     assertThat(StoreCheck.of(folder).last()).isEqualTo(101);
     assertThat(StoreCheck.of(folder).isWhole()).isTrue();
@@ -92,7 +89,7 @@ class FetchedStateTest {
             wasLocked.completeExceptionally(e);
           }
         });
-    close(archive, Thread.State.WAITING, gate);
+    close(archive, gate);
 
     assertThat(wasLocked).isCompletedWithValue(true);
   }
