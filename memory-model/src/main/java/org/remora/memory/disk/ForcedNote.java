@@ -56,7 +56,7 @@ record ForcedNote(boolean wentDown, long number) {
 
   private static int checksum(ByteBuffer bytes) {
     CRC32C crc = new CRC32C();
-    crc.update(bytes.array(), 0, CHECKED_BYTES);
+    crc.update(bytes.slice(0, CHECKED_BYTES));
     return (int) crc.getValue();
   }
 

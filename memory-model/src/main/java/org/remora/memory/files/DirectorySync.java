@@ -3,6 +3,7 @@ package org.remora.memory.files;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
@@ -17,8 +18,11 @@ public final class DirectorySync implements Closeable {
 
   /** Opens a directory ahead of a change, so that a lack of permission shows before the change. */
   public DirectorySync(Path directory) throws IOException {
+    boolean isReal = directory.getFileSystem().equals(FileSystems.getDefault());
     channel =
-        OperatingSystem.isWindows() ? null : FileChannel.open(directory, StandardOpenOption.READ);
+        isReal && OperatingSystem.isWindows()
+            ? null
+            : FileChannel.open(directory, StandardOpenOption.READ);
   }
 
   /** Opens a directory, forces it, and closes it. */

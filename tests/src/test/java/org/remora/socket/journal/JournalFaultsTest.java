@@ -57,7 +57,7 @@ final class JournalFaultsTest {
   }
 
   /** One journal, and the disk below it. */
-  private final class Life extends JournalRules {
+  private static final class Life extends JournalRules {
     private final SplittableRandom random;
     private final @Nullable Broken broken;
     private final SimDisk disk;
