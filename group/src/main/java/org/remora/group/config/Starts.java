@@ -271,7 +271,7 @@ public final class Starts {
               ? "a file has that name"
               : IoErrors.cause(e, "permission denied");
       throw new IOException(
-          "cannot make the directory " + directory + ": " + why + "; set another 'directory'", e);
+          "cannot make the directory " + e.getFile() + ": " + why + "; set another 'directory'", e);
     }
   }
 }

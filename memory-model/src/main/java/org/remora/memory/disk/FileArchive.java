@@ -137,7 +137,7 @@ public final class FileArchive implements Archive {
       DurableFiles.createDirectories(directory);
     } catch (FileAlreadyExistsException file) {
       throw new IOException(
-          directory + " is a file, but a replica's store must be a directory", file);
+          file.getFile() + " is a file, but a replica's store must be a directory", file);
     } catch (IOException e) {
       throw new IOException(
           "cannot make the directory " + directory + ": " + IoErrors.reason(e), e);

@@ -106,9 +106,7 @@ public final class DurableFiles {
       return;
     }
     if (!Files.isDirectory(directory)) { // Java 17 takes a link to a directory for a file
-      if (!Files.exists(parent) || Files.isDirectory(parent)) {
-        createDirectories(parent);
-      }
+      createDirectories(parent);
       try {
         Files.createDirectories(directory); // another process may be faster
       } catch (FileAlreadyExistsException e) {
