@@ -8,7 +8,7 @@ import java.util.NavigableSet;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
-import org.remora.apps.common.JsonText;
+import org.remora.admin.text.JsonText;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.Report;
 import org.remora.checking.AgreeAlgorithm;

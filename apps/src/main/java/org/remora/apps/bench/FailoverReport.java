@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
-import org.remora.apps.common.JsonText;
+import org.remora.admin.text.JsonText;
 import org.remora.subjects.FailoverBench;
 
 /** The times that a series of failovers took. */

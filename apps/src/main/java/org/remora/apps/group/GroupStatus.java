@@ -9,7 +9,7 @@ import org.remora.admin.AdminClient;
 import org.remora.admin.AdminClient.Confirmed;
 import org.remora.admin.AdminException;
 import org.remora.admin.LossJson;
-import org.remora.apps.common.JsonText;
+import org.remora.admin.text.JsonText;
 
 /**
  * The result of {@code remora client status}.

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.text.JsonText;
 
 /**
  * Judges the statuses of a group in which f of 2f + 1 replicas may lie. A replica is believed only
@@ -25,7 +26,7 @@ final class ByzantineStatus {
     try {
       Map<String, Object> fields = Json.parse(answer);
       return number(fields, "replica") == replica
-          ? Optional.of(Json.object(json -> Json.write(fields, json)))
+          ? Optional.of(JsonText.object(json -> JsonText.write(fields, json)))
           : Optional.empty();
     } catch (UncheckedIOException invalid) {
       return Optional.empty();

@@ -1,6 +1,5 @@
 package org.remora.admin;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
@@ -11,17 +10,9 @@ import java.util.List;
 import java.util.Map;
 import org.remora.admin.text.JsonText;
 
-/** Writes and parses the flat JSON objects that the admin port sends to its clients. */
+/** Parses the flat JSON objects that the admin port sends to its clients. */
 final class Json {
   private Json() {}
-
-  static String object(JsonText.Fields fields) {
-    return JsonText.object(fields);
-  }
-
-  static void write(Map<String, ?> fields, JsonGenerator json) throws IOException {
-    JsonText.write(fields, json);
-  }
 
   /** The value of a field; −1 if it is missing or no number. */
   static long number(Map<String, Object> status, String key) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import org.remora.admin.text.JsonText;
 import org.remora.crash.log.LossReport;
 
 /**
@@ -14,7 +15,7 @@ public final class LossJson {
   private LossJson() {}
 
   static String of(LossReport report) {
-    return Json.object(json -> write(report, json));
+    return JsonText.object(json -> write(report, json));
   }
 
   /** Writes the fields of the report into an open object. */

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.text.JsonText;
 import org.remora.memory.Value;
 
 /** The answer to a {@link Request}. Immutable. */
@@ -70,7 +71,7 @@ public final class Response {
       return this;
     }
     String text = new String(body.toBytes(), StandardCharsets.UTF_8);
-    return json(code, Json.object(json -> json.writeStringField("error", text)));
+    return json(code, JsonText.object(json -> json.writeStringField("error", text)));
   }
 
   /** The HTTP status. */

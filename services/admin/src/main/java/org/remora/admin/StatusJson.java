@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import org.remora.admin.text.JsonText;
 import org.remora.crash.log.ReplicaStatus;
 import org.remora.log.FaultStatus;
 import org.remora.log.LogStatus;
@@ -14,7 +15,7 @@ final class StatusJson {
 
   /** The fields that every log has. */
   static String of(LogStatus status, Health health, Map<String, ?> service) {
-    return Json.object(
+    return JsonText.object(
         json -> {
           json.writeNumberField("replica", status.process());
           json.writeStringField("health", health.word());
@@ -22,7 +23,7 @@ final class StatusJson {
           json.writeNumberField("leader", status.leader());
           json.writeNumberField("term", status.term());
           json.writeNumberField("applied", status.applied());
-          Json.write(service, json);
+          JsonText.write(service, json);
           detail(health, json);
         });
   }
@@ -40,7 +41,7 @@ final class StatusJson {
   }
 
   static String of(ReplicaStatus status, Health health, Map<String, ?> service) {
-    return Json.object(
+    return JsonText.object(
         json -> {
           json.writeNumberField("replica", status.process());
           json.writeStringField("health", health.word());
@@ -50,7 +51,7 @@ final class StatusJson {
           json.writeNumberField("applied", status.applied());
           json.writeNumberField("decided", status.decided());
           json.writeStringField("log", status.log());
-          Json.write(service, json);
+          JsonText.write(service, json);
           json.writeNumberField("sessions", status.sessions());
           json.writeBooleanField("mayRestartNext", status.mayRestartNext());
           LossJson.write(
