@@ -40,6 +40,7 @@ import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.ledger.Credentials;
 import org.remora.ordering.ledger.Ledgers;
 import org.remora.ordering.network.ChannelProfile;
+import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
 
 /** Orderers with real ledgers, on a log that the test controls. */
@@ -113,13 +114,7 @@ class ChainsTest {
   }
 
   private static void await(BooleanSupplier condition) {
-    while (!condition.getAsBoolean()) {
-      must(
-          () -> {
-            Thread.sleep(2);
-            return true;
-          });
-    }
+    Await.await("the chains").until(condition::getAsBoolean);
   }
 
   private static List<ByteString> stored(Chains chains) {

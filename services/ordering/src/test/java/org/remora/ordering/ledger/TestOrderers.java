@@ -126,11 +126,8 @@ final class TestOrderers implements AutoCloseable {
     try {
       Await.await(what).until(condition);
     } catch (AssertionError e) {
-      if (String.valueOf(e.getMessage())
-          .matches("(?s)(waited|failed while|interrupted while) .*")) {
-        throw new IllegalStateException(e); // An AssertionError would count as a caught mutation.
-      }
-      throw e;
+      // Not an AssertionError, which would count as a caught mutation.
+      throw new IllegalStateException(e);
     }
   }
 
