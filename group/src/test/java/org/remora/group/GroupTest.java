@@ -112,30 +112,28 @@ class GroupTest {
     assertThat(read(text).admin(2)).isEmpty();
     GroupFile coordination = read(text + "service: coordination\n");
     assertThat(coordination.admin(1)).isEmpty();
-    assertThatThrownBy(() -> coordination.requireService("store"))
-        .hasMessageEndingWith("service: this group is started with 'remora coordination'");
   }
 
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
-        "store    | # no section                   | 10",
-        "ordering | # no section                   | 50",
-        "ordering | log: {window: 8}               | 50",
-        "ordering | log: {heartbeat-micros: 20000} | 20",
+        "# no section                   | 10 | 50",
+        "log: {window: 8}               | 10 | 50",
+        "log: {heartbeat-micros: 20000} | 20 | 20",
       })
-  void orderersHaveLongerHeartbeatsByDefault(String service, String log, long millis)
+  void aServiceSetsOnlyTheDefaultOfHeartbeats(String log, long millis, long withDefault)
       throws IOException {
-    GroupFile group = read(FILE + "directory: d\nservice: " + service + "\n" + log + "\n");
+    GroupFile group = read(FILE + "directory: d\n" + log + "\n");
     assertThat(group.heartbeats().periodNanos()).isEqualTo(millis * 1_000_000);
+    assertThat(group.heartbeats(50_000_000).periodNanos()).isEqualTo(withDefault * 1_000_000);
   }
 
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
-        "service: mail | group.yaml:9: service: must be store, coordination or ordering, not mail",
+        "service: Mail | group.yaml:9: service: must be lower-case letters, digits and hyphens, not Mail",
         "directory:    | group.yaml:9: directory: must be a path, or none",
       })
   void namesTheLineOfAMistake(String line, String message) {

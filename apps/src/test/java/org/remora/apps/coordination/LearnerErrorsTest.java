@@ -3,6 +3,7 @@ package org.remora.apps.coordination;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -99,10 +100,13 @@ class LearnerErrorsTest {
     int moved = Ports.reserve();
     String line = "coordination --number 1 --admin ";
 
-    assertThat(Ran.remora(line + moved, "--group", file.toString()).err())
-        .containsSubsequence("warning: --admin", ":" + moved, "calls", ":" + called)
-        .contains("cannot load the key of process-1");
-    for (String same : new String[] {"" + called, "tcp:0.0.0.0:" + called}) {
+    try (ServerSocket forwarder = new ServerSocket(called, 1, InetAddress.getLoopbackAddress())) {
+      assertThat(Ran.remora(line + moved, "--group", file.toString()).err())
+          .containsSubsequence(
+              "warning: --admin", ":" + moved, "calls", ":" + forwarder.getLocalPort())
+          .contains("cannot load the key of process-1");
+    }
+    for (String same : new String[] {"" + moved, "" + called, "tcp:0.0.0.0:" + called}) {
       assertThat(Ran.remora(line + same, "--group", file.toString()).err())
           .contains("cannot load the key of process-1")
           .doesNotContain("warning");

@@ -29,6 +29,7 @@ import org.remora.tests.support.Ports;
 
 /** Tests the changes of clients and replicas in a Byzantine store whose members are processes. */
 @Integration
+@SuppressWarnings("deprecation") // also tests the forwarders in the store
 class ByzantineMembersTest {
   @TempDir private Path directory;
   private ByzantineStoreGroup group;

@@ -15,13 +15,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.admin.AdminException;
+import org.remora.admin.SignedClient;
 import org.remora.apps.Ran;
 import org.remora.group.config.GroupFile;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
-import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
-import org.remora.store.byzantine.ByzantineStoreClient;
 import org.remora.tests.support.Integration;
 
 /** The key-value store on the Byzantine log: three memories and three replicas, a JVM each. */
@@ -124,9 +124,9 @@ class ByzantineStoreTest {
       GroupFile running = GroupFile.read(group.file());
       GroupFile silent = GroupFile.read(next.file());
       HandOver handOver = HandOver.of(running, next.file());
-      try (var administrator = ByzantineStoreClient.of(running, 1, Duration.ofSeconds(60))) {
+      try (var administrator = SignedClient.of(running, 1, Duration.ofSeconds(60))) {
         assertThatThrownBy(() -> handOver.run(silent, administrator, Duration.ofMillis(1)))
-            .isInstanceOf(StoreClient.NoAnswerException.class)
+            .isInstanceOf(AdminException.class)
             .hasMessageContaining("has changed nothing: too few replicas");
       }
       client(0, "put colour red");

@@ -70,6 +70,9 @@ public final class GroupFile implements Group {
   private final Stores stores;
   private Successions.@Nullable Step step;
 
+  /** Read once, because checking the public keys is slow. */
+  private volatile @Nullable ByzantineGroup byzantine;
+
   private GroupFile(
       YamlMap top, @Nullable Transport option, Credentials credentials, @Nullable Path directory) {
     this.top = top;
@@ -485,7 +488,10 @@ public final class GroupFile implements Group {
 
   /** The keys and the log of a group whose replicas may lie; null if they may only crash. */
   public @Nullable ByzantineGroup byzantine() {
-    return byzantine(0);
+    if (byzantine == null) {
+      byzantine = byzantine(0);
+    }
+    return byzantine;
   }
 
   private @Nullable ByzantineGroup byzantine(int successors) {

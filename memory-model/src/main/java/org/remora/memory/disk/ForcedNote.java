@@ -14,7 +14,7 @@ import org.remora.memory.files.BootId;
  * failure has torn from damage: the disk may write the sectors of unforced records in any order.
  *
  * <pre>
- *   boot id of the writer (16) | a record up to which all were forced (8) | CRC32C (4)
+ *   boot id of the writer (16) | a record up to which all were forced (8) | version (1) | CRC32C (4)
  * </pre>
  *
  * <p>Only the first version of a run is forced, so after a power failure the number may be too low.
@@ -24,19 +24,21 @@ import org.remora.memory.files.BootId;
  * @param number the record up to which all were forced
  */
 record ForcedNote(boolean wentDown, long number) {
-  private static final int CHECKED_BYTES = BootId.BYTES + Long.BYTES;
+  private static final byte VERSION = 1;
+  private static final int CHECKED_BYTES = BootId.BYTES + Long.BYTES + 1;
   private static final int BYTES = CHECKED_BYTES + Integer.BYTES;
 
   static Path file(Path directory) {
     return directory.resolve(".forced");
   }
 
-  /** Reads the note. One that is missing or damaged excuses nothing. */
+  /** Reads the note. One that is missing, damaged or of another version excuses nothing. */
   static ForcedNote read(Path directory) throws IOException {
     Path file = file(directory);
     if (Files.exists(file) && Files.size(file) == BYTES) {
       ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-      if (bytes.getInt(CHECKED_BYTES) == checksum(bytes)) {
+      if (bytes.getInt(CHECKED_BYTES) == checksum(bytes)
+          && bytes.get(CHECKED_BYTES - 1) == VERSION) {
         boolean isThisBoot = Value.copyOf(bytes, 0, BootId.BYTES).equals(BootId.current(file));
         return new ForcedNote(!isThisBoot, bytes.getLong(BootId.BYTES));
       }
@@ -48,7 +50,7 @@ record ForcedNote(boolean wentDown, long number) {
   static void write(FileChannel file, Value bootId, long number) throws IOException {
     ByteBuffer bytes = ByteBuffer.allocate(BYTES);
     bootId.putInto(bytes);
-    bytes.putLong(number).putInt(checksum(bytes)).flip();
+    bytes.putLong(number).put(VERSION).putInt(checksum(bytes)).flip();
     while (bytes.hasRemaining()) {
       file.write(bytes, bytes.position());
     }

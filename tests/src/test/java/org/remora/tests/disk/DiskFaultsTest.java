@@ -26,6 +26,7 @@ final class DiskFaultsTest {
         new Case("identity", 20, SmallFileScenarios::identity),
         new Case("incarnation", 20, SmallFileScenarios::incarnation),
         new Case("start", 20, SmallFileScenarios::start),
+        new Case("run", 20, SmallFileScenarios::run),
         new Case("backup", 20, SmallFileScenarios::backup),
         new Case("succession", 20, SmallFileScenarios::succession),
         new Case("ownership", 20, SmallFileScenarios::ownership),

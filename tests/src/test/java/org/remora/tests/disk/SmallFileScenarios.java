@@ -78,6 +78,14 @@ final class SmallFileScenarios {
     writes(trial, "/started", "", disk -> StartFile.record(disk.path("/started")));
   }
 
+  /** The clock stands still, so only the file can make the next epoch larger. */
+  static void run(Trial trial) throws Exception {
+    long first = (long) call("group.config.RunFile", "next", trial.disk.path("/"));
+    trial.afterCuts(
+        disk ->
+            assertThat(call("group.config.RunFile", "next", disk.path("/"))).isEqualTo(first + 1));
+  }
+
   static void backup(Trial trial) throws Exception {
     Trial.Action isWhole = disk -> StateFile.open(disk.path("/backup")).check();
     trial.complete(

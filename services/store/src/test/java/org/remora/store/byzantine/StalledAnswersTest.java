@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.remora.admin.SignedClient;
 import org.remora.byzantine.keys.Ed25519;
 import org.remora.byzantine.keys.Ed25519Signer;
 import org.remora.byzantine.keys.Membership;
@@ -98,15 +99,14 @@ class StalledAnswersTest {
                   Duration.ofMinutes(2),
                   KEY)) {
         long start = System.nanoTime();
-        int puts = 2 * ByzantineStoreClient.EXCHANGES_MAX;
+        int puts = 2 * SignedClient.EXCHANGES_MAX;
         for (int i = 0; i < puts; i++) {
           assertThat(client.set("key", "value " + i).done()).isTrue();
         }
         assertThat(client.get("key")).contains("value " + (puts - 1));
         // Each exchange keeps its place until its time is over, so a slow machine permits more.
-        long periods = 1 + (System.nanoTime() - start) / ByzantineStoreClient.ANSWER_MAX.toNanos();
-        assertThat((long) accepted.get())
-            .isBetween(1L, periods * ByzantineStoreClient.EXCHANGES_MAX);
+        long periods = 1 + (System.nanoTime() - start) / SignedClient.ANSWER_MAX.toNanos();
+        assertThat((long) accepted.get()).isBetween(1L, periods * SignedClient.EXCHANGES_MAX);
         await("the end of all exchanges").until(() -> closed.get() >= accepted.get());
       }
     } finally {
