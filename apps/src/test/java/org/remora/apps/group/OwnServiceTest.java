@@ -83,6 +83,14 @@ class OwnServiceTest {
                 .replace("byzantine:", "byzantine:\n  checkpoint-entries: 16"));
   }
 
+  private static boolean usesAllMemories(ServiceHost host) throws Exception {
+    FaultStatus.Report now =
+        host.awaitReady(WAIT).log().feature(FaultStatus.class).orElseThrow().report().get();
+    return now.summary().health().serves()
+        && now.silentMemories().isEmpty()
+        && now.emptiedMemories().isEmpty();
+  }
+
   private String client(String action) {
     Ran ran = Ran.remora("client --patience 60 " + action, "--group", directory + "/group.yaml");
     assertThat(ran.code()).as(ran.err()).isZero();
@@ -130,8 +138,7 @@ class OwnServiceTest {
 
     own(ServiceHost.start(group, 3, newest -> newest.startMemory(3)));
     // An operator also waits for this, before another memory may stop.
-    FaultStatus faults = two.awaitReady(WAIT).log().feature(FaultStatus.class).orElseThrow();
-    while (faults.report().get().summary().detail().contains("memories")) {
+    while (!usesAllMemories(one) || !usesAllMemories(two)) {
       add(two, 0);
     }
     first.close();

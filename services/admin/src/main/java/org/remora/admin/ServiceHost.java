@@ -159,12 +159,11 @@ public final class ServiceHost implements AutoCloseable {
       Member member = member().orElse(null);
       try {
         if (member != null && isServing()) {
-          member.awaitReady(Duration.ZERO);
+          member.awaitReady(timeout.minusNanos(System.nanoTime() - start));
           return member;
         }
       } catch (TimeoutException | ClosedReplicaException e) {
-        waitsFor =
-            String.valueOf(e.getMessage()).replace(" after 0 ms", ""); // A successor may follow.
+        waitsFor = String.valueOf(e.getMessage()); // A successor may follow.
       }
       if (System.nanoTime() - start >= TimeUnit.NANOSECONDS.convert(timeout)) {
         throw new TimeoutException(waitsFor);
