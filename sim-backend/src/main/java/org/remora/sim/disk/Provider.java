@@ -29,6 +29,7 @@ import java.nio.file.attribute.FileAttributeView;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.spi.FileSystemProvider;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -257,7 +258,7 @@ final class Provider extends FileSystemProvider {
       throw Mount.unsupported();
     }
     checkAccess(path);
-    return Map.of("nlink", 1);
+    return Collections.singletonMap("nlink", 1);
   }
 
   @Override

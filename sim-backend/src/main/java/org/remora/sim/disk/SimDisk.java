@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
@@ -46,7 +45,7 @@ public final class SimDisk {
   long bootId;
   volatile long capacity = Long.MAX_VALUE;
   volatile Hook hook = (operation, path) -> {};
-  volatile Set<Operation> failing = Set.of();
+  volatile List<Operation> failing = List.of();
   volatile BooleanSupplier ignoresForce = () -> false;
   private Mount mount;
 
@@ -111,7 +110,7 @@ public final class SimDisk {
 
   /** Makes exactly these operations fail from now on. Without arguments it repairs the disk. */
   public void fail(Operation... operations) {
-    failing = Set.copyOf(List.of(operations));
+    failing = List.of(operations);
   }
 
   /** Replaces the hook. */

@@ -64,7 +64,7 @@ final class StoreFiles {
     List<Path> read = new ArrayList<>();
     for (Path file : files(store)) {
       String name = String.valueOf(file.getFileName());
-      if (Files.size(file) > 0 && !name.matches(".*\\.part|skipped\\..*|\\.forced")) {
+      if (Files.size(file) > 0 && !name.matches(".*\\.part|skipped\\..*|\\.(forced|run.*)")) {
         read.add(file);
       }
     }
