@@ -11,6 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.platform.Worker;
 
@@ -64,6 +65,20 @@ final class SimSelector extends AbstractSelector {
       waiter.blocksNanos = millis == 0 ? Worker.IDLE : TimeUnit.MILLISECONDS.toNanos(millis);
     }
     return selected.size();
+  }
+
+  @Override
+  public int select(Consumer<SelectionKey> action, long millis) {
+    return select(millis) == 0 ? 0 : selectNow(action);
+  }
+
+  /** The inherited method passes the keys in the order of their identity hashes. */
+  @Override
+  public int selectNow(Consumer<SelectionKey> action) {
+    int count = selectNow();
+    selected.forEach(action);
+    selected.clear();
+    return count;
   }
 
   @Override

@@ -258,7 +258,11 @@ final class SimSocket extends SocketChannel implements SimSelector.Source {
   }
 
   @Override
-  public long write(ByteBuffer[] sources, int offset, int length) {
-    throw SimPlatform.unsupported();
+  public long write(ByteBuffer[] sources, int offset, int length) throws IOException {
+    long count = 0;
+    for (int i = offset; i < offset + length; i++) {
+      count += write(sources[i]);
+    }
+    return count;
   }
 }

@@ -295,8 +295,7 @@ class Connection {
       if (count == 0) {
         break;
       }
-      boolean gathers = !sockets.platform.isSimulated();
-      long written = gathers ? channel.write(buffers, 0, count) : channel.write(buffers[0]);
+      long written = channel.write(buffers, 0, count);
       for (int i = 0; i < count && !buffers[i].hasRemaining(); i++) {
         out.poll();
       }

@@ -69,7 +69,7 @@ final class SocketLoop {
   /** Gathering also ends when it has lasted this long. */
   private static final long GATHER_NANOS_MAX = 500_000;
 
-  final Platform platform = Platform.current();
+  private final Platform platform = Platform.current();
   private final ProcessContext process;
   private final Clients clients;
   private final Runnable afterRound;

@@ -1,8 +1,10 @@
 package org.remora.coordination.server;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -19,6 +21,20 @@ class LockRunsTest {
           .as("new LockRun(%dL, %b)", seed, byzantine)
           .doesNotThrowAnyException();
     }
+  }
+
+  private static long traceHash(boolean byzantine) throws Exception {
+    AtomicLong hash = new AtomicLong();
+    LockRun run = new LockRun(Seeds.SEED, byzantine);
+    run.ensemble.cluster.trace(line -> hash.set(31 * hash.get() + line.hashCode()));
+    run.play();
+    return hash.get();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aSeedGivesTheSameTraceTwice(boolean byzantine) throws Exception {
+    assertThat(traceHash(byzantine)).isEqualTo(traceHash(byzantine));
   }
 
   @Search
