@@ -20,12 +20,19 @@ import java.util.stream.Stream;
 public final class SimDisk {
   /** The kinds of access that a {@link Hook} sees. A synchronous write is a write, then a force. */
   public enum Operation {
+    /** Creates a file or directory. */
     CREATE,
+    /** Reads from a file. */
     READ,
+    /** Writes to a file. */
     WRITE,
+    /** Shortens a file. */
     TRUNCATE,
+    /** Forces a file or directory. */
     FORCE,
+    /** Changes a name. */
     RENAME,
+    /** Removes a name. */
     DELETE
   }
 
