@@ -525,6 +525,21 @@ static int step(struct qp *pair) {
   return did;
 }
 
+/*
+ * Lets other threads see the state between two steps. On a busy machine each yield costs a time slice, and the card
+ * would move only kilobytes a second. A real card needs no processor. So after a long yield it works on for a while.
+ */
+static void give_way(void) {
+  static const uint64_t long_nanos = 500000;
+  static uint64_t next;
+  uint64_t before = now();
+  if (before >= next) {
+    sched_yield();
+    uint64_t after = now();
+    next = after - before > long_nanos ? after + long_nanos / 2 : 0;
+  }
+}
+
 static void *run(void *unused) {
   (void)unused;
   pthread_mutex_lock(&lock);
@@ -538,7 +553,7 @@ static void *run(void *unused) {
     }
     if (worked) {
       pthread_mutex_unlock(&lock);
-      sched_yield();
+      give_way();
       pthread_mutex_lock(&lock);
     } else if (waits) {
       pthread_mutex_unlock(&lock);
