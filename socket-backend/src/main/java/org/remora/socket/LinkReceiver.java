@@ -187,6 +187,7 @@ final class LinkReceiver extends Connection {
     long log = handshake.clientLog().orElse(process.logCheck.log());
     if (log != process.logCheck.log()) { // before the run can replace another
       handshake.refuseLog(process.logCheck.log());
+      process.logCheck.refusedCaller(log);
       if (!LogIdentity.admits(log, process.logCheck.log())
           && !LogIdentity.admits(process.logCheck.log(), log)
           && process.throttle().isDue("log of " + number)) {

@@ -49,8 +49,25 @@ final class LogCheck {
     if (!why.isEmpty() && process.throttle().isDue("log of " + member)) {
       LOG.warn("process {}: {} {}", process.self(), member, why);
     }
+    if (handshake.isOfOtherLog()) {
+      askMemories();
+    }
+  }
+
+  /**
+   * This process has refused another one for its log. That may be the only sign of the founding:
+   * the connections of this process stay open if they are older. The caller itself is not believed,
+   * because it may have a wrong address.
+   */
+  void refusedCaller(long theirs) {
+    if (LogIdentity.admits(log(), theirs)) {
+      askMemories();
+    }
+  }
+
+  private void askMemories() {
     long now = process.loop().now();
-    if (!LogIdentity.isLog(log()) && handshake.isOfOtherLog() && now >= askAt) {
+    if (!LogIdentity.isLog(log()) && now >= askAt) {
       // The other memories may have joined that member's log since this process connected.
       askAt = now + ASK_NANOS;
       transport.renameLog(true);

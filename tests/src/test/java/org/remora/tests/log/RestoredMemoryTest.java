@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.remora.crash.HeartbeatOmega;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.Configuration.Change;
 import org.remora.crash.log.LogSettings;
@@ -308,6 +309,32 @@ class RestoredMemoryTest {
         .hasMessageContaining("[3] do not answer");
     append(1, 1);
     assertAllHaveEverything();
+  }
+
+  /** The late process is refused by nobody: its own connections are older, or lead nowhere. */
+  @Test
+  void aProcessThatHasMissedTheFoundingLearnsItFromACaller() throws Exception {
+    memoryCount = 1;
+    startMemory(1);
+    SocketProcess.Group group = sim.group(2, 1);
+    var elsewhere =
+        new SocketProcess.Group(
+            List.of(sim.group(3, 1).processes().get(2), group.processes().get(1)),
+            group.memories());
+    LogIdentity late = new LogIdentity(0, 2, 1, ProcessSet.all(1));
+    SocketProcess second =
+        sim.process(2).run(SocketProcess.of(2, elsewhere, KEYS).identity(late)::start);
+    sim.get(second.defineAt(1, HeartbeatOmega.region(2)));
+    CompletableFuture<Value> heard = new CompletableFuture<>();
+    second.execute(
+        () -> second.links(1, Value::asText).onReceive((from, text) -> heard.complete(text)));
+
+    LogIdentity founded = new LogIdentity(7, 2, 1, ProcessSet.all(1));
+    SocketProcess first =
+        sim.process(1).run(SocketProcess.of(1, group, KEYS).identity(founded)::start);
+    first.execute(() -> first.links(1, Value::asText).send(2, Value.of("news")));
+    assertThat(sim.get(heard)).isEqualTo(Value.of("news"));
+    assertThat(late.value()).isEqualTo(7);
   }
 
   /** The settings of a Byzantine group: a liar must not be able to take memories away. */
