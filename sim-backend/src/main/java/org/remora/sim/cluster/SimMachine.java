@@ -34,7 +34,8 @@ public final class SimMachine {
   private long bytesPerSecond = 125_000_000;
   private long latencyNanos = 100_000;
   private long forceNanos = 500_000;
-  private long hangsUntil;  private long bytesReceived;
+  private long hangsUntil;
+  private long bytesReceived;
 
   private Duration clockError = Duration.ZERO;
   private SimDisk.Hook hook = (operation, path) -> {};
@@ -130,12 +131,12 @@ public final class SimMachine {
     latencyNanos = SimCluster.nanos(latency);
   }
 
-    /** How many bytes other machines have sent to this one, without the headers of packets. */
+  /** How many bytes other machines have sent to this one, without the headers of packets. */
   public long bytesReceived() {
     return bytesReceived;
   }
 
-/** The mean time of a forced write; 0.5 ms by default. */
+  /** The mean time of a forced write; 0.5 ms by default. */
   public void forceTime(Duration time) {
     forceNanos = SimCluster.nanos(time);
   }
@@ -182,7 +183,8 @@ public final class SimMachine {
     long sent =
         Math.max(cluster.now, sendsUntil.getOrDefault(to, 0L))
             + bytes * 1_000_000_000L / Math.min(bytesPerSecond, to.bytesPerSecond);
-    sendsUntil.put(to, sent);    to.bytesReceived += bytes;
+    sendsUntil.put(to, sent);
+    to.bytesReceived += bytes;
 
     long latency = Math.max(latencyNanos, to.latencyNanos);
     return sent + latency + cluster.random.nextLong(latency / 4 + 1);
