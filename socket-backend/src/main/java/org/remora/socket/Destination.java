@@ -9,15 +9,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.remote.NamedAddress;
+import org.remora.memory.remote.SilenceTimeout;
 
 /** An endpoint to which an event loop connects. Connecting never waits for a name server. */
 final class Destination {
+  /** Outlasts the connections, so that the next one waits longer after an expiry. */
+  final SilenceTimeout timeout;
+
   private final Endpoint endpoint;
 
   /** Null for a Unix-domain socket. */
   private final @Nullable NamedAddress address;
 
-  Destination(Endpoint endpoint) {
+  Destination(Endpoint endpoint, long silenceNanos) {
+    timeout = new SilenceTimeout(silenceNanos);
     this.endpoint = endpoint;
     String host = endpoint.host();
     address =

@@ -13,7 +13,6 @@ import org.remora.memory.Value;
 import org.remora.memory.remote.Backoff;
 import org.remora.socket.wire.ClientHandshake;
 import org.remora.socket.wire.Handshake;
-import org.remora.socket.wire.SecuredSocket;
 import org.remora.socket.wire.Wire;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,7 +21,7 @@ import org.slf4j.LoggerFactory;
 final class GuestCaller implements Network.Ticking {
   private static final Logger LOG = LoggerFactory.getLogger(SocketGuest.class);
   private static final long SECOND = TimeUnit.SECONDS.toNanos(1);
-  private static final long SILENCE_NANOS_MAX = 5 * SECOND;
+  private static final long SILENCE_NANOS = 5 * SECOND;
 
   /** The oldest calls beyond this number get no answer. */
   private static final int CALLS_MAX = 1024;
@@ -46,22 +45,19 @@ final class GuestCaller implements Network.Ticking {
   GuestCaller(SocketProcess process, int to, Endpoint endpoint) {
     this.process = process;
     this.to = to;
-    destination = new Destination(endpoint);
+    destination = new Destination(endpoint, SILENCE_NANOS);
     backoff = new Backoff(SECOND / 200, SECOND / 2, process.network().jitter::nextLong);
   }
 
   void start() {
-    reachedAt = process.loop().now();
+    reachedAt = process.network().clock.now();
     process.network().add(this);
     connect();
   }
 
   private void connect() {
     try {
-      Calling made =
-          new Calling(
-              Pipes.connecting(
-                  destination.connect(), process.network().sockets.scratch, process.security()));
+      Calling made = new Calling();
       connection = made;
       if (made.channel.isConnected()) {
         made.connected();
@@ -104,14 +100,14 @@ final class GuestCaller implements Network.Ticking {
     }
     if (current != null && current.open) {
       reachedAt = now;
-    } else if (!hasWarned && now - reachedAt > SILENCE_NANOS_MAX) {
+    } else if (!hasWarned && now - reachedAt > SILENCE_NANOS) {
       hasWarned = true;
       LOG.warn("cannot reach {}", trouble());
     }
   }
 
   /** One connection. Its calls end with it. */
-  private final class Calling extends Connection {
+  private final class Calling extends OutgoingConnection {
     private final ClientHandshake handshake;
     private final Map<Integer, Consumer<Value>> calls = new LinkedHashMap<>();
 
@@ -120,16 +116,21 @@ final class GuestCaller implements Network.Ticking {
 
     private long earlyBytes;
     private boolean open;
-    private long heardAt = process.loop().now();
+
     private long calledAt;
 
-    Calling(SecuredSocket socket) throws IOException {
-      super(process.network().sockets, socket);
+    Calling() throws IOException {
+      super(process, GuestCaller.this.destination);
       handshake = new ClientHandshake(this, Handshake.GUEST, Identity.process(to));
     }
 
     @Override
-    void connected() {
+    boolean isWaiting() {
+      return true; // It asks for a sign of life each second.
+    }
+
+    @Override
+    void greet() {
       handshake.greet(Handshake.CALLS, process.run(), 0);
     }
 
@@ -150,9 +151,8 @@ final class GuestCaller implements Network.Ticking {
     }
 
     void tick(long now) {
-      if (now - heardAt > SILENCE_NANOS_MAX) {
-        close("no answer in time", null);
-      } else if (open && now - calledAt > SECOND) {
+      checkSilence(now);
+      if (open && now - calledAt > SECOND) {
         calledAt = now;
         send(Wire.CALL, 0, Value.EMPTY);
       }
@@ -171,7 +171,7 @@ final class GuestCaller implements Network.Ticking {
 
     @Override
     protected boolean frame(int type, int number, ByteBuffer in, int from, int end) {
-      heardAt = process.loop().now();
+
       if (!open) {
         return greeted(type, in, from, end);
       }

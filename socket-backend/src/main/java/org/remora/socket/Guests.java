@@ -132,7 +132,7 @@ final class Guests {
     private final Queue<Call> calls = new ArrayDeque<>();
     private long callBytes;
     private long uncountedBytes;
-    private long heard = process.loop().now();
+    private long heard = process.network().clock.now();
 
     Guest(Connection connection, Object host) {
       this.connection = connection;
@@ -141,7 +141,7 @@ final class Guests {
 
     /** A call has arrived. The number 0 only asks for a sign of life. */
     void called(int number, Value request) {
-      heard = process.loop().now();
+      heard = process.network().clock.now();
       calls.add(new Call(number, request));
       callBytes += CALL_BYTES + request.length();
       awaitTurn();

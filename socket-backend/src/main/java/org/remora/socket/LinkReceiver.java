@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.Value;
@@ -19,7 +18,6 @@ import org.slf4j.LoggerFactory;
 /** A connection over which another process sends its messages to this one, or a guest its calls. */
 final class LinkReceiver extends Connection {
   private static final Logger LOG = LoggerFactory.getLogger(SocketProcess.class);
-  private static final long HANDSHAKE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
   private static final int HEADER_BYTES = Long.BYTES + Integer.BYTES;
 
   /**
@@ -33,6 +31,12 @@ final class LinkReceiver extends Connection {
   private final SocketProcess process;
   private final ServerHandshake handshake;
   private final long since;
+  private final long handshakeNanos;
+
+  /** Whether bytes have arrived since the last confirmation. */
+  private boolean hasProgressed;
+
+  private long confirmedAt;
 
   /** The state of the sender's messages; null until the sender is authenticated. */
   private @Nullable Peer peer;
@@ -57,7 +61,9 @@ final class LinkReceiver extends Connection {
   LinkReceiver(SocketProcess process, SecuredSocket socket) throws IOException {
     super(process.network().sockets, socket);
     this.process = process;
-    since = process.loop().now();
+    since = process.network().clock.now();
+    confirmedAt = since;
+    handshakeNanos = process.network().handshakes.nanos(since);
     handshake =
         new ServerHandshake(
             this, Identity.process(process.self()), Handshake.LINK, process.session());
@@ -226,6 +232,7 @@ final class LinkReceiver extends Connection {
 
   @Override
   void taken() {
+    hasProgressed = true;
     Peer sender = peer;
     if (sender != null && sender.inbox.isAcknowledgementDue()) {
       confirm(sender);
@@ -234,18 +241,31 @@ final class LinkReceiver extends Connection {
 
   void tick(long now) {
     Peer sender = peer;
+    // A long message is still arriving. Without a sign of that, its sender would start it again.
+    boolean reports = hasProgressed && hasUntaken() && now - confirmedAt >= Wire.PROGRESS_NANOS;
     if (guest != null) {
+      if (reports) {
+        confirmed();
+        guest.called(0, Value.EMPTY);
+      }
       guest.tick(now);
     } else if (sender == null) {
-      if (now - since > HANDSHAKE_NANOS_MAX) {
+      if (now - since > handshakeNanos) {
+        process.network().handshakes.fit(handshakeNanos, now);
         close("no handshake in time", null);
       }
-    } else if (sender.inbox.hasUnacknowledged() && !isClosed()) {
+    } else if ((reports || sender.inbox.hasUnacknowledged()) && !isClosed()) {
       confirm(sender);
     }
   }
 
+  private void confirmed() {
+    hasProgressed = false;
+    confirmedAt = process.network().clock.now();
+  }
+
   private void confirm(Peer sender) {
+    confirmed();
     begin(Wire.RECEIVED, 0, Long.BYTES).putLong(sender.inbox.acknowledge());
   }
 }

@@ -11,7 +11,6 @@ import org.remora.memory.remote.Backoff;
 import org.remora.memory.remote.LinkOutbox;
 import org.remora.socket.wire.ClientHandshake;
 import org.remora.socket.wire.Handshake;
-import org.remora.socket.wire.SecuredSocket;
 import org.remora.socket.wire.Wire;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,10 +23,9 @@ final class LinkSender implements Network.Ticking {
   private static final Logger LOG = LoggerFactory.getLogger(SocketProcess.class);
   private static final long RETRY_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(5);
   private static final long RETRY_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
-  private static final long HANDSHAKE_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
 
   /** A live receiver confirms messages much earlier than this. */
-  private static final long SILENCE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
+  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private static final int UNSENT_BYTES_MAX = 1 << 20;
   private static final int MESSAGE_HEADER_BYTES = Long.BYTES + Integer.BYTES;
@@ -39,7 +37,6 @@ final class LinkSender implements Network.Ticking {
   private final Backoff backoff;
   private @Nullable LinkConnection connection;
   private Clock.@Nullable Timer retry;
-  private long heardAt;
 
   /** When the last open connection ended; before the first, the start of the process. */
   private long lostAt;
@@ -47,7 +44,7 @@ final class LinkSender implements Network.Ticking {
   LinkSender(SocketProcess process, int to, Endpoint endpoint) {
     this.process = process;
     this.to = to;
-    destination = new Destination(endpoint);
+    destination = new Destination(endpoint, SILENCE_NANOS);
     outbox = new LinkOutbox(process.self(), to, process.linkBytesMax(), LOG::warn);
     backoff = new Backoff(RETRY_NANOS_MIN, RETRY_NANOS_MAX, process.network().jitter::nextLong);
   }
@@ -93,13 +90,10 @@ final class LinkSender implements Network.Ticking {
       return;
     }
     while (open.unsentBytes() < UNSENT_BYTES_MAX) {
-      boolean idle = !outbox.awaitsAcknowledgement();
+
       LinkOutbox.Message message = outbox.poll();
       if (message == null) {
         return;
-      }
-      if (idle) {
-        heardAt = process.loop().now();
       }
       Value payload = message.payload();
       payload.putInto(
@@ -111,7 +105,7 @@ final class LinkSender implements Network.Ticking {
 
   /** Handles the receiver's acknowledgement; false if no correct receiver sends that number. */
   private boolean received(long number, boolean resumes) {
-    heardAt = process.loop().now();
+
     // HELLO names the first kept message, so not even a restarted receiver names an earlier one.
     return number >= outbox.first() - 1
         && (resumes ? outbox.resume(number) : outbox.acknowledged(number));
@@ -123,10 +117,7 @@ final class LinkSender implements Network.Ticking {
       return;
     }
     try {
-      LinkConnection made =
-          new LinkConnection(
-              Pipes.connecting(
-                  destination.connect(), process.network().sockets.scratch, process.security()));
+      LinkConnection made = new LinkConnection();
       connection = made;
       if (made.channel.isConnected()) {
         made.connected();
@@ -159,28 +150,29 @@ final class LinkSender implements Network.Ticking {
   @Override
   public void tick(long now) {
     LinkConnection open = connection;
-    if (open != null
-        && (open.open
-            ? outbox.awaitsAcknowledgement() && now - heardAt > SILENCE_NANOS_MAX
-            : now - open.since > HANDSHAKE_NANOS_MAX)) {
-      open.close("no answer in time", null);
+    if (open != null) {
+      open.checkSilence(now);
     }
   }
 
   /** One connection to the receiver. */
-  private final class LinkConnection extends Connection {
-    private final long since = process.loop().now();
+  private final class LinkConnection extends OutgoingConnection {
     private final ClientHandshake handshake;
     private boolean open;
 
-    LinkConnection(SecuredSocket socket) throws IOException {
-      super(process.network().sockets, socket);
+    LinkConnection() throws IOException {
+      super(process, LinkSender.this.destination);
       handshake = new ClientHandshake(this, Identity.process(process.self()), Identity.process(to));
       process.logCheck.prepare(handshake);
     }
 
     @Override
-    void connected() {
+    boolean isWaiting() {
+      return !open || outbox.awaitsAcknowledgement();
+    }
+
+    @Override
+    void greet() {
       handshake.greet(Handshake.LINK, process.run(), outbox.first());
     }
 

@@ -16,7 +16,6 @@ import org.remora.memory.remote.RemoteConnection;
 import org.remora.memory.remote.RemoteMemory;
 import org.remora.socket.wire.ClientHandshake;
 import org.remora.socket.wire.Handshake;
-import org.remora.socket.wire.SecuredSocket;
 import org.remora.socket.wire.Wire;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,14 +25,14 @@ import org.slf4j.LoggerFactory;
  * end accepts only the answer to the oldest pending operation. It rejects an answer that is larger
  * than that operation can produce.
  */
-final class MemoryConnection extends Connection implements RemoteConnection {
+final class MemoryConnection extends OutgoingConnection implements RemoteConnection {
   private static final Logger LOG = LoggerFactory.getLogger(SocketProcess.class);
 
   /**
    * After so long without an answer the connection may be dead. A new one settles the operations in
    * flight.
    */
-  private static final long SILENCE_NANOS_MAX = TimeUnit.SECONDS.toNanos(3);
+  static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /** The limit of unsent bytes. Beyond it, operations wait in the client's queue. */
   private static final int UNSENT_BYTES_MAX = 1 << 20;
@@ -56,9 +55,6 @@ final class MemoryConnection extends Connection implements RemoteConnection {
   /** The number of the next operation. */
   private int sequence = 1;
 
-  /** When data last passed over the connection, or the oldest operation in flight was sent. */
-  private long heardAt;
-
   /** The longest frame that the host accepts. */
   private int hostFrameBytesMax;
 
@@ -66,9 +62,9 @@ final class MemoryConnection extends Connection implements RemoteConnection {
   private long passedBefore;
 
   MemoryConnection(
-      SocketProcess process, SocketTransport transport, RemoteMemory memory, SecuredSocket socket)
+      SocketProcess process, SocketTransport transport, RemoteMemory memory, Destination host)
       throws IOException {
-    super(process.network().sockets, socket);
+    super(process, host);
     this.process = process;
     this.transport = transport;
     this.memory = memory;
@@ -101,8 +97,13 @@ final class MemoryConnection extends Connection implements RemoteConnection {
   }
 
   @Override
-  void connected() {
-    handshake.greet(Handshake.MEMORY, process.run(), 0);
+  boolean isWaiting() {
+    return !open || memory.awaited() != null;
+  }
+
+  @Override
+  void greet() {
+    handshake.greet(Handshake.MEMORY, process.run(), Wire.WANTS_PROGRESS);
   }
 
   @Override
@@ -142,9 +143,6 @@ final class MemoryConnection extends Connection implements RemoteConnection {
   @Override
   public void post(Operation operation) {
     Posted posted = (Posted) operation;
-    if (memory.awaited() == operation) {
-      heardAt = process.loop().now();
-    }
     posted.sequence = sequence++;
     if (!operation.isEmpty() && holds(operation)) {
       put(posted);
@@ -229,13 +227,6 @@ final class MemoryConnection extends Connection implements RemoteConnection {
   }
 
   @Override
-  void taken() {
-    if (isOpen()) {
-      heardAt = process.loop().now(); // even if it is only a part of something large
-    }
-  }
-
-  @Override
   void drained() {
     long before = passedBefore;
     passedBefore = passedBytes();
@@ -244,7 +235,7 @@ final class MemoryConnection extends Connection implements RemoteConnection {
       // Data after the awaited operation proves nothing: a host that has stopped still accepts it,
       // and so does the operating system of a host that is gone.
       if (awaited != null && ((Posted) awaited).end > before) {
-        heardAt = process.loop().now();
+        progressed();
       }
       memory.send();
     }
@@ -266,19 +257,13 @@ final class MemoryConnection extends Connection implements RemoteConnection {
     close(why, null);
   }
 
-  /** Closes the connection if the host has been silent for too long. */
-  void tick(long now) {
-    if (open
-        ? memory.awaited() != null && now - heardAt > SILENCE_NANOS_MAX
-        : now - since > SILENCE_NANOS_MAX) {
-      close("no answer in time", null);
-    }
-  }
-
   @Override
   protected boolean frame(int type, int number, ByteBuffer in, int from, int to) {
     if (!open) {
       return number == 0 && greeted(type, in, from, to);
+    }
+    if (type == Wire.PROGRESS) {
+      return number == 0 && to == from;
     }
     Operation operation = memory.awaited();
     if (operation == null || number != ((Posted) operation).sequence || to == from) {
@@ -318,6 +303,11 @@ final class MemoryConnection extends Connection implements RemoteConnection {
         hostFrameBytesMax = in.getInt(from);
         open = true;
         handshake.admitted();
+        if (process.loop().now() - since < Wire.PROGRESS_NANOS) {
+          // The link is fast, so it has not caused the silence. A host with a full disk is silent
+          // too, and only a new connection finds out that it has room again.
+          destination.timeout.reset();
+        }
         memory.opened(this, handshake.incarnation());
       }
       return true;

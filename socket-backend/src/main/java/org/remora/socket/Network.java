@@ -13,7 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.platform.Platform;
+import org.remora.memory.remote.AwakeClock;
 import org.remora.memory.remote.EventLoop;
+import org.remora.memory.remote.SilenceTimeout;
 import org.remora.memory.remote.Waiter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -38,8 +40,15 @@ final class Network implements Waiter {
 
   /** Something whose deadlines are checked regularly, on the event loop. */
   interface Ticking {
+    /** Gets the time of {@link Network#clock}. */
     void tick(long now);
   }
+
+  /** The clock of all deadlines. */
+  final AwakeClock clock = new AwakeClock(0);
+
+  /** The time for an accepted connection to authenticate. */
+  final SilenceTimeout handshakes = new SilenceTimeout(TimeUnit.SECONDS.toNanos(5));
 
   final Sockets sockets;
   final SplittableRandom jitter = new SplittableRandom(Platform.current().random().nextLong());
@@ -74,7 +83,7 @@ final class Network implements Waiter {
 
   /** Checks all deadlines, now and regularly from now on. Called on the event loop. */
   void tick(EventLoop loop) {
-    long now = loop.now();
+    long now = clock.advance(loop.now());
     for (Ticking each : ticking) {
       each.tick(now);
     }

@@ -32,7 +32,8 @@ final class SocketTransport implements Transport, Network.Ticking {
 
   SocketTransport(SocketProcess process, List<Endpoint> memories) {
     this.process = process;
-    hosts = memories.stream().map(Destination::new).toList();
+    hosts =
+        memories.stream().map(at -> new Destination(at, MemoryConnection.SILENCE_NANOS)).toList();
   }
 
   @Override
@@ -89,14 +90,7 @@ final class SocketTransport implements Transport, Network.Ticking {
   public @Nullable RemoteConnection connect(RemoteMemory client) {
     try {
       MemoryConnection made =
-          new MemoryConnection(
-              process,
-              this,
-              client,
-              Pipes.connecting(
-                  hosts.get(client.number() - 1).connect(),
-                  process.network().sockets.scratch,
-                  process.security()));
+          new MemoryConnection(process, this, client, hosts.get(client.number() - 1));
       connections.add(made);
       made.begin();
       return made;
@@ -133,7 +127,7 @@ final class SocketTransport implements Transport, Network.Ticking {
   @Override
   public void tick(long now) {
     for (MemoryConnection connection : List.copyOf(connections)) {
-      connection.tick(now);
+      connection.checkSilence(now);
     }
   }
 

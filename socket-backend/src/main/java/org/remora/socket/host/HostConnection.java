@@ -44,7 +44,9 @@ final class HostConnection extends Frames implements Worker.Steps {
 
   private static final int REASON_BYTES_MAX = 300;
 
-  final long since = Platform.current().nanoTime();
+  final long since;
+  final long handshakeNanos;
+  private long reportedAt = Platform.current().nanoTime();
   private final HostState host;
   private final ServerHandshake handshake;
 
@@ -71,8 +73,10 @@ final class HostConnection extends Frames implements Worker.Steps {
 
   private int rangeNext;
 
-  HostConnection(HostState host, SecuredSocket socket) {
+  HostConnection(HostState host, SecuredSocket socket, long since, long handshakeNanos) {
     super(socket);
+    this.since = since;
+    this.handshakeNanos = handshakeNanos;
     this.host = host;
     incarnation = host.incarnation();
     handshake =
@@ -128,12 +132,29 @@ final class HostConnection extends Frames implements Worker.Steps {
         return;
       }
       hasMore = execute();
+      reportProgress();
 
       host.memory.settle(); // No answer may report what a crash could still undo.
     }
     fillRange();
     if (unsentBytes() > 0) {
       drain();
+    }
+  }
+
+  /** Reports that a long operation is still arriving. Otherwise its sender would start it again. */
+  private void reportProgress() {
+    if (unsentBytes() == 0
+        && !stalled
+        && !closed
+        && isProven()
+        && hasUntaken()
+        && handshake.hello().first() == Wire.WANTS_PROGRESS) {
+      long now = Platform.current().nanoTime();
+      if (now - reportedAt >= Wire.PROGRESS_NANOS) {
+        reportedAt = now;
+        begin(Wire.PROGRESS, 0, 0);
+      }
     }
   }
 

@@ -14,7 +14,9 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Run;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
+import org.remora.memory.remote.AwakeClock;
 import org.remora.memory.remote.LogThrottle;
+import org.remora.memory.remote.SilenceTimeout;
 import org.remora.socket.HostCounts;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.journal.FullException;
@@ -31,8 +33,6 @@ import org.slf4j.LoggerFactory;
 public final class HostState {
   private static final Logger LOG = LoggerFactory.getLogger(MemoryHost.class);
 
-  private static final long HANDSHAKE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
-
   /** This many unauthenticated connections are always allowed. */
   private static final int PENDING_MIN = 8;
 
@@ -48,6 +48,10 @@ public final class HostState {
   final LogThrottle throttle;
 
   private final int connectionsMax;
+
+  // For the deadlines of handshakes. Only the thread that accepts connections uses them.
+  private final AwakeClock clock = new AwakeClock(Platform.current().nanoTime());
+  private final SilenceTimeout handshakes = new SilenceTimeout(TimeUnit.SECONDS.toNanos(5));
 
   /** The identity of this memory until it belongs to a log. */
   private volatile long group;
@@ -156,7 +160,8 @@ public final class HostState {
    * Adds a connection over a blocking socket. The result serves it, and needs a thread of its own.
    */
   public Worker.Steps add(SecuredSocket socket) {
-    HostConnection connection = new HostConnection(this, socket);
+    long now = clock.advance(Platform.current().nanoTime());
+    HostConnection connection = new HostConnection(this, socket, now, handshakes.nanos(now));
     synchronized (connections) {
       connections.add(connection);
     }
@@ -190,12 +195,13 @@ public final class HostState {
 
   /** Closes connections that have not authenticated in time; true if others still may. */
   public boolean sweep() {
-    long now = Platform.current().nanoTime();
+    long now = clock.advance(Platform.current().nanoTime());
     boolean open = false;
     for (HostConnection connection : all()) {
       if (!connection.isProven()) {
         open = true;
-        if (now - connection.since > HANDSHAKE_NANOS_MAX) {
+        if (now - connection.since > connection.handshakeNanos) {
+          handshakes.fit(connection.handshakeNanos, now);
           connection.close("no handshake in time", null);
         }
       }

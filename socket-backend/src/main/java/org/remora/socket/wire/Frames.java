@@ -166,6 +166,11 @@ public abstract class Frames {
     return pipe.read(in);
   }
 
+  /** Whether bytes were received that no frame was taken from. */
+  protected final boolean hasUntaken() {
+    return in.position() > 0;
+  }
+
   /** Discards the received bytes that no frame was taken from. */
   protected final void dropUntaken() {
     in.clear();

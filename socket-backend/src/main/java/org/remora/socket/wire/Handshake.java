@@ -109,7 +109,8 @@ public final class Handshake {
    * @param nonce fresh; it also carries the epoch of the client's run, in bytes that a server of an
    *     earlier release takes for random ones
    * @param session generated anew at each start of the client; 0 to a memory in earlier releases
-   * @param first for a link, the number of the oldest message that the sender still has
+   * @param first for a link, the number of the oldest message that the sender still has; for a
+   *     memory, 0 or {@link Wire#WANTS_PROGRESS}
    */
   public record Hello(
       int version,

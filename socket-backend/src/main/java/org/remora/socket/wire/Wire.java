@@ -38,6 +38,12 @@ public final class Wire {
   /** The most registers that one operation reads. */
   public static final int RANGE_MAX = 1 << 22;
 
+  /** The time between two reports that a long frame is still arriving. */
+  public static final long PROGRESS_NANOS = 500_000_000;
+
+  /** In the field {@code first} of a HELLO to a memory: the client accepts {@link #PROGRESS}. */
+  public static final long WANTS_PROGRESS = 1;
+
   // Types of frames.
 
   /** The client's first frame: a {@link Handshake.Hello}. */
@@ -89,6 +95,9 @@ public final class Wire {
 
   /** Only hosts that omit old values accept this: see Handshake.Challenge. */
   public static final int READ_RANGE_FROM = 26;
+
+  /** From a memory host, without a body: more bytes of the next operation have arrived. */
+  public static final int PROGRESS = 27;
 
   /** On a link. Body: number of the message, channel, payload. */
   public static final int MESSAGE = 32;
