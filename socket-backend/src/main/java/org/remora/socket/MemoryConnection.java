@@ -1,6 +1,7 @@
 package org.remora.socket;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -61,6 +62,8 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
   /** How many bytes the pipe had taken at the previous write. */
   private long passedBefore;
 
+  private boolean local;
+
   MemoryConnection(
       SocketProcess process, SocketTransport transport, RemoteMemory memory, Destination host)
       throws IOException {
@@ -90,6 +93,21 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
   @Override
   public boolean isDurable() {
     return handshake.isDurable();
+  }
+
+  @Override
+  public boolean isLocal() {
+    return local;
+  }
+
+  private boolean staysOnMachine() {
+    try {
+      return !(channel.getLocalAddress() instanceof InetSocketAddress here
+              && channel.getRemoteAddress() instanceof InetSocketAddress there)
+          || here.getAddress().equals(there.getAddress());
+    } catch (IOException closed) {
+      return false; // The next read ends the connection.
+    }
   }
 
   boolean awaitsAnswer() {
@@ -302,6 +320,7 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
       if (memory.admits(handshake.incarnation())) {
         hostFrameBytesMax = in.getInt(from);
         open = true;
+        local = staysOnMachine();
         handshake.admitted();
         if (process.loop().now() - since < Wire.PROGRESS_NANOS) {
           // The link is fast, so it has not caused the silence. A host with a full disk is silent

@@ -18,6 +18,7 @@ import org.remora.crash.log.context.Messenger;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.Layout;
 import org.remora.crash.log.format.LogMessage;
+import org.remora.crash.log.format.Marker;
 import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.leader.QuorumMonitor;
@@ -144,6 +145,7 @@ final class LogCore
     }
     comparison.start();
     messenger.onReceive(this::received);
+    messenger.onBreak(catchUp::broken);
     leadership.start();
     catchUp.follow();
     leadership.stand();
@@ -495,8 +497,13 @@ final class LogCore
       if (!lossSurvey.received(from, answer)) {
         recovery.received(from, answer);
       }
+    } else if (message instanceof LogMessage.Fetch fetch && Marker.REQUESTS.is(fetch)) {
+      requests.received(from, fetch);
     } else if (message instanceof LogMessage.Entries entries) {
-      if (!guard.received(from, entries) && !statusProbe.received(from, entries)) {
+      if (Marker.REQUESTS.echoedBy(entries) >= 0) {
+        requests.received(from, entries);
+      } else if (Marker.TRANSFER.echoedBy(entries) >= 0
+          || (!guard.received(from, entries) && !statusProbe.received(from, entries))) {
         catchUp.received(from, entries);
       }
     } else {

@@ -123,9 +123,10 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
 
   @Override
   public void behind() {
+    follower.awaitNothing();
     if (!core.isClosed() && !transfer.isActive()) {
       core.listener().behind(core.decided());
-      transfer.begin(leadership.leader());
+      transfer.begin(leadership.leader(), 0);
       transfer.countAttempt();
     }
   }
@@ -133,7 +134,8 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
   /** Replica {@code other} has entries that this one misses. */
   public void behindOf(int other) {
     if (!core.isClosed()) {
-      transfer.begin(other);
+      follower.awaitNothing();
+      transfer.begin(other, 0);
     }
   }
 
@@ -144,8 +146,8 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
     if (leadership.leader() == 0 && follows()) {
       // The number of its term comes with the next decision.
       leadership.heard(from, leadership.leaderProposal());
-      if (upTo > core.decided()) {
-        transfer.begin(from);
+      if (upTo > core.decided() && !follower.awaitsMemory()) {
+        transfer.begin(from, upTo);
       }
     }
   }
@@ -159,7 +161,7 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
   }
 
   @Override
-  public boolean install(long index, Value snapshot, @Nullable Iterator<Value> parts) {
+  public boolean install(int from, long index, Value snapshot, @Nullable Iterator<Value> parts) {
     SnapshotCodec.Decoded decoded;
     try {
       decoded = state.decode(snapshot);
@@ -173,7 +175,7 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
       transfer.noSnapshot("the snapshot of entry " + index + " " + foreign);
       return false;
     }
-    if (!owner.admitsSnapshot(transfer.peer(), parts == null ? Value.EMPTY : decoded.state())) {
+    if (!owner.admitsSnapshot(from, parts == null ? Value.EMPTY : decoded.state())) {
       transfer.noSnapshot("its history differs from that of another replica, and is not replaced");
       return false;
     }
@@ -204,9 +206,16 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
       transfer.received(from, chunk);
     } else if (message instanceof LogMessage.SnapshotChunk chunk) {
       transfer.received(from, chunk);
+    } else if (message instanceof LogMessage.Offer offer) {
+      transfer.received(from, offer);
     } else if (message instanceof LogMessage.Refused refused) {
       transfer.received(from, refused);
     }
+  }
+
+  /** The connection from a replica has ended. */
+  public void broken(int from) {
+    transfer.broken(from);
   }
 
   private void noticed(int from, LogMessage.Notice notice) {
@@ -217,7 +226,8 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
     leadership.received(from, notice);
     if (follows() && notice.wantsReport() && notice.decided() > core.decided()) {
       // These entries were decided before that leader's term, so its claims do not cover them.
-      transfer.begin(from);
+      follower.awaitNothing();
+      transfer.begin(from, notice.decided());
     } else if (!leadership.hasTerm() && commits.highest() > core.decided()) {
       follower.hurry();
     }
@@ -268,5 +278,15 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
   @Override
   public void seekLeader() {
     owner.seekLeader();
+  }
+
+  @Override
+  public int leader() {
+    return leadership.leader() != 0 ? leadership.leader() : leadership.target();
+  }
+
+  @Override
+  public boolean hasSource() {
+    return transfer.hasSource();
   }
 }

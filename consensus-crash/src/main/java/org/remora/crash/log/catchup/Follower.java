@@ -3,6 +3,7 @@ package org.remora.crash.log.catchup;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.LogSettings;
+import org.remora.crash.log.context.AdaptiveTimeout;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.Memories;
 import org.remora.crash.log.format.Entry;
@@ -49,6 +50,9 @@ final class Follower {
     /** This replica misses entries that it may not find in the memories. */
     void behind();
 
+    /** Whether another replica is sending the missing entries. */
+    boolean hasSource();
+
     /** Continues a resize, or the recovery after a loss. To be called regularly. */
     void continueChanges();
 
@@ -58,7 +62,13 @@ final class Follower {
 
   private static final int FEW = 4;
 
-  /** A local memory that was left is tried again after so many timeouts. */
+  /** The longest timeout, in {@code silenceNanos}. */
+  private static final int SILENCES_MAX = 128;
+
+  /**
+   * A local memory gets so many timeouts to be reached by the leader, and is tried again as long
+   * after it was left.
+   */
   private static final int RETURN_SILENCES = 20;
 
   /**
@@ -75,6 +85,10 @@ final class Follower {
   private final CommitTracker commits;
   private final LogSettings.Timing timing;
   private int home;
+
+  /** How long a memory may take to answer, or to get an entry that is decided. */
+  private final AdaptiveTimeout timeout;
+
   private final long[] askedAt;
   private final boolean[] asked;
 
@@ -86,6 +100,11 @@ final class Follower {
 
   /** How many entries were learned since the last tick. */
   private long learned;
+
+  /**
+   * Whether the leader probably writes the missing entries to the local memory, as after a restart.
+   */
+  private boolean isFilled = true;
 
   private long interval;
   private long stalledSince = -1;
@@ -100,6 +119,7 @@ final class Follower {
     this.memories = memories;
     this.commits = commits;
     timing = core.settings().timing();
+    timeout = new AdaptiveTimeout(core, 1, SILENCES_MAX);
     int known = core.process().memories();
     askedAt = new long[known + 1];
     asked = new boolean[known + 1];
@@ -141,8 +161,27 @@ final class Follower {
     }
   }
 
+  /**
+   * Whether many entries are on their way to the local memory. Fetching them would send them twice.
+   */
+  boolean awaitsMemory() {
+    return isFilled
+        && isPolling()
+        && core.decided() > 0
+        && commits.highest() - core.decided() > core.settings().window()
+        && memories.connection(home).isLocal();
+  }
+
+  /** The missing entries will not be written to the local memory. */
+  void awaitNothing() {
+    isFilled = false;
+  }
+
   /** An entry was learned. */
   void progressed() {
+    if (stalledSince >= 0) {
+      timeout.measured(core.process().clock().now() - stalledSince);
+    }
     stalledSince = -1;
   }
 
@@ -157,7 +196,7 @@ final class Follower {
     interval = Math.min(2 * interval, timing.pollNanosMax());
   }
 
-  /** Returns to the memory in this JVM, some time after it was silent or lacked entries. */
+  /** Returns to the memory on this machine, some time after it was silent or lacked entries. */
   private void preferLocalMemory() {
     int own = core.process().self();
     if (home != own
@@ -172,22 +211,24 @@ final class Follower {
 
   private void read() {
     long now = core.process().clock().now();
-    if (commits.highest() <= core.decided()) {
+    if (commits.highest() <= core.decided() || owner.hasSource()) {
       stalledSince = -1;
     } else if (stalledSince < 0) {
       stalledSince = now;
-    } else if (now - stalledSince >= timing.silenceNanos()) {
+    } else if (now - stalledSince >= timeout.nanos()
+        && (!awaitsMemory() || (now - stalledSince) / RETURN_SILENCES >= timing.silenceNanos())) {
       stalledSince = now;
       moveOn();
       owner.behind();
     }
-    if ((isAsked(home) && now - askedAt[home] >= timing.silenceNanos())
+    if ((isAsked(home) && now - askedAt[home] >= timeout.nanos())
         || !memories.members().deciding().contains(home)) {
       moveOn();
     }
     // A silent home stays the home only if all other memories owe an answer, too.
     cutOff = isAsked(home) && (now - askedAt[home]) / QuorumMonitor.LOOKS >= timing.silenceNanos();
-    if (isAsked(home)) {
+    // A read would share the link with the transfer, and bring the same entries or useless ones.
+    if (isAsked(home) || (owner.hasSource() && !memories.connection(home).isLocal())) {
       return;
     }
     int memory = home;
@@ -206,7 +247,13 @@ final class Follower {
             (outcome, registers) -> {
               asked[memory] = false;
               if (outcome == Outcome.ACK && owner.follows() && core.knows(memory, registers)) {
+                if (core.decided() < first && !memories.connection(memory).isLocal()) {
+                  timeout.measured(core.process().clock().now() - now);
+                }
+                long before = core.decided();
                 int there = take(first, registers);
+                isFilled |=
+                    there > 0 && core.decided() > before && memories.connection(memory).isLocal();
                 if (core.decided() < first && !isAsked(memory)) {
                   lookFurther(memory, first, registers.size() / 2, there);
                 }

@@ -19,9 +19,6 @@ import org.remora.memory.ValueReader;
  * snapshot is complete.
  */
 final class SnapshotReceiver {
-  /** The longest wait for a sender that has fallen silent, in timeouts. */
-  static final int SILENCES = 32;
-
   /** The number of the transfer, as in {@link LogMessage.SnapshotChunk}. */
   final long transfer;
 
@@ -29,8 +26,6 @@ final class SnapshotReceiver {
   final long index;
 
   private final Archive.Staging state;
-  private final long begunAt;
-  private long progressAt;
 
   /** The log's own state, which is the first part. */
   private @Nullable Value frame;
@@ -51,14 +46,11 @@ final class SnapshotReceiver {
    *
    * @param first any chunk of the snapshot; still to be added
    * @param state keeps the parts of the state machine's state
-   * @param now the present time
    */
-  SnapshotReceiver(LogMessage.SnapshotChunk first, Archive.Staging state, long now) {
+  SnapshotReceiver(LogMessage.SnapshotChunk first, Archive.Staging state) {
     transfer = first.transfer();
     index = first.snapshot();
     this.state = state;
-    begunAt = now;
-    progressAt = now;
   }
 
   /**
@@ -66,7 +58,7 @@ final class SnapshotReceiver {
    *
    * @throws MalformedValueException if the bytes are no snapshot
    */
-  boolean add(LogMessage.SnapshotChunk chunk, long now) {
+  boolean add(LogMessage.SnapshotChunk chunk) {
     boolean fits = chunk.offset() == arrived || early.size() < SnapshotSender.CHUNKS;
     if (chunk.offset() < arrived || complete || !fits) {
       return false;
@@ -81,7 +73,7 @@ final class SnapshotReceiver {
     if (complete && (missing > 0 || frame == null)) {
       throw new MalformedValueException("the last part of the snapshot is incomplete");
     }
-    progressAt = arrived > before ? now : progressAt;
+
     return arrived > before;
   }
 
@@ -127,16 +119,6 @@ final class SnapshotReceiver {
 
   boolean isComplete() {
     return complete;
-  }
-
-  /**
-   * Whether it is better to ask the same replica again after a silence than to begin anew with
-   * another one. It is once, because a message may be lost, and then for as long as the transfer
-   * has taken so far, within bounds.
-   */
-  boolean isWorthWaiting(long now, long silenceNanos) {
-    long spent = Math.min(progressAt - begunAt, SILENCES * silenceNanos);
-    return now - progressAt < Math.max(2 * silenceNanos, spent);
   }
 
   /** The log's own state, in a complete snapshot. */

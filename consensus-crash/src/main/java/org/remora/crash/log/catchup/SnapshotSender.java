@@ -31,6 +31,12 @@ public final class SnapshotSender {
   /** When the last request of the receiver was handled. */
   long askedAt;
 
+  /** When the receiver last showed that it waits. */
+  long heardAt;
+
+  /** Whether another thread is running {@link #encode}. */
+  boolean encodes;
+
   private final Iterator<Value> parts;
   private final int chunkBytes;
 
@@ -45,7 +51,7 @@ public final class SnapshotSender {
 
   private long bytes;
 
-  /** The rest of the part that is being encoded. */
+  /** The rest of the part that is being encoded. Only {@link #encode} uses it and the parts. */
   private Value rest = Value.EMPTY;
 
   private boolean ended;
@@ -63,6 +69,7 @@ public final class SnapshotSender {
     this.chunkBytes = chunkBytes;
     this.begunAt = begunAt;
     askedAt = begunAt;
+    heardAt = begunAt;
   }
 
   /** Whether the receiver may not have a single chunk yet. */
@@ -86,14 +93,26 @@ public final class SnapshotSender {
     }
   }
 
-  /** The chunks that are to be sent now. Throws what the user's code throws. */
+  /** How many further chunks may be encoded now. */
+  int room() {
+    return ended ? 0 : CHUNKS - chunks.size();
+  }
+
+  /** Encoded bytes, and whether the snapshot ends with them. */
+  record Encoded(Value bytes, boolean last) {}
+
+  /** Adds the next result of {@link #encode}. */
+  void add(Encoded chunk) {
+    chunks.add(chunk.bytes);
+    bytes += chunk.bytes.length();
+    ended = chunk.last;
+  }
+
+  /** The encoded chunks that are to be sent now. */
   List<LogMessage.SnapshotChunk> due(long proposal) {
     List<LogMessage.SnapshotChunk> due = new ArrayList<>();
     long offset = arrived;
-    for (int i = 0; i < CHUNKS && (i < chunks.size() || !ended); i++) {
-      if (i == chunks.size()) {
-        chunks.add(encode());
-      }
+    for (int i = 0; i < chunks.size(); i++) {
       Value chunk = chunks.get(i);
       if (i >= sent) {
         boolean last = ended && i == chunks.size() - 1;
@@ -110,11 +129,15 @@ public final class SnapshotSender {
     return bytes;
   }
 
-  /** Encodes the next chunk. The length of a part is never split. */
-  private Value encode() {
+  /**
+   * Encodes the next chunk, on any one thread at a time. The length of a part is never split.
+   * Throws what the user's code throws.
+   */
+  Encoded encode() {
+    boolean last = false;
     List<Value> pieces = new ArrayList<>();
     int length = 0;
-    while (!ended && (length == 0 || length + Integer.BYTES < chunkBytes)) {
+    while (!last && (length == 0 || length + Integer.BYTES < chunkBytes)) {
       if (rest.length() == 0) {
         rest = parts.next();
         int partBytes = rest.isBottom() ? -1 : rest.length();
@@ -125,10 +148,9 @@ public final class SnapshotSender {
       pieces.add(rest.slice(0, taken));
       rest = rest.slice(taken, rest.length() - taken);
       length += taken;
-      ended = rest.length() == 0 && !parts.hasNext();
+      last = rest.length() == 0 && !parts.hasNext();
     }
-    bytes += length;
-    return join(pieces, length);
+    return new Encoded(join(pieces, length), last);
   }
 
   /** The given values as one, which has so many bytes. */

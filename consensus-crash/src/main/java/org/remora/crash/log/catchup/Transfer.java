@@ -1,39 +1,44 @@
 package org.remora.crash.log.catchup;
 
-import java.util.ArrayList;
 import java.util.Iterator;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
-import org.remora.crash.log.state.SnapshotCodec;
+import org.remora.crash.log.format.Marker;
 import org.remora.memory.Archive;
 import org.remora.memory.Clock;
 import org.remora.memory.Forgettable;
-import org.remora.memory.MalformedValueException;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
-import org.remora.memory.ValueWriter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The receiving end of a state transfer; {@link TransferSource} sends. A replica that is behind
- * asks one other replica at a time, and gets only what it asks for. This keeps the number of
- * messages in flight small, so a slow receiver delays nobody else. The receiver gets the decided
- * entries that it lacks. If those are no longer kept, it gets a snapshot, and then the entries
- * after it. The snapshot travels in chunks: {@link SnapshotSender} sends them, and {@link
- * SnapshotReceiver} collects them.
+ * The receiving end of a state transfer; {@link TransferSource} sends. This replica gets the
+ * decided entries that it lacks. If those are no longer kept, it gets a snapshot ({@link
+ * Download}), and then the entries after it. It gets only what it asks for, so a slow receiver
+ * delays nobody else.
  *
- * <p>Replicas of earlier releases use an older format, in which the whole snapshot is encoded as a
- * single byte string of at most 2 GiB. {@link LogMessage.Fetch} says which snapshot format the
- * asking replica can read.
+ * <pre>
+ * inquire of one replica after the other; it sends the entries if they are few, or else an offer
+ * choose one source among the offers; for a snapshot rather not the leader, which it would pause
+ * ask the source for one piece after the other
+ * while a piece is missing, send a {@link Marker} now and then; on its echo, ask again
+ * if the source's connection breaks, or it is silent for much longer than before: inquire again
+ * </pre>
+ *
+ * <p>Late answers count, and a partial snapshot is kept until another one begins to arrive. So a
+ * transfer ends at any speed of link and state machine.
  */
 final class Transfer {
   /** The part that owns this one. */
   interface Owner {
     /** Whether entries may be learned from others, because there is no own term. */
     boolean follows();
+
+    /** The last known leader; 0 for none. */
+    int leader();
 
     /** Records a proposal number that is in use. */
     void seen(long proposal);
@@ -49,7 +54,7 @@ final class Transfer {
      *
      * @param parts the state machine's state; null if the snapshot itself holds it
      */
-    boolean install(long index, Value snapshot, @Nullable Iterator<Value> parts);
+    boolean install(int from, long index, Value snapshot, @Nullable Iterator<Value> parts);
 
     /** Notifies Ω again whether this replica is fit to lead. */
     void stand();
@@ -65,10 +70,29 @@ final class Transfer {
 
   private static final long ATTEMPTS_TOLD_NANOS = 10_000_000_000L;
 
+  /**
+   * The shortest wait for a source, in {@code silenceNanos}. A snapshot may block its event loop.
+   */
+  static final int SNAPSHOT_SILENCES = 200;
+
+  private static final int ENTRIES_SILENCES = 20;
+
+  /** The longest time between two markers, or two inquiries, in {@code silenceNanos}. */
+  private static final int REPEAT_SILENCES = 16;
+
+  private enum Phase {
+    IDLE,
+    INQUIRING,
+    ENTRIES,
+    SNAPSHOT
+  }
+
   private final LogContext core;
   private final Owner owner;
   private final CommitTracker commits;
-  private boolean active;
+  private final Download download;
+  private final long silenceNanos;
+  private Phase phase = Phase.IDLE;
 
   /** The replica that is asked now, and how many in a row were of no help. */
   private int peer;
@@ -76,26 +100,41 @@ final class Transfer {
   private int helpless;
   private Clock.@Nullable Timer timer;
 
-  /** The snapshot that is arriving. */
-  private @Nullable SnapshotReceiver receiver;
+  /** The highest entry that another replica is known to have. */
+  private long wanted;
 
-  /** The number of the last transfer that is over for good. Late chunks of it do not count. */
-  private long over;
+  /** When the inquiries began, and the offer of {@link #peer} while a better one may come. */
+  private long inquiredAt;
 
-  /** The parts of a snapshot that have arrived from a replica of an earlier release. */
-  private final List<Value> parts = new ArrayList<>();
+  private LogMessage.@Nullable Offer offer;
 
-  private long partsOf;
-  private long partsBytes;
+  /** The sources that have refused or fallen silent. */
+  private ProcessSet failed = ProcessSet.none();
+
+  /** By process: the first entry of its unanswered request, or 0, and the number of the request. */
+  private final long[] askedFor;
+
+  private final long[] requests;
+
+  /**
+   * For how many {@code silenceNanos} the source has sent nothing new, now and at most. Timers are
+   * counted, so a pause of this process is no silence.
+   */
+  private long silences;
+
+  private long silencesMax;
 
   /** Whether it was logged, since this replica last caught up, that it gets no snapshot. */
   private boolean logged;
 
   /**
    * How many transfers in a row have begun at the same entry. Only a warning depends on this and on
-   * the next two fields.
+   * the next three fields.
    */
   @Forgettable private int attempts;
+
+  /** The replicas that have answered since that they lack the entry. */
+  @Forgettable private ProcessSet lacking = ProcessSet.none();
 
   /** That entry. */
   @Forgettable private long attemptsAt = -1;
@@ -108,56 +147,64 @@ final class Transfer {
     this.owner = owner;
     this.commits = commits;
     peer = core.process().self();
+    askedFor = new long[core.process().processes() + 1];
+    requests = new long[askedFor.length];
+    download = new Download(core, owner, this::noSnapshot);
+    silenceNanos = core.settings().timing().silenceNanos();
   }
 
   boolean isActive() {
-    return active;
+    return phase != Phase.IDLE;
   }
 
-  /** The replica that is asked now. */
-  int peer() {
-    return peer;
+  /** Whether one replica was chosen to send all that is missing. */
+  boolean hasSource() {
+    return phase == Phase.ENTRIES || phase == Phase.SNAPSHOT;
   }
 
-  /** Begins to fetch missing entries, unless that is under way. */
-  void begin(int preferred) {
-    if (!active) {
-      active = true;
-      owner.stand();
-      helpless = 0;
+  /** Begins to fetch missing entries, unless that is under way; {@code upTo} is 0 if unknown. */
+  void begin(int preferred, long upTo) {
+    wanted = Math.max(wanted, upTo);
+    if (!isActive()) {
+      activate();
+      inquiredAt = core.process().clock().now();
       if (preferred != 0 && preferred != core.process().self()) {
         peer = preferred;
       } else {
         next();
       }
-      ask();
+      inquire();
+    }
+  }
+
+  private void activate() {
+    if (!isActive()) {
+      phase = Phase.INQUIRING;
+      helpless = 0;
+      owner.stand();
     }
   }
 
   void stop() {
-    active = false;
-    drop();
+    phase = Phase.IDLE;
+    download.drop();
+    cancel();
+  }
+
+  private void cancel() {
+    offer = null;
     if (timer != null) {
       timer.cancel();
       timer = null;
     }
   }
 
-  /** Drops what has arrived of a snapshot that is of no use here. */
-  private void reject() {
-    over = receiver != null ? receiver.transfer : over;
-    drop();
+  private void after(long nanos, Runnable step) {
+    cancel();
+    timer = core.after(nanos, step);
   }
 
-  private void drop() {
-    if (receiver != null) {
-      receiver.close();
-      receiver = null;
-    }
-    parts.clear();
-    partsOf = 0;
-    partsBytes = 0;
-  }
+  // ---- Finding a source.
 
   /**
    * Chooses the next process to ask. That may be any process, because this replica may have missed
@@ -171,51 +218,195 @@ final class Transfer {
     }
   }
 
-  private void ask() {
-    if (timer != null) {
-      timer.cancel();
-    }
-    core.send(peer, request());
-    timer = core.after(core.settings().timing().silenceNanos(), this::silent);
+  private LogMessage.Fetch fetch(long kind) {
+    return new LogMessage.Fetch(core.decided() + 1, LogMessage.Fetch.ANY_SNAPSHOT, kind);
   }
 
-  /** Asks for more of the snapshot that is arriving, or for anything that helps. */
-  private LogMessage.Fetch request() {
-    long next = core.decided() + 1;
-    if (receiver != null) {
-      return new LogMessage.Fetch(next, receiver.transfer, receiver.arrived());
-    }
-    return partsBytes > 0
-        ? new LogMessage.Fetch(next, partsOf, partsBytes)
-        : new LogMessage.Fetch(next, LogMessage.Fetch.ANY_SNAPSHOT, 0);
+  private void inquire() {
+    inquireOf(peer);
+    after(silenceNanos, this::noHelp);
   }
 
-  /** Nothing new has arrived for a while. */
-  private void silent() {
-    long now = core.process().clock().now();
-    if (receiver != null && receiver.isWorthWaiting(now, core.settings().timing().silenceNanos())) {
-      ask();
+  private void inquireOf(int replica) {
+    if (askedFor[replica] == 0) {
+      request(replica, fetch(LogMessage.Fetch.INQUIRY));
     } else {
-      noHelp();
+      core.send(replica, Marker.TRANSFER.of(requests[replica]));
+    }
+  }
+
+  private void request(int to, LogMessage.Fetch fetch) {
+    askedFor[to] = fetch.next();
+    requests[to]++;
+    core.send(to, fetch);
+  }
+
+  private void inquireOfAllBut(int replica) {
+    for (int p = 1; p <= core.process().processes(); p++) {
+      if (p != replica && p != core.process().self()) {
+        inquireOf(p);
+      }
     }
   }
 
   private void noHelp() {
-    drop();
+    phase = Phase.INQUIRING;
     // The replica that was asked first may be asked again, so this allows more attempts than there
     // are others.
     if (++helpless > core.process().processes()) {
-      stop();
-      owner.transferred();
+      end();
     } else {
       next();
-      ask();
+      inquire();
     }
   }
 
-  /** Entries have arrived. */
+  /** Lets this replica lead again. Inquiries go on while it is behind: an idle log starts none. */
+  private void end() {
+    phase = Phase.IDLE;
+    inquireLater();
+    owner.transferred();
+  }
+
+  private void inquireLater() {
+    if (core.decided() >= wanted) {
+      wanted = 0;
+      stop();
+      return;
+    }
+    after(
+        REPEAT_SILENCES * silenceNanos,
+        () -> {
+          if (core.decided() < wanted && owner.follows()) {
+            inquiredAt = core.process().clock().now();
+            inquireOfAllBut(0);
+          }
+          inquireLater();
+        });
+  }
+
+  /** A replica could help. */
+  void received(int from, LogMessage.Offer offered) {
+    askedFor[from] = 0;
+    if (!owner.follows() || offered.decided() <= core.decided()) {
+      return;
+    }
+    attemptsAt = -1;
+    if (phase == Phase.ENTRIES && from == peer && needsSnapshot(offered)) {
+      phase = Phase.INQUIRING;
+    }
+    LogMessage.Offer earlier = offer;
+    if (hasSource() || (earlier != null && cost(peer, earlier) <= cost(from, offered))) {
+      return;
+    }
+    wanted = Math.max(wanted, offered.decided());
+    activate();
+    peer = from;
+    if (cost(from, offered) == 0) {
+      choose(from, needsSnapshot(offered) ? Phase.SNAPSHOT : Phase.ENTRIES);
+    } else {
+      long wait =
+          Math.min(2 * (core.process().clock().now() - inquiredAt), REPEAT_SILENCES * silenceNanos);
+      if (earlier == null) {
+        inquireOfAllBut(from);
+      }
+      after(silenceNanos + wait, () -> choose(from, Phase.SNAPSHOT));
+      offer = offered;
+    }
+  }
+
+  private boolean needsSnapshot(LogMessage.Offer offered) {
+    return core.decided() + 1 < offered.first();
+  }
+
+  /** Ranks the offers; no better one is awaited after a cost of 0. */
+  private int cost(int from, LogMessage.Offer offered) {
+    if (!needsSnapshot(offered) || from == download.sender()) {
+      return 0;
+    }
+    return (failed.contains(from) ? 4 : 0)
+        + (from == owner.leader() ? 2 : 0)
+        + (download.sender() != 0 ? 1 : 0);
+  }
+
+  // ---- Fetching from the source.
+
+  private void choose(int source, Phase next) {
+    activate();
+    if (failed.contains(source)) {
+      failed = ProcessSet.none(); // each has had its turn
+    }
+    peer = source;
+    phase = next;
+    silences = 0;
+    ask();
+  }
+
+  private void progressed(int source, Phase next) {
+    helpless = 0;
+    silencesMax = Math.max(silencesMax, silences);
+    choose(source, next);
+  }
+
+  private void ask() {
+    request(
+        peer,
+        phase == Phase.SNAPSHOT ? download.request(peer) : fetch(LogMessage.Fetch.NO_SNAPSHOT));
+    after(silenceNanos, this::silent);
+  }
+
+  private void silent() {
+    silences++;
+    if (silences
+        >= Math.max(
+            phase == Phase.SNAPSHOT ? SNAPSHOT_SILENCES : ENTRIES_SILENCES, 4 * silencesMax)) {
+      silencesMax = silences / 2; // the next source gets twice the time
+      giveUp();
+      return;
+    }
+    if (silences <= REPEAT_SILENCES || silences % REPEAT_SILENCES == 0) {
+      core.send(peer, Marker.TRANSFER.of(requests[peer]));
+    }
+    after(silenceNanos, this::silent);
+  }
+
+  /** The connection from a replica has ended, so it has probably crashed. */
+  void broken(int from) {
+    if (hasSource() && from == peer) {
+      giveUp();
+    }
+  }
+
+  private void giveUp() {
+    phase = Phase.INQUIRING;
+    failed = failed.union(ProcessSet.of(peer));
+    silences = 0;
+    inquiredAt = core.process().clock().now();
+    after(silenceNanos, this::noHelp);
+  }
+
+  private void lost(int at) {
+    if (hasSource() && at == peer) {
+      ask();
+    } else if (askedFor[at] != 0) {
+      askedFor[at] = 0;
+      if (!hasSource() && (isActive() || core.decided() < wanted)) {
+        inquireOf(at);
+      }
+    }
+  }
+
+  /** Entries have arrived, or the echo of a marker. */
   void received(int from, LogMessage.Entries message) {
-    if (!owner.follows()) {
+    // Other entries are the leader's news. A request after each of those would multiply the
+    // answers.
+    boolean isAnswer = message.first() == askedFor[from];
+    askedFor[from] = isAnswer ? 0 : askedFor[from];
+    long echo = Marker.TRANSFER.echoedBy(message);
+    if (echo == requests[from]) {
+      lost(from);
+    }
+    if (!owner.follows() || echo >= 0) {
       return;
     }
     owner.seen(message.proposal());
@@ -226,128 +417,80 @@ final class Transfer {
         owner.decide(index - 1, batch);
       }
     }
-    if (active && from == peer) {
-      if (core.decided() > before) {
-        helpless = 0;
+    if (!isActive()) {
+      return;
+    }
+    boolean helped = core.decided() > before;
+    if (!helped && message.decided() <= before) {
+      lacking = lacking.union(ProcessSet.of(from));
+    }
+    if (from != peer && (hasSource() || !helped)) {
+      return;
+    }
+    if (core.decided() < message.decided()) {
+
+      if (isAnswer && !message.batches().isEmpty()) {
+        progressed(from, Phase.ENTRIES);
       }
-      if (core.decided() >= message.decided()) {
-        boolean caughtUp = core.decided() > before || commits.highest() <= core.decided();
-        if (caughtUp) {
-          logged = false;
-          stop();
-          owner.transferred();
-        } else {
-          noHelp();
-        }
-      } else if (core.decided() > before) {
-        ask();
-      }
-      // Otherwise these entries are no answer but news, which must not put the timer off.
+    } else if (helped || commits.highest() <= core.decided()) {
+      logged = false;
+      failed = ProcessSet.none();
+      silencesMax = 0;
+      end();
+    } else {
+      noHelp();
     }
   }
 
   /** Some bytes of a snapshot have arrived. */
   void received(int from, LogMessage.SnapshotChunk chunk) {
-    if (!owner.follows() || !active || from != peer || chunk.transfer() == over) {
-      return;
-    }
-    owner.seen(chunk.proposal());
-    SnapshotReceiver snapshot = receiver;
-    boolean continues = snapshot != null && snapshot.transfer == chunk.transfer();
-    if (chunk.snapshot() <= core.decided()) {
-      if (continues) {
-        drop(); // this replica has learned all of that in another way
-        ask();
-      }
-      return;
-    }
-    long now = core.process().clock().now();
-    if (snapshot == null || !continues) {
-      if (snapshot != null && snapshot.arrived() > 0 && chunk.offset() > 0) {
-        return; // late: that transfer was given up
-      }
-      drop();
-      snapshot = new SnapshotReceiver(chunk, owner.stage(), now);
-      receiver = snapshot;
-    }
-    try {
-      if (!snapshot.add(chunk, now)) {
-        return; // repeated, or an earlier one is missing; the timer asks again
-      }
-    } catch (MalformedValueException notOurs) {
-      noSnapshot("the snapshot of replica " + from + " is not readable: " + notOurs.getMessage());
-      reject(); // the next replica is asked when the timer runs out
-      return;
-    }
-    helpless = 0;
-    if (snapshot.arrived() > core.settings().snapshotBytesMax()) {
-      noSnapshot(
-          "the snapshot of replica "
-              + from
-              + SnapshotCodec.tooLarge(core.settings(), snapshot.arrived()));
-      reject();
-      return;
-    }
-    if (snapshot.isComplete()) {
-      receiver = null;
-      over = snapshot.transfer;
-      boolean installed = owner.install(snapshot.index, snapshot.frame(), snapshot.state());
-      snapshot.close();
-      if (!installed) {
-        return;
-      }
-    }
-    if (active) {
-      ask();
+    if (takesChunk(from, chunk.snapshot(), chunk.offset())) {
+      owner.seen(chunk.proposal());
+      took(from, download.add(from, chunk));
     }
   }
 
   /** A part of a snapshot has arrived from a replica of an earlier release. */
   void received(int from, LogMessage.Chunk chunk) {
-    if (!owner.follows() || !active || from != peer) {
-      return;
-    }
-    owner.seen(chunk.proposal());
-    if (chunk.total() > core.settings().snapshotBytesMax()) {
-      noSnapshot(
-          "the snapshot of replica "
-              + from
-              + SnapshotCodec.tooLarge(core.settings(), chunk.total()));
-    }
-    boolean fits =
-        chunk.snapshot() > core.decided()
-            && chunk.total() >= 0
-            && chunk.total() <= SnapshotCodec.wholeBytesMax(core.settings())
-            && chunk.offset() <= chunk.total()
-            && chunk.bytes().length() <= chunk.total() - chunk.offset();
-    if (chunk.offset() == 0 && chunk.snapshot() != partsOf) {
-      drop();
-      partsOf = chunk.snapshot();
-    }
-    if (!fits || chunk.snapshot() != partsOf || chunk.offset() != partsBytes) {
-      return; // late, or repeated; the timer asks again
-    }
-    parts.add(chunk.bytes());
-    partsBytes += chunk.bytes().length();
-    helpless = 0;
-    if (partsBytes == chunk.total()) {
-      ValueWriter whole = new ValueWriter((int) partsBytes);
-      parts.forEach(whole::putBytes);
-      drop();
-      if (!owner.install(chunk.snapshot(), whole.toValue(), null)) {
-        return; // the next replica is asked when the timer runs out
-      }
-    }
-    if (active) {
-      ask();
+    if (takesChunk(from, chunk.snapshot(), chunk.offset())) {
+      owner.seen(chunk.proposal());
+      took(from, download.add(from, chunk));
     }
   }
 
-  /** Another replica has no snapshot. The next one is asked when the timer runs out. */
+  /** The snapshot that begins to arrive first is taken, also from a source that was given up. */
+  private boolean takesChunk(int from, long snapshot, long offset) {
+    boolean takes =
+        owner.follows()
+            && ((isActive() && from == peer)
+                || from == download.sender()
+                || (offset == 0
+                    && (download.sender() == 0 || !hasSource())
+                    && phase != Phase.ENTRIES));
+    wanted = takes ? Math.max(wanted, snapshot) : wanted;
+    return takes;
+  }
+
+  private void took(int from, Download.Step step) {
+    if (core.isClosed()) {
+      return;
+    }
+    if (step == Download.Step.PROGRESS) {
+      progressed(from, download.sender() == 0 ? Phase.ENTRIES : Phase.SNAPSHOT);
+    } else if (step == Download.Step.REJECTED && isActive() && from == peer) {
+      giveUp();
+    }
+  }
+
+  /** Another replica has no snapshot. */
   void received(int from, LogMessage.Refused refused) {
-    if (active && from == peer) {
-      reject();
+    askedFor[from] = 0;
+    if (from == download.sender()) {
+      download.reject();
+    }
+    if (isActive() && from == peer) {
       noSnapshot("replica " + from + " cannot provide a snapshot: " + refused.why());
+      giveUp();
     }
   }
 
@@ -373,14 +516,25 @@ final class Transfer {
       attemptsAt = core.decided();
       attemptsSince = now;
       attempts = 0;
+      lacking = ProcessSet.none();
     }
     attempts++;
     if (attempts >= ATTEMPTS_TOLD && now - attemptsSince >= ATTEMPTS_TOLD_NANOS) {
       attempts = Integer.MIN_VALUE; // once is enough
+      ProcessSet silent =
+          core.configuration()
+              .replicas()
+              .without(lacking)
+              .without(ProcessSet.of(core.process().self()));
       noSnapshot(
-          "no reachable replica has the next entries. Start all replicas with their existing"
-              + " data on disk. If no replica has these entries, the entries are lost:"
-              + " create a new group from a backup ('remora replica --restore')");
+          !silent.isEmpty()
+              ? "replicas "
+                  + silent
+                  + " do not answer, and no other has the next entries. Start them with their existing"
+                  + " data on disk, and check that they can reach this replica"
+              : "no reachable replica has the next entries. Start all replicas with their existing"
+                  + " data on disk. If no replica has these entries, the entries are lost:"
+                  + " create a new group from a backup ('remora replica --restore')");
     }
   }
 }

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
+import org.remora.crash.log.format.Marker;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.state.EntryCache;
 import org.remora.crash.log.state.ReplicatedState;
@@ -41,6 +42,11 @@ final class TransferSource {
    */
   private static final int RESTORE_FACTOR = 4;
 
+  /**
+   * An inquiry is answered with entries up to this part of a chunk. Several replicas may answer.
+   */
+  private static final int INQUIRY_PART = 16;
+
   private final LogContext core;
   private final ReplicatedState state;
   private final Leadership leadership;
@@ -49,7 +55,10 @@ final class TransferSource {
   /** The snapshots that this replica sends, by receiver. Each is of its own moment. */
   private final Map<Integer, SnapshotSender> senders = new TreeMap<>();
 
-  /** The number of the last of them; 0 if there was none. */
+  /** The replicas that got a snapshot, or are getting one, and still need the entries after it. */
+  private final Set<Integer> receivers = new TreeSet<>();
+
+  /** The number of the last snapshot; 0 if there was none. */
   private long lastNumber;
 
   /** How many bytes of entries are kept beyond the usual bound for their receivers. */
@@ -102,7 +111,22 @@ final class TransferSource {
     if (fetch.next() < 1) {
       return;
     }
-    if (asked != null && fetch.next() <= core.decided()) {
+    boolean isOfTransfer = fetch.next() <= core.decided() + 1 || Marker.TRANSFER.is(fetch);
+    if (sent != null && isOfTransfer) {
+      sent.heardAt = core.process().clock().now();
+      if (fetch.next() > sent.index && fetch.snapshot() == LogMessage.Fetch.ANY_SNAPSHOT) {
+        senders.remove(from); // it has that state now
+        sent = null;
+      } else if (sent.encodes && fetch.snapshot() != sent.number) {
+        return; // any answer would overtake the chunk, and make it look lost
+      }
+    }
+    if (asked != null && isOfTransfer) {
+      if (fetch.next() >= cache.first()
+          && fetch.next() <= cache.next()
+          && cache.fits(fetch.next(), core.settings().chunkBytes())) {
+        receivers.remove(from);
+      }
       awaitNext();
     }
     if (sent != null && fetch.snapshot() == sent.number) {
@@ -118,6 +142,8 @@ final class TransferSource {
           from,
           new LogMessage.Entries(
               leadership.highestSeen(), core.decided(), fetch.next(), List.of()));
+    } else if (wantsOffer(fetch)) {
+      core.send(from, new LogMessage.Offer(core.decided(), cache.first()));
     } else if (fetch.next() >= cache.first()) {
       core.send(
           from,
@@ -147,6 +173,15 @@ final class TransferSource {
     }
   }
 
+  private boolean wantsOffer(LogMessage.Fetch fetch) {
+    if (fetch.snapshot() != LogMessage.Fetch.ANY_SNAPSHOT || fetch.offset() == 0) {
+      return false;
+    }
+    return fetch.next() < cache.first()
+        || (fetch.offset() == LogMessage.Fetch.INQUIRY
+            && !cache.fits(fetch.next(), core.settings().chunkBytes() / INQUIRY_PART));
+  }
+
   /**
    * Begins to send the present state to a replica; returns null, and refuses, if that fails, or has
    * failed a short time ago.
@@ -168,6 +203,7 @@ final class TransferSource {
       SnapshotSender begun =
           new SnapshotSender(lastNumber, core.decided(), parts, core.settings().chunkBytes(), now);
       senders.put(to, begun);
+      receivers.add(to);
       return begun;
     } catch (Throwable thrown) { // the user's code: affects only the replica that asked
       refuse(to, "the state machine's snapshot code threw " + Thrown.text(thrown), thrown);
@@ -178,10 +214,10 @@ final class TransferSource {
   /**
    * A replica asks for its snapshot from {@code offset} on.
    *
-   * <p>It repeats a request only after a silence. Repetitions that arrive together have waited here
-   * while the event loop was busy, for example with the copy of a large state. They are answered
-   * once. Otherwise the same chunks would fill the link, and the replica would give up before the
-   * next ones arrive.
+   * <p>A replica of an earlier release repeats its request after each silence. Repetitions that
+   * arrive together have waited here while the event loop was busy, for example with the copy of a
+   * large state. They are answered once. Otherwise the same chunks would fill the link, and the
+   * replica would give up before the next ones arrive.
    */
   private void answer(int to, SnapshotSender snapshot, long offset) {
     long since = core.process().clock().now() - snapshot.askedAt;
@@ -192,16 +228,51 @@ final class TransferSource {
     snapshot.askedAt = core.process().clock().now();
   }
 
+  /** Encodes a chunk on the archive's thread, because taking a part may take long. */
+  private void encodeNext(int to, SnapshotSender snapshot) {
+    snapshot.encodes = true;
+    state
+        .keeper()
+        .offload(
+            () -> {
+              try {
+                SnapshotSender.Encoded chunk = snapshot.encode();
+                resume(
+                    to,
+                    snapshot,
+                    () -> {
+                      snapshot.add(chunk);
+                      send(to, snapshot);
+                    });
+              } catch (Throwable thrown) { // the user's code: affects only the replica that asked
+                resume(
+                    to,
+                    snapshot,
+                    () ->
+                        refuse(
+                            to,
+                            "the state machine's snapshot code threw " + Thrown.text(thrown),
+                            thrown));
+              }
+            });
+  }
+
+  private void resume(int to, SnapshotSender snapshot, Runnable step) {
+    core.process()
+        .execute(
+            () -> {
+              snapshot.encodes = false;
+              if (!core.isClosed() && senders.get(to) == snapshot) {
+                step.run();
+              }
+            });
+  }
+
   /** Sends a replica the next chunks of its snapshot. */
   private void send(int to, SnapshotSender snapshot) {
     long now = core.process().clock().now();
-    List<LogMessage.SnapshotChunk> due;
-    try {
-      due = snapshot.due(leadership.highestSeen());
-    } catch (Throwable thrown) { // the user's code: affects only the replica that asked
-      refuse(to, "the state machine's snapshot code threw " + Thrown.text(thrown), thrown);
-      return;
-    }
+    snapshot.heardAt = now; // the time for encoding is not the receiver's silence
+    List<LogMessage.SnapshotChunk> due = snapshot.due(leadership.highestSeen());
     if (snapshot.bytes() > core.settings().snapshotBytesMax()) {
       refuse(to, "the state" + SnapshotCodec.tooLarge(core.settings(), snapshot.bytes()), null);
       return;
@@ -218,6 +289,9 @@ final class TransferSource {
       restoredAt = Math.max(restoredAt, now + RESTORE_FACTOR * (now - snapshot.begunAt));
     }
     awaitNext();
+    if (snapshot.room() > 0 && !snapshot.encodes) {
+      encodeNext(to, snapshot);
+    }
   }
 
   private void keepAtLeast(long bytes) {
@@ -352,21 +426,23 @@ final class TransferSource {
       asked.cancel();
     }
     long now = core.process().clock().now();
-    // A receiver whose messages are lost asks again for this long; see Transfer.silent.
-    long patience = (SnapshotReceiver.SILENCES + 2) * core.settings().timing().silenceNanos();
-    senders.values().removeIf(snapshot -> now - snapshot.askedAt > patience);
+    // A receiver that waits sends markers far more often; see Transfer.silent.
+    long patience = Transfer.SNAPSHOT_SILENCES * core.settings().timing().silenceNanos();
+    senders.values().removeIf(snapshot -> !snapshot.encodes && now - snapshot.heardAt > patience);
     long usual = core.settings().timing().holdBackNanos();
     asked =
         core.after(
-            Math.max(senders.isEmpty() ? usual : Math.max(usual, patience), restoredAt - now),
+            Math.max(receivers.isEmpty() ? usual : Math.max(usual, patience), restoredAt - now),
             () -> {
               asked = null;
-              if (legacy != null && !legacy.isComplete()) {
-                awaitNext(); // its receivers were told to wait
+              if ((legacy != null && !legacy.isComplete())
+                  || senders.values().stream().anyMatch(snapshot -> snapshot.encodes)) {
+                awaitNext(); // the receivers wait for this replica
                 return;
               }
               legacy = null;
               senders.clear();
+              receivers.clear();
               keep(0);
             });
   }

@@ -33,6 +33,11 @@ public final class Appends {
 
     /** A session that this run of the replica has asked for was opened. */
     void sessionOpened();
+
+    /**
+     * The number of the marker that will follow a command which is sent now; 0 without a leader.
+     */
+    long nextMarker();
   }
 
   private final LogContext core;
@@ -250,6 +255,7 @@ public final class Appends {
   private void push(LocalSession session, LocalSession.Pending pending) {
     LeaderTerm current = owner.term();
     if (current == null) {
+      pending.marker = owner.nextMarker();
       forward(List.of(session.command(pending)));
     } else if (current.isLeading() && pending.queuedIn != current.proposal) {
       if (current.enqueue(session.command(pending))) {
@@ -279,8 +285,10 @@ public final class Appends {
     }
   }
 
-  /** Sends all pending commands to the present leader. */
-  void pushAll() {
+  /**
+   * Sends the present leader the pending commands, except those sent after the marker {@code lost}.
+   */
+  void pushAll(long lost) {
     byNumber.values().forEach(this::pushOpening);
     for (LocalSession session : byId.values()) {
       if (session.count() == 0) {
@@ -295,6 +303,10 @@ public final class Appends {
       List<Command> commands = new ArrayList<>();
       int bytes = 0;
       for (LocalSession.Pending each : waiting) {
+        if (each.marker > lost) {
+          continue;
+        }
+        each.marker = owner.nextMarker();
         Command command = session.command(each);
         if (bytes + command.bytes() > core.settings().entryBytes()) {
           forward(commands);

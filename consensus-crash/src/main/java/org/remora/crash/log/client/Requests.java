@@ -3,6 +3,8 @@ package org.remora.crash.log.client;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.format.LogMessage;
+import org.remora.crash.log.format.Marker;
 import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.state.ReplicatedState;
@@ -10,8 +12,8 @@ import org.remora.crash.log.state.Sessions;
 
 /**
  * The pending requests of this replica's callers: {@link Appends} and {@link Reads}. This class
- * decides whether a new request is accepted, and sends the pending ones again until they are
- * answered.
+ * decides whether a new request is accepted, and sends the pending ones again when the leader
+ * changes, or a {@link Marker} shows that they were lost.
  */
 public final class Requests implements Appends.Owner, Reads.Owner {
   /** The replica, as far as this part needs it. */
@@ -42,6 +44,19 @@ public final class Requests implements Appends.Owner, Reads.Owner {
   private boolean resendSet;
 
   private long resendNanos;
+
+  /** The receiver of the last requests, and the newest term that was known then. */
+  private int sentTo;
+
+  private long sentIn;
+
+  /** The number of the next marker. Pending commands before the marker {@link #lost} are lost. */
+  private long marker = 1;
+
+  private long lost;
+
+  /** The echo that waits until this replica has applied as much as its sender. */
+  private LogMessage.@Nullable Entries echo;
 
   private boolean drains;
 
@@ -120,10 +135,56 @@ public final class Requests implements Appends.Owner, Reads.Owner {
     result.completeExceptionally(owner.overloadedException(why));
   }
 
-  /** Sends all pending requests to the present leader. */
+  /** Sends the present leader all pending requests that it may lack. */
   public void pushAll() {
-    appends.pushAll();
+    var unused = nextMarker();
+    appends.pushAll(lost);
     reads.pushAll();
+  }
+
+  @Override
+  public long nextMarker() {
+    if (sentTo != target() || sentIn != leadership.leaderProposal()) {
+      sentTo = target();
+      sentIn = leadership.leaderProposal();
+      lost = marker++;
+      echo = null;
+    }
+    return sentTo == 0 ? 0 : marker;
+  }
+
+  private void resend() {
+    if (term() != null) {
+      pushAll();
+    } else if (nextMarker() != 0) {
+      core.send(sentTo, Marker.REQUESTS.of(marker++));
+    }
+  }
+
+  /** Another replica has sent a marker after its requests. */
+  public void received(int from, LogMessage.Fetch itsMarker) {
+    LeaderTerm current = term();
+    if (current != null && current.isLeading()) {
+      current.echo(from, itsMarker.next());
+    }
+  }
+
+  /** The leader has decided all commands that it has got before a marker. */
+  public void received(int from, LogMessage.Entries echoed) {
+    // A higher number is of an earlier run.
+    if (from == sentTo && echo == null && Marker.REQUESTS.echoedBy(echoed) < marker) {
+      echo = echoed;
+      resendLost();
+    }
+  }
+
+  private void resendLost() {
+    LogMessage.Entries echoed = echo;
+    if (echoed != null && core.decided() >= echoed.decided()) {
+      echo = null;
+      lost = Math.max(lost, Marker.REQUESTS.echoedBy(echoed));
+      pushAll();
+    }
   }
 
   @Override
@@ -145,7 +206,7 @@ public final class Requests implements Appends.Owner, Reads.Owner {
               core.decided() > before
                   ? core.settings().timing().resendNanos()
                   : Math.min(2 * resendNanos, 16 * core.settings().timing().resendNanos());
-          pushAll();
+          resend();
           resendLater();
         });
   }
@@ -154,6 +215,7 @@ public final class Requests implements Appends.Owner, Reads.Owner {
   public void advanced() {
     reads.answer();
     appends.admitLater();
+    resendLost();
   }
 
   /** Refuses all further requests. */

@@ -2,6 +2,7 @@ package org.remora.crash.log.context;
 
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
@@ -37,6 +38,11 @@ public final class Messenger {
   /** Sets the receiver of the encoded messages. */
   public void onReceive(Links.Receiver receiver) {
     links.onReceive(receiver);
+  }
+
+  /** As {@link Links#onBreak}. */
+  public void onBreak(IntConsumer listener) {
+    links.onBreak(listener);
   }
 
   /** The message in a value; null if this release cannot read it. It then counts as lost. */

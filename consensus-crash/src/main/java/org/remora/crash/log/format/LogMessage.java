@@ -40,12 +40,27 @@ public sealed interface LogMessage {
    * @param next the first entry that it misses
    * @param snapshot the snapshot of which it has a part already: the number of its transfer, or its
    *     index if it arrives in chunks of the other kind. {@link #ANY_SNAPSHOT} or 0 for none
-   * @param offset how many bytes of that snapshot it has
+   * @param offset how many bytes of that snapshot it has. With {@link #ANY_SNAPSHOT} it is 0,
+   *     {@link #INQUIRY} or {@link #NO_SNAPSHOT}; earlier releases take each for 0
    */
   record Fetch(long next, long snapshot, long offset) implements LogMessage {
     /** Stands for no snapshot. The numbers of transfers are below this one. */
     public static final long ANY_SNAPSHOT = -1;
+
+    /** Asks for the missing entries if they are few, and otherwise for an {@link Offer}. */
+    public static final long INQUIRY = 1;
+
+    /** Asks for an {@link Offer} in place of a snapshot. */
+    public static final long NO_SNAPSHOT = 2;
   }
+
+  /**
+   * The sender could help the replica that has asked.
+   *
+   * @param decided the last entry that the sender has applied
+   * @param first the first entry that it keeps; earlier ones need a snapshot
+   */
+  record Offer(long decided, long first) implements LogMessage {}
 
   /**
    * Decided entries.
@@ -214,6 +229,8 @@ public sealed interface LogMessage {
               .putInt(m.hashes.size());
       m.hashes.forEach(writer::putLong);
       return writer.toValue();
+    } else if (this instanceof Offer m) {
+      return new ValueWriter().putByte(15).putLong(m.decided).putLong(m.first).toValue();
     } else if (this instanceof Refused m) {
       return new ValueWriter().putByte(10).putValue(Value.of(m.why)).toValue();
     } else if (this instanceof Gather m) {
@@ -287,6 +304,7 @@ public sealed interface LogMessage {
                   reader.takeLong(),
                   reader.takeByte() == 1,
                   Membership.takeLongs(reader));
+          case 15 -> new Offer(reader.takeLong(), reader.takeLong());
           default -> throw Format.unknownKind("a message", kind);
         };
     reader.end();

@@ -40,6 +40,11 @@ final class CommitNotifier {
   /** The last entry that was sent to each replica. */
   private final long[] sent;
 
+  /** The marker that each replica has sent after the command {@link #marked}; 0 for none. */
+  private final long[] markers;
+
+  private final long[] marked;
+
   /** How many commands have entered the queue, and how many have left it. */
   private long queued;
 
@@ -59,6 +64,8 @@ final class CommitNotifier {
     first = new long[processes + 1];
     last = new long[processes + 1];
     sent = new long[processes + 1];
+    markers = new long[processes + 1];
+    marked = new long[processes + 1];
     leftAt = new long[layout.positions];
   }
 
@@ -96,6 +103,9 @@ final class CommitNotifier {
       if (first[p] != 0 && first[p] <= done) {
         first[p] = last[p] > done ? done + 1 : 0;
         tell(p, proposal, decided);
+        if (markers[p] != 0 && marked[p] <= done) {
+          echo(p, proposal);
+        }
       }
       anybody |= first[p] != 0;
     }
@@ -110,5 +120,22 @@ final class CommitNotifier {
     sent[to] = decided;
     // If the replica lacks an earlier entry, this makes it read a memory.
     core.send(to, new LogMessage.Notice(proposal, decided, false));
+  }
+
+  /** As {@link LeaderTerm#echo}. One marker of a replica waits at a time. */
+  void echo(int to, long marker, long proposal) {
+    if (markers[to] == 0) {
+      markers[to] = marker;
+      marked[to] = last[to];
+    }
+    if (first[to] == 0) {
+      core.send(to, new LogMessage.Notice(proposal, core.decided(), false));
+      echo(to, proposal);
+    }
+  }
+
+  private void echo(int to, long proposal) {
+    core.send(to, new LogMessage.Entries(proposal, core.decided(), markers[to], List.of()));
+    markers[to] = 0;
   }
 }

@@ -494,6 +494,11 @@ public final class LeaderTerm {
     queue.opened(number);
   }
 
+  /** Echoes a replica's marker once the commands that it has sent so far are decided. */
+  public void echo(int to, long marker) {
+    notifier.echo(to, marker, proposal);
+  }
+
   int queued() {
     return queue.size();
   }

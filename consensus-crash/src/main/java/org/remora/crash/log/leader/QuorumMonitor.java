@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
+import org.remora.crash.log.context.AdaptiveTimeout;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.Memories;
 import org.remora.memory.Forgettable;
@@ -39,9 +40,9 @@ public final class QuorumMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
   /**
-   * How many checks in a row must find a memory silent before that is reported, or a majority
-   * before the replica is cut off. Disks have pauses, and a leader that yields for each would help
-   * nobody.
+   * How many checks in a row must find a memory silent before that is reported, and at least a
+   * majority before the replica is cut off. Disks have pauses, and a leader that yields for each
+   * would help nobody.
    */
   public static final int LOOKS = 25;
 
@@ -53,7 +54,11 @@ public final class QuorumMonitor {
   /** For how many checks in a row each memory was silent. */
   private final int[] silentLooks;
 
-  private int cutOffLooks;
+  /** How long a majority may be silent. On a thin link, one large entry takes that long. */
+  private final AdaptiveTimeout timeout;
+
+  private long silentNanos;
+  private boolean cutOff;
   private boolean set;
 
   /** Whether it was logged that the log waits for memories. */
@@ -64,6 +69,7 @@ public final class QuorumMonitor {
     this.owner = owner;
     this.memories = memories;
     this.replicators = replicators;
+    timeout = new AdaptiveTimeout(core, LOOKS, 64 * LOOKS);
     silentLooks = new int[core.process().memories() + 1];
   }
 
@@ -103,7 +109,13 @@ public final class QuorumMonitor {
         silentLooks[m] = 0;
       }
     }
-    cutOffLooks = answering >= core.rules().quorum(members.size()) ? 0 : cutOffLooks + 1;
+    if (answering >= core.rules().quorum(members.size())) {
+      timeout.measured(silentNanos);
+      silentNanos = 0;
+    } else {
+      silentNanos += core.settings().timing().silenceNanos();
+    }
+    cutOff = silentNanos >= timeout.nanos();
     tellWhatIsMissing(emptied);
     if (isCutOff() != wasCutOff) {
       owner.stand();
@@ -152,7 +164,7 @@ public final class QuorumMonitor {
 
   /** Whether a majority of the memories has been silent for a while. */
   public boolean isCutOff() {
-    return cutOffLooks >= LOOKS;
+    return cutOff;
   }
 
   /** The memories that have been silent for long. */

@@ -8,6 +8,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.ReplicaStatus;
+import org.remora.crash.log.context.AdaptiveTimeout;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.Memories;
 import org.remora.crash.log.format.LogMessage;
@@ -46,6 +47,15 @@ public final class StatusProbe {
 
   private long until;
 
+  /** How long a round may take. It follows the round trips to the members. */
+  private final AdaptiveTimeout timeout;
+
+  /** Whether each process owes an answer in this round. */
+  private final boolean[] asked;
+
+  /** Whether a late answer has lengthened the timeout since this round began. */
+  private boolean wasLate;
+
   /** The last entry that was decided when the round began. */
   private long goal;
 
@@ -64,6 +74,8 @@ public final class StatusProbe {
     this.leadership = leadership;
     this.report = report;
     this.memories = memories;
+    timeout = new AdaptiveTimeout(core, 1, QuorumMonitor.LOOKS);
+    asked = new boolean[core.process().processes() + 1];
     answers = new boolean[core.process().memories() + 1];
     applied = new long[core.process().processes() + 1];
   }
@@ -90,7 +102,9 @@ public final class StatusProbe {
     }
     long number = ++round;
     goal = core.decided();
-    until = core.process().clock().now() + core.settings().timing().silenceNanos();
+    until = core.process().clock().now() + timeout.nanos();
+    wasLate = false;
+    Arrays.fill(asked, false);
     Arrays.fill(answers, !core.rules().asksMemories());
     Arrays.fill(applied, -1);
     applied[core.process().self()] = goal;
@@ -104,7 +118,7 @@ public final class StatusProbe {
               core.layout().region,
               core.layout().slotOf(core.process().self()),
               (outcome, value) -> {
-                if (number == round && outcome == Outcome.ACK) {
+                if (outcome == Outcome.ACK && isInTime(number)) {
                   answers[memory] = true;
                   look();
                 }
@@ -117,7 +131,8 @@ public final class StatusProbe {
   private void askReplicas() {
     long number = round;
     for (int replica : core.configuration().replicas().stream().toArray()) {
-      if (applied[replica] < goal) {
+      if (applied[replica] < goal && !asked[replica]) {
+        asked[replica] = true;
         core.send(replica, new LogMessage.Fetch(number, 0, 0));
       }
     }
@@ -131,10 +146,10 @@ public final class StatusProbe {
               }
               look();
               if (number == round && !now.isEmpty()) {
-                if (clock.now() >= until) {
-                  end();
-                } else {
+                if (clock.now() < until) {
                   askReplicas();
+                } else {
+                  end();
                 }
               }
             });
@@ -145,11 +160,22 @@ public final class StatusProbe {
     if (answer.first() < FAR) {
       return false;
     }
-    if (answer.first() == round && !now.isEmpty()) {
+    if (isInTime(answer.first())) {
+      asked[from] = false;
       applied[from] = answer.decided();
       look();
     }
     return true;
+  }
+
+  /** Whether an answer belongs to the running round. If not, the next round waits longer. */
+  private boolean isInTime(long number) {
+    boolean inTime = number == round && !now.isEmpty();
+    if (!inTime && !wasLate) {
+      wasLate = true;
+      timeout.measured(Long.MAX_VALUE);
+    }
+    return inTime;
   }
 
   private void look() {

@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.catchup.CatchUp;
 import org.remora.crash.log.client.Appends;
+import org.remora.crash.log.context.AdaptiveTimeout;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.Memories;
 import org.remora.crash.log.format.LogMessage;
@@ -140,6 +141,7 @@ public final class QuorumLossRecovery {
       Memories memories,
       Appends appends) {
     this.core = core;
+    timeout = new AdaptiveTimeout(core, 1, ROUNDS);
     this.founding = founding;
     this.keeper = keeper;
     this.leadership = leadership;
@@ -285,7 +287,7 @@ public final class QuorumLossRecovery {
                 core.send(
                     p,
                     new LogMessage.Gather(attempt, core.decided(), core.configuration().index())));
-    timer = core.after(core.settings().timing().silenceNanos(), this::askAgain);
+    timer = core.after(timeout.nanos(), this::askAgain);
     judge();
   }
 
@@ -306,6 +308,9 @@ public final class QuorumLossRecovery {
   }
 
   private boolean told;
+
+  /** The time of one round. */
+  private final AdaptiveTimeout timeout;
 
   private void tellWhatIsMissing() {
     if (told) {
@@ -408,6 +413,8 @@ public final class QuorumLossRecovery {
       return;
     }
     if (attempt == 0 || answer.number() != attempt) {
+      timeout.measured(Long.MAX_VALUE); // a round trip has taken longer than the attempt
+
       return;
     }
     answered[from] = answer.decided();

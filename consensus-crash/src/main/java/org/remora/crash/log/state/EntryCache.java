@@ -95,6 +95,12 @@ public final class EntryCache {
     return found;
   }
 
+  /** Whether all batches from {@code index} on, which must be kept, have at most so many bytes. */
+  public boolean fits(long index, int bytesUpTo) {
+    List<Value> found = from(index, bytesUpTo);
+    return index + found.size() == next && (found.isEmpty() || found.get(0).length() <= bytesUpTo);
+  }
+
   private int at(long index) {
     return (int) index & batches.length - 1;
   }

@@ -63,6 +63,11 @@ public final class LocalSession {
     /** The term in which it was put into the leader's queue; 0 for none. */
     public long queuedIn;
 
+    /**
+     * The number of the first marker that follows its last copy to a leader; 0 if none was sent.
+     */
+    public long marker;
+
     Pending(long sequence, Command.Kind kind, Value payload, CompletableFuture<Value> result) {
       this.sequence = sequence;
       this.kind = kind;

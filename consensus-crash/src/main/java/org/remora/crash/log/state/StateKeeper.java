@@ -252,6 +252,11 @@ public final class StateKeeper {
     }
   }
 
+  /** As {@link Archive#offload}. */
+  public void offload(Runnable job) {
+    archive.offload(job);
+  }
+
   /** Room for the state of another replica while it arrives. */
   public Archive.Staging stage() {
     return archive.stage();

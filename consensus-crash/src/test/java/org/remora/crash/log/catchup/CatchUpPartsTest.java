@@ -56,6 +56,11 @@ class CatchUpPartsTest {
 
     @Override
     public void seekLeader() {}
+
+    @Override
+    public boolean hasSource() {
+      return false;
+    }
   }
 
   @Nested
@@ -65,11 +70,16 @@ class CatchUpPartsTest {
 
     @Test
     void theNextReplicaIsAskedIfTheFirstIsSilent() {
-      run(1 + settings().timing().silenceNanos() / LogWorld.DELAY, () -> transfer.begin(2));
+      run(1 + settings().timing().silenceNanos() / LogWorld.DELAY, () -> transfer.begin(2, 0));
       assertThat(sent).extracting(Sent::to).containsExactly(2, 3);
       transfer.received(3, new LogMessage.Entries(4, 1, 1, List.of(batch("red"))));
       assertThat(learned).containsExactly(batch("red"));
       assertThat(ended).isOne();
+    }
+
+    @Override
+    public int leader() {
+      return 0;
     }
 
     @Override
@@ -83,7 +93,7 @@ class CatchUpPartsTest {
     }
 
     @Override
-    public boolean install(long index, Value snapshot, @Nullable Iterator<Value> parts) {
+    public boolean install(int from, long index, Value snapshot, @Nullable Iterator<Value> parts) {
       return false;
     }
   }

@@ -58,7 +58,7 @@ class SnapshotChunksTest {
         long offset = isRepeated ? asked.get(message) : asked.remove(message);
         if (!isLost) {
           sender.askedFrom(offset);
-          List<LogMessage.SnapshotChunk> due = sender.due(1);
+          List<LogMessage.SnapshotChunk> due = due(sender);
           assertThat(due).hasSizeLessThanOrEqualTo(SnapshotSender.CHUNKS);
           chunks.addAll(due);
         }
@@ -67,8 +67,8 @@ class SnapshotChunksTest {
         LogMessage.SnapshotChunk chunk = isRepeated ? chunks.get(at) : chunks.remove(at);
         if (!isLost) {
           receiver =
-              receiver == null ? new SnapshotReceiver(chunk, Archive.NONE.stage(), 0) : receiver;
-          if (receiver.add(chunk, 0)) {
+              receiver == null ? new SnapshotReceiver(chunk, Archive.NONE.stage()) : receiver;
+          if (receiver.add(chunk)) {
             asked.add(receiver.arrived());
           }
         }
@@ -82,9 +82,16 @@ class SnapshotChunksTest {
   void aSnapshotThatEndsWithinAPartIsRefused() {
     SnapshotSender sender =
         new SnapshotSender(-2, 7, List.of(Value.of("a long part")).iterator(), 8, 0);
-    LogMessage.SnapshotChunk first = sender.due(1).get(0);
+    LogMessage.SnapshotChunk first = due(sender).get(0);
     var cutOff = new LogMessage.SnapshotChunk(1, 7, -2, 0, true, first.bytes());
-    SnapshotReceiver receiver = new SnapshotReceiver(cutOff, Archive.NONE.stage(), 0);
-    assertThatThrownBy(() -> receiver.add(cutOff, 0)).isInstanceOf(MalformedValueException.class);
+    SnapshotReceiver receiver = new SnapshotReceiver(cutOff, Archive.NONE.stage());
+    assertThatThrownBy(() -> receiver.add(cutOff)).isInstanceOf(MalformedValueException.class);
+  }
+
+  private static List<LogMessage.SnapshotChunk> due(SnapshotSender sender) {
+    while (sender.room() > 0) {
+      sender.add(sender.encode());
+    }
+    return sender.due(1);
   }
 }

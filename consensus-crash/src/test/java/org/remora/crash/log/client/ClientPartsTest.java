@@ -85,6 +85,11 @@ class ClientPartsTest {
     public void resendLater() {}
 
     @Override
+    public long nextMarker() {
+      return 1;
+    }
+
+    @Override
     public void sessionOpened() {}
 
     @Override

@@ -1,0 +1,155 @@
+package org.remora.crash.log.catchup;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.format.LogMessage;
+import org.remora.crash.log.state.SnapshotCodec;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+
+/** The snapshot that is arriving from another replica, in either format. */
+final class Download {
+  /** The effect of a chunk. */
+  enum Step {
+    NONE,
+    PROGRESS,
+    REJECTED
+  }
+
+  private final LogContext core;
+  private final Transfer.Owner owner;
+  private final Consumer<String> warnings;
+
+  /** The replica whose snapshot has partly arrived; 0 for none. */
+  private int sender;
+
+  private @Nullable SnapshotReceiver receiver;
+
+  /** The number of the last transfer that is over for good. Late chunks of it do not count. */
+  private long over;
+
+  /**
+   * The parts from a replica of an earlier release. Together they are one value, of at most 2 GiB.
+   */
+  private final List<Value> parts = new ArrayList<>();
+
+  private long partsOf;
+  private long partsBytes;
+
+  Download(LogContext core, Transfer.Owner owner, Consumer<String> warnings) {
+    this.core = core;
+    this.owner = owner;
+    this.warnings = warnings;
+  }
+
+  int sender() {
+    return sender;
+  }
+
+  /** Asks a replica for more of its snapshot, or for a new one. */
+  LogMessage.Fetch request(int of) {
+    long next = core.decided() + 1;
+    if (of == sender && receiver != null) {
+      return new LogMessage.Fetch(next, receiver.transfer, receiver.arrived());
+    }
+    return of == sender && partsBytes > 0
+        ? new LogMessage.Fetch(next, partsOf, partsBytes)
+        : new LogMessage.Fetch(next, LogMessage.Fetch.ANY_SNAPSHOT, 0);
+  }
+
+  /** Drops what has arrived, and ignores the rest. */
+  void reject() {
+    over = receiver != null ? receiver.transfer : over;
+    drop();
+  }
+
+  private Step reject(int from, String why) {
+    warnings.accept("the snapshot of replica " + from + why);
+    reject();
+    return Step.REJECTED;
+  }
+
+  void drop() {
+    if (receiver != null) {
+      receiver.close();
+      receiver = null;
+    }
+    sender = 0;
+    parts.clear();
+    partsOf = 0;
+    partsBytes = 0;
+  }
+
+  /** Adds a chunk, and installs the snapshot if it is complete. */
+  Step add(int from, LogMessage.SnapshotChunk chunk) {
+    SnapshotReceiver snapshot = receiver;
+    boolean continues = snapshot != null && snapshot.transfer == chunk.transfer();
+    if (chunk.transfer() == over || chunk.snapshot() <= core.decided()) {
+      if (continues) {
+        drop(); // this replica has learned all of that in another way
+      }
+      return continues ? Step.PROGRESS : Step.NONE;
+    }
+    if (snapshot == null || !continues) {
+      if (snapshot != null && snapshot.arrived() > 0 && chunk.offset() > 0) {
+        return Step.NONE; // late: that transfer was given up
+      }
+      drop();
+      snapshot = new SnapshotReceiver(chunk, owner.stage());
+      receiver = snapshot;
+      sender = from;
+    }
+    try {
+      if (!snapshot.add(chunk)) {
+        return Step.NONE; // repeated, or an earlier one is missing
+      }
+    } catch (MalformedValueException notOurs) {
+      return reject(from, " is not readable: " + notOurs.getMessage());
+    }
+    if (snapshot.arrived() > core.settings().snapshotBytesMax()) {
+      return reject(from, SnapshotCodec.tooLarge(core.settings(), snapshot.arrived()));
+    }
+    if (!snapshot.isComplete()) {
+      return Step.PROGRESS;
+    }
+    receiver = null;
+    sender = 0;
+    over = snapshot.transfer;
+    boolean installed = owner.install(from, snapshot.index, snapshot.frame(), snapshot.state());
+    snapshot.close();
+    return installed ? Step.PROGRESS : Step.REJECTED;
+  }
+
+  /** As above, from a replica of an earlier release. */
+  Step add(int from, LogMessage.Chunk chunk) {
+    if (chunk.total() > core.settings().snapshotBytesMax()) {
+      return reject(from, SnapshotCodec.tooLarge(core.settings(), chunk.total()));
+    }
+    boolean fits =
+        chunk.snapshot() > core.decided()
+            && chunk.total() >= 0
+            && chunk.total() <= SnapshotCodec.wholeBytesMax(core.settings())
+            && chunk.offset() <= chunk.total()
+            && chunk.bytes().length() <= chunk.total() - chunk.offset();
+    // Snapshots of the same entry may differ in their bytes, so those of two replicas never mix.
+    if (fits && chunk.offset() == 0 && (from != sender || chunk.snapshot() != partsOf)) {
+      drop();
+      sender = from;
+      partsOf = chunk.snapshot();
+    }
+    if (!fits || from != sender || chunk.snapshot() != partsOf || chunk.offset() != partsBytes) {
+      return Step.NONE; // late, or repeated
+    }
+    parts.add(chunk.bytes());
+    partsBytes += chunk.bytes().length();
+    if (partsBytes < chunk.total()) {
+      return Step.PROGRESS;
+    }
+    Value whole = SnapshotSender.join(parts, (int) partsBytes);
+    drop();
+    return owner.install(from, chunk.snapshot(), whole, null) ? Step.PROGRESS : Step.REJECTED;
+  }
+}
