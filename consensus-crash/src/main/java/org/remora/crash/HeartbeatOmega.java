@@ -4,13 +4,13 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import org.remora.memory.Lane;
+import org.jspecify.annotations.Nullable;
 import org.remora.memory.LegalChange;
 import org.remora.memory.Links;
 import org.remora.memory.Machine;
-import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Value;
 import org.slf4j.Logger;
@@ -25,7 +25,8 @@ import org.slf4j.LoggerFactory;
  * if the counter moved since the last period, and falls by one if the counter stood still although
  * some memory answered. Two thresholds add hysteresis, so that a single late heartbeat changes
  * nothing: a suspected process counts as alive again at the upper threshold, and a live process is
- * suspected at the lower threshold. The leader is the live process with the lowest number.
+ * suspected at the lower threshold. The leader is the live process with the lowest number, except
+ * in adaptive mode.
  *
  * <p>A counter has moved if it is higher than the highest value seen at any memory since its
  * process last started. It has also moved if it is lower than before at the same memory: a
@@ -69,6 +70,10 @@ import org.slf4j.LoggerFactory;
  * time to see it alive. Otherwise this process and its replacement would both believe that they
  * lead during that time, and would keep taking over from each other.
  *
+ * <p>In adaptive mode, a leader that has made its {@link #claim}, as the replicated log does, stays
+ * until it is suspected, yields, or most other processes cannot connect to it. {@code Election} has
+ * the rules.
+ *
  * <p>Some backends also report when a process's message connection breaks ({@link Links#onBreak}).
  * After such a break a process is suspected once its counter has not changed for {@value
  * #STILL_AT_BREAK} periods, whatever its timeout.
@@ -93,15 +98,6 @@ public final class HeartbeatOmega implements Omega {
   /** The largest size of a group to which processes were added. */
   private static final int PROCESSES_MAX = 1024;
 
-  /** Flag in the counter of a process that asks not to be the leader. */
-  private static final long MARK = 1L << 62;
-
-  /**
-   * A counter that is at most this far below the newest one comes from a memory that lags. If it is
-   * further below, its process has restarted.
-   */
-  private static final int LAG_MAX = 256;
-
   /** The longest silence that is counted, in periods. */
   private static final int STILL_MAX = 1 << 29;
 
@@ -123,28 +119,12 @@ public final class HeartbeatOmega implements Omega {
   private final ProcessContext process;
   private final Settings settings;
 
-  /** The heartbeats of the processes that the group began with. */
-  private final Region region;
-
-  private final int first;
-  private final List<Lane> lanes = new ArrayList<>();
-  private final boolean[] lanesBusy;
+  private final HeartbeatExchange exchange;
+  private final Election election;
   private final Links links;
   private final List<Runnable> listeners = new ArrayList<>();
 
-  /**
-   * The last counter read, by source and process. Source 0 is the process's messages; then follow
-   * {@link #region} at each memory, and {@link #everybody} at each memory.
-   */
-  private final long[][] counters;
-
-  /** By process: the newest counter read from any source. */
-  private final long[] newest;
-
   private final boolean[] moved;
-
-  /** Whether some memory has answered in this period. */
-  private boolean answered;
 
   private final int[] scores;
   private final boolean[] alive;
@@ -166,11 +146,27 @@ public final class HeartbeatOmega implements Omega {
 
   private final HeartbeatTimeouts timeouts;
 
-  /** The send time of the newest answered read: no counter is known to be newer. */
-  private long readAt;
-
-  /** By process: {@link #readAt} when its counter last moved. */
+  /** By process: {@link HeartbeatExchange#readAt} when its counter last moved. */
   private final long[] movedAt;
+
+  /** By process: whether it has lost the lead by its silence, and has not moved since. */
+  private final boolean[] silenced;
+
+  /** By memory, from 0: the time up to which {@link #leader} reflects its heartbeats. */
+  private final long[] judgedTo;
+
+  /** A claim needs the answers to reads that began after this time. */
+  private long confirmsAfter = Long.MIN_VALUE;
+
+  /** Repeats a refused claim; null if none waits. */
+  private @Nullable Runnable claimant;
+
+  private boolean repeatsClaim;
+
+  /**
+   * The time that this process has lost in pauses. All other times but those of beats exclude it.
+   */
+  private long pausedNanos;
 
   private long beatAt;
   private long beatDue;
@@ -189,15 +185,14 @@ public final class HeartbeatOmega implements Omega {
     this.process = process;
     this.settings = settings;
     int processes = process.processes();
-    first = settings.first == 0 ? processes : settings.first;
-    region = region(first);
-    for (int memory = 1; memory <= process.memories(); memory++) {
-      lanes.add(new Lane(process.memory(memory)));
-    }
-    lanesBusy = new boolean[lanes.size()];
+    exchange =
+        new HeartbeatExchange(process, settings.first == 0 ? processes : settings.first, this::saw);
+    judgedTo = new long[process.memories()];
+    exchange.copyAnswerTimes(judgedTo);
     links = process.links(ID, beat -> "beat " + beat.word());
-    counters = new long[2 * lanes.size() + 1][processes + 1];
-    newest = new long[processes + 1];
+    long longest = settings.periodNanos * settings.fall() * HeartbeatTimeouts.PATIENCE_MAX;
+    election = new Election(process, links, isCalm(), longest);
+    silenced = new boolean[processes + 1];
     moved = new boolean[processes + 1];
     scores = new int[processes + 1];
     alive = new boolean[processes + 1];
@@ -224,7 +219,7 @@ public final class HeartbeatOmega implements Omega {
      * Called on the event loop after a minute with many false suspicions, and again only when a
      * longer period is recommended than before.
      *
-     * @param changes how often the leader changed in that minute
+     * @param changes how often a live leader was replaced in that minute
      * @param calmerPeriodNanos the recommended time between two heartbeats, in nanoseconds: long
      *     enough to tolerate the longest silence that led to a false suspicion
      */
@@ -234,7 +229,7 @@ public final class HeartbeatOmega implements Omega {
   private void warn(int often, long calmerPeriodNanos) {
     long millis = (calmerPeriodNanos + 999_999) / 1_000_000;
     LOG.warn(
-        "process {}: the leader changed {} times in a minute, though no process had crashed:"
+        "process {}: the leader changed {} times in a minute because a live one was suspected:"
             + " set heartbeat-micros to at least {} on this machine",
         process.self(),
         often,
@@ -357,7 +352,7 @@ public final class HeartbeatOmega implements Omega {
     HeartbeatOmega omega = new HeartbeatOmega(process, settings);
     process.execute(
         () -> {
-          omega.links.onReceive((from, beat) -> omega.saw(0, from, beat.word()));
+          omega.links.onReceive((from, beat) -> omega.exchange.saw(0, from, beat.word()));
           omega.links.onBreak(omega::broke);
           omega.beat();
         });
@@ -407,9 +402,51 @@ public final class HeartbeatOmega implements Omega {
     if (back != standsBack) {
       back = standsBack;
       if (back) {
+        election.withdraw();
         doubtOneself();
       }
       lead();
+    }
+  }
+
+  @Override
+  public boolean claim(ProcessSet memories, Runnable again) {
+    if (!isCalm()) {
+      return true;
+    }
+    long now = process.clock().now() - pausedNanos;
+    if (claimant == null && !repeatsClaim) {
+      // No leader is replaced within half a timeout, so reads of that age are new enough.
+      confirmsAfter =
+          Math.max(
+              confirmsAfter,
+              Math.min(
+                  beatAt - pausedNanos, now - settings.periodNanos * (settings.fall() / 2 + 1)));
+    }
+    boolean confirmed = 2 * memories.stream().filter(this::hasConfirmed).count() > memories.size();
+    claimant = confirmed ? null : again;
+    if (confirmed) {
+      election.tookOver(now);
+    }
+    return confirmed;
+  }
+
+  @Override
+  public boolean awaits(int memory) {
+    return claimant != null && memory <= judgedTo.length && !hasConfirmed(memory);
+  }
+
+  private boolean hasConfirmed(int memory) {
+    return memory <= judgedTo.length && judgedTo[memory - 1] > confirmsAfter;
+  }
+
+  private void repeatClaim() {
+    Runnable again = claimant;
+    if (again != null) {
+      claimant = null;
+      repeatsClaim = true;
+      again.run();
+      repeatsClaim = false;
     }
   }
 
@@ -442,25 +479,30 @@ public final class HeartbeatOmega implements Omega {
     return settings.calmNanos > 0;
   }
 
+  private boolean usesMessages() {
+    return settings.byMessage || process.memories() == 0;
+  }
+
   private void beat() {
     long now = process.clock().now();
     if (counter == 0) {
       minuteFrom = now;
-      readAt = now;
+      exchange.readAt = now;
       Arrays.fill(movedAt, now);
     } else if (isCalm()) {
       feelLateness((int) Math.min(STILL_MAX, (now - beatAt) / settings.periodNanos));
     }
-    if (settings.byMessage || lanes.isEmpty()) {
-      readAt = now;
+    long awake = now - pausedNanos;
+    if (usesMessages()) {
+      exchange.readAt = awake;
     }
     beatAt = now;
-    judge();
-    counter++;
-    lanes.replaceAll(this::lane);
-    lanes.forEach(this::exchange);
-    if (settings.byMessage || lanes.isEmpty()) {
-      links.broadcast(Value.ofWord(beatOf()));
+    judge(awake);
+    repeatClaim();
+    long word = election.next(++counter, abdicated || back, awake);
+    exchange.send(word, awake);
+    if (usesMessages()) {
+      links.broadcast(Value.ofWord(word));
     }
     tellUnrest(now);
     // The next beat is scheduled from when this one was due, not from now: otherwise every delay
@@ -477,14 +519,22 @@ public final class HeartbeatOmega implements Omega {
     int self = process.self();
     still[self] = late;
     if (late >= timeouts.of(self)) {
-      // The others may have suspected this process.
-      doubtOneself();
+      // The others may have suspected this process. If one has replaced it, a higher claim says so.
+      confirmsAfter = beatAt - pausedNanos;
+      if (!election.claims(self)) {
+        doubtOneself();
+      }
     }
+    int counted = late;
     for (int p = 1; p <= process.processes(); p++) {
       if (p != self) {
         timeouts.fit(p, late);
+        counted = Math.min(counted, timeouts.of(p) / 4 + 1);
       }
     }
+    // A memory in this JVM has paused too, and lacks the heartbeats of that time. A part of the
+    // pause counts as silence all the same, so that a process that is always late notices a crash.
+    pausedNanos += (late - counted) * settings.periodNanos;
   }
 
   private void tellUnrest(long now) {
@@ -500,91 +550,17 @@ public final class HeartbeatOmega implements Omega {
     changes = 0;
   }
 
-  private long beatOf() {
-    return abdicated || back ? counter | MARK : counter;
-  }
-
-  /**
-   * The lane to use: {@code known}, or its successor if the memory has lost its contents and is
-   * back. An emptied memory reports no heartbeats yet. That must not count against any process, so
-   * its old counters are forgotten.
-   */
-  private Lane lane(Lane known) {
-    Lane next = known.successor();
-    if (next == null) {
-      return known;
-    }
-    lanesBusy[known.number() - 1] = false;
-    Arrays.fill(counters[known.number()], 0);
-    Arrays.fill(counters[lanes.size() + known.number()], 0);
-    return next;
-  }
-
-  private void exchange(Lane lane) {
-    int index = lane.number() - 1;
-    if (lanesBusy[index]) {
-      return;
-    }
-    lanesBusy[index] = true;
-    long sentAt = beatAt;
-    Runnable end = () -> lanesBusy[index] = false;
-    Runnable all =
-        first == process.processes()
-            ? end
-            : () -> exchange(lane, everybody(), lanes.size() + lane.number(), sentAt, end);
-    if (process.self() <= first) {
-      exchange(lane, region, lane.number(), sentAt, all);
-    } else {
-      all.run();
-    }
-  }
-
-  /** Writes this process's counter to a region, and reads those of the others. */
-  private void exchange(Lane lane, Region in, int where, long sentAt, Runnable then) {
-    lane.write(
-        in,
-        process.self() - 1,
-        Value.ofWord(beatOf()),
-        written ->
-            lane.readRange(
-                in,
-                0,
-                Math.min(in.registers(), process.processes()),
-                (outcome, beats) -> {
-                  if (outcome == Outcome.ACK) {
-                    answered = true;
-                    readAt = Math.max(readAt, sentAt);
-                  }
-                  for (int p = 1; outcome == Outcome.ACK && p <= beats.size(); p++) {
-                    saw(where, p, beats.get(p - 1).word());
-                  }
-                  then.run();
-                }));
-  }
-
-  private void saw(int where, int other, long beat) {
-    long before = counters[where][other];
-    // A memory behind a card restarts without the heartbeats. That is no restart of a process.
-    if (beat == 0 || beat == before || other == process.self()) {
-      return;
-    }
-    counters[where][other] = beat;
-    long count = beat & ~MARK;
-    boolean anew = count < (before & ~MARK);
+  private void saw(int other, long beat, boolean anew) {
+    election.saw(other, beat);
     restarted[other] |= anew;
-    // A value that another memory has already reported is no sign of life: this memory lags. But a
-    // restarted process counts from the beginning.
-    long ahead = count - newest[other];
-    if (anew || ahead > 0 || ahead < -LAG_MAX) {
-      newest[other] = count;
-      moved[other] = (beat & MARK) == 0;
-      if (!moved[other]) {
-        // The process asks not to lead, but it is alive: this is no silence.
-        scores[other] = 0;
-        alive[other] = false;
-        still[other] = 0;
-        movedAt[other] = readAt;
-      }
+    moved[other] = (beat & Heartbeat.YIELDS) == 0;
+    if (!moved[other]) {
+      // The process asks not to lead, but it is alive: this is no silence.
+      scores[other] = 0;
+      alive[other] = false;
+      silenced[other] = false;
+      still[other] = 0;
+      movedAt[other] = exchange.readAt;
     }
   }
 
@@ -601,23 +577,33 @@ public final class HeartbeatOmega implements Omega {
     return broken[other] > 0 && still[other] >= STILL_AT_BREAK;
   }
 
-  private void judge() {
+  private void judge(long now) {
+    exchange.copyAnswerTimes(judgedTo);
     timeouts.nextPeriod();
     moved[process.self()] = !back;
     // If no memory answered in this period, do not count it as silence: our own connections may be
     // slow.
-    boolean heard = answered || settings.byMessage || lanes.isEmpty();
-    answered = false;
+    boolean heard = exchange.answered || usesMessages();
+    exchange.answered = false;
     for (int p = process.processes(); p >= 1; p--) {
       if (moved[p]) {
         moved(p);
-      } else if (heard) {
+        if (p != process.self() && election.claims(p)) {
+          // A leader needs no hysteresis, because the claim of a successor outranks its own.
+          scores[p] = Math.max(scores[p], settings.upAt);
+          confirmsAfter = p == leader ? now : confirmsAfter;
+        }
+      } else if (heard && p != process.self()) {
         still[p] = isCalm() ? stillFor(p) : Math.min(still[p], STILL_MAX) + 1;
         lose(p);
       }
       moved[p] = false;
       alive[p] = alive[p] ? scores[p] > settings.downAt : scores[p] >= settings.upAt;
       timeouts.easeIfDue(p);
+      if (p != process.self()) {
+        election.judged(
+            p, exchange.hasChanged(p) && still[p] < timeouts.of(p) && !hasCrashed(p), now);
+      }
     }
     lead();
   }
@@ -627,18 +613,23 @@ public final class HeartbeatOmega implements Omega {
    * would be too low on a busy machine, where they are rare, and a dead leader would stay for long.
    */
   private int stillFor(int other) {
-    long nanos = readAt - movedAt[other] + settings.periodNanos / 2;
+    long nanos = exchange.readAt - movedAt[other] + settings.periodNanos / 2;
     return (int) Math.min(STILL_MAX, nanos / settings.periodNanos);
   }
 
   private void moved(int other) {
-    movedAt[other] = readAt;
+    movedAt[other] = exchange.readAt;
     if (restarted[other]) {
       restarted[other] = false;
       timeouts.restarted(other);
     } else {
       timeouts.livedThrough(other, still[other]);
+      // A suspicion of this process alone has changed nothing, and a crash is no mistake.
+      if (silenced[other] && (!election.claims(other) || election.claims(leader))) {
+        changes++;
+      }
     }
+    silenced[other] = false;
     still[other] = 0;
     broken[other] = Math.max(0, broken[other] - 1);
     scores[other] = Math.min(settings.scoreMax, scores[other] + 1);
@@ -653,19 +644,17 @@ public final class HeartbeatOmega implements Omega {
     }
   }
 
-  /** Names the live process with the lowest number; if none, this one unless it abdicated. */
+  /** Names the preferred live process; if none, this one unless it abdicated. */
   private void lead() {
-    int lowest = abdicated ? 0 : process.self();
-    for (int p = process.processes(); p >= 1; p--) {
-      boolean eligible = alive[p] && !(abdicated && p == process.self());
-      boolean better = p < lowest || lowest == 0 || (lowest == process.self() && !alive[lowest]);
-      if (eligible && better) {
-        lowest = p;
+    int self = process.self();
+    int chosen = election.choose(p -> alive[p] && !(abdicated && p == self));
+    int next = chosen == 0 && !abdicated ? self : chosen;
+    if (leader != next) {
+      silenced[leader] = leader != self && still[leader] >= STILL_AT_BREAK && !alive[leader];
+      if (leader == self) {
+        election.deposed();
       }
-    }
-    if (leader != lowest) {
-      leader = lowest;
-      changes++;
+      leader = next;
       listeners.forEach(Runnable::run);
     }
   }

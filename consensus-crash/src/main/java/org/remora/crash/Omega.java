@@ -1,5 +1,7 @@
 package org.remora.crash;
 
+import org.remora.memory.ProcessSet;
+
 /**
  * Ω, the eventual leader detector: from some time on, it names the same correct process at all
  * correct processes. Before that, it may name any process, and different processes may see
@@ -23,4 +25,21 @@ public interface Omega {
    * may ignore it.
    */
   default void standBack(boolean back) {}
+
+  /**
+   * Asks whether this process, which is named, should take over now. If so, the detector prefers it
+   * from then on to the processes that return. By default the answer is always true.
+   *
+   * @param memories the memories of which a majority must have confirmed this view. A process with
+   *     bad connections suspects a leader that works, and its takeover would interrupt that leader
+   * @param again runs on the event loop after a refusal, when it is time to ask again
+   */
+  default boolean claim(ProcessSet memories, Runnable again) {
+    return true;
+  }
+
+  /** Whether a refused {@link #claim} waits for an answer of this memory. */
+  default boolean awaits(int memory) {
+    return false;
+  }
 }

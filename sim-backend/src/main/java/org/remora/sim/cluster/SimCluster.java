@@ -138,9 +138,10 @@ public final class SimCluster {
   }
 
   /** Delivers a packet as soon as it can pass, as the retransmissions of TCP would. */
-  void deliver(SimMachine from, SimMachine to, Runnable arrival) {
-    if (to.isOff || (!from.equals(to) && (from.isIsolated || to.isIsolated))) {
-      held.add(() -> deliver(from, to, arrival));
+  void deliver(SimMachine from, SimMachine to, BooleanSupplier blocked, Runnable arrival) {
+    if (to.isOff
+        || (!from.equals(to) && (from.isIsolated || to.isIsolated || blocked.getAsBoolean()))) {
+      held.add(() -> deliver(from, to, blocked, arrival));
     } else {
       arrival.run();
     }

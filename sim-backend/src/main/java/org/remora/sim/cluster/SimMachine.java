@@ -22,6 +22,7 @@ public final class SimMachine {
   final SimCluster cluster;
   boolean isOff;
   boolean isIsolated;
+  boolean isUnreachable;
   long pausedUntil;
 
   private final int number;
@@ -116,6 +117,15 @@ public final class SimMachine {
   /** Whether all packets from and to other machines are held back. */
   public void isolate(boolean isolated) {
     isIsolated = isolated;
+    cluster.retransmit();
+  }
+
+  /**
+   * Whether the connections that other machines open to this one carry nothing, as behind a
+   * firewall. This machine's own connections still work.
+   */
+  public void unreachable(boolean unreachable) {
+    isUnreachable = unreachable;
     cluster.retransmit();
   }
 

@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.platform.Worker;
 
@@ -32,6 +33,9 @@ final class SimSocket extends SocketChannel implements SimSelector.Source {
 
   /** The other end; this one until a server has been reached. */
   private SimSocket peer = this;
+
+  /** Whether the network drops the packets of this connection. */
+  private BooleanSupplier blocked = () -> false;
 
   private int unread;
   private long leavesAt;
@@ -52,6 +56,7 @@ final class SimSocket extends SocketChannel implements SimSelector.Source {
   public boolean connect(SocketAddress remote) {
     SimMachine to =
         cluster.machine(((InetSocketAddress) remote).getAddress().getAddress()[3] & 0xff);
+    blocked = () -> to.isUnreachable;
     send(to, 0, () -> reached(to, closed ? null : cluster.listeners.get(remote)));
     return false;
   }
@@ -60,6 +65,7 @@ final class SimSocket extends SocketChannel implements SimSelector.Source {
     if (listener != null) {
       peer = listener.called();
       peer.peer = this;
+      peer.blocked = blocked;
       peer.connected = true;
     }
     peer.transmit(
@@ -95,7 +101,7 @@ final class SimSocket extends SocketChannel implements SimSelector.Source {
 
   private void transmit(SimMachine from, SimMachine to, int bytes, Runnable arrival) {
     arrivesAt = Math.max(arrivesAt, from.transmit(to, bytes));
-    cluster.at(arrivesAt, () -> cluster.deliver(from, to, arrival));
+    cluster.at(arrivesAt, () -> cluster.deliver(from, to, blocked, arrival));
   }
 
   @Override

@@ -291,6 +291,10 @@ public final class Leadership
         && pause == null
         && !owner.isFetching()
         && !owner.isRecoveryWaiting()) {
+      if (!omega.claim(core.configuration().deciding(), this::advance)) {
+        monitor.begin(); // It reports the memories that do not answer.
+        return;
+      }
       owner.stopFollowing();
       seen(core.rules().raisesTerms() ? floor() : 0);
       highestSeen = Proposals.after(highestSeen, self, core.layout().processes);
@@ -507,6 +511,11 @@ public final class Leadership
   }
 
   // ---- The rest of the replica, for the term and the monitor.
+
+  @Override
+  public boolean awaits(int memory) {
+    return omega.awaits(memory);
+  }
 
   @Override
   public Sessions sessions() {

@@ -27,6 +27,11 @@ public final class QuorumMonitor {
     /** This replica's term, if there is one. */
     @Nullable LeaderTerm term();
 
+    /** Whether the next term waits for an answer of this memory. */
+    default boolean awaits(int memory) {
+      return false;
+    }
+
     /** Notifies Ω again whether this replica is fit to lead. */
     void stand();
 
@@ -98,6 +103,7 @@ public final class QuorumMonitor {
       // An incarnation that has lost its contents owes no answers any more.
       boolean silent =
           member && replicator != null && !replicator.isLost() && replicator.isSilent();
+      silent |= member && owner.awaits(m);
       answering -= silent || emptied.contains(m) ? 1 : 0;
       waits |= silent;
       if (member) {

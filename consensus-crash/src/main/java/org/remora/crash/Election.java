@@ -1,0 +1,153 @@
+package org.remora.crash;
+
+import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
+import org.remora.memory.Links;
+import org.remora.memory.ProcessContext;
+
+/**
+ * Chooses the leader among the live processes of a {@link HeartbeatOmega}. It prefers, in this
+ * order:
+ *
+ * <ol>
+ *   <li>a process that at least half of the other running processes can connect to;
+ *   <li>the highest <em>claim</em>. A process that takes over publishes a claim above all that it
+ *       has seen, and withdraws it when it yields or names another leader;
+ *   <li>the lowest number.
+ * </ol>
+ *
+ * <p><b>Convergence.</b> Once suspicions and connections are stable, all processes compare the same
+ * heartbeats. Only the preferred process makes a claim, and only the others withdraw one. Neither
+ * step changes the preferred process.
+ *
+ * <p>While a running process writes plain heartbeats, as earlier releases do, only the number
+ * counts. That process knows no other rule, and two rules would name two leaders for ever.
+ */
+final class Election {
+  /** A running process is reported as unreachable after this time without a connection to it. */
+  private static final long UNREACHABLE_NANOS = 2_000_000_000L;
+
+  private final int self;
+  private final boolean extended;
+  private final Links links;
+
+  /** By process: its newest heartbeat. */
+  private final long[] words;
+
+  /** By process: whether its counter moves, even if it yields. */
+  private final boolean[] runs;
+
+  /** By process: when it was last connected, or not running. */
+  private final long[] excusedAt;
+
+  /**
+   * The time for which the first leader of a group holds back its claim. Processes that start
+   * together thus begin with the lowest number, whichever is ready first.
+   */
+  private long startNanos;
+
+  private boolean hasTakenOver;
+  private long tookOverAt;
+  private int claim;
+
+  Election(ProcessContext process, Links links, boolean extended, long startNanos) {
+    self = process.self();
+    this.links = links;
+    this.extended = extended;
+    this.startNanos = self == 1 ? 0 : startNanos;
+    words = new long[process.processes() + 1];
+    runs = new boolean[words.length];
+    excusedAt = new long[words.length];
+    runs[self] = true;
+    words[self] = extended ? Heartbeat.extended(0, 0) : 0;
+  }
+
+  void saw(int other, long word) {
+    words[other] = word;
+  }
+
+  /** Records, in each period, whether the counter of another process moves. */
+  void judged(int other, boolean running, long now) {
+    if (running ? claims(other) : runs[other]) {
+      startNanos = 0; // The group has had a leader, or a failure.
+    }
+    runs[other] = running;
+    if (!extended || !running || links.unreachableNanos(other) == 0) {
+      excusedAt[other] = now;
+    }
+  }
+
+  boolean claims(int process) {
+    return claimOf(process) > 0;
+  }
+
+  private int claimOf(int process) {
+    return process == self || !extended ? claim : Heartbeat.claim(words[process]);
+  }
+
+  void tookOver(long now) {
+    if (!hasTakenOver) {
+      hasTakenOver = true;
+      tookOverAt = now;
+    }
+  }
+
+  /** This process names another one. */
+  void deposed() {
+    hasTakenOver = false;
+    withdraw();
+  }
+
+  void withdraw() {
+    claim = 0;
+  }
+
+  /** The next heartbeat of this process. */
+  long next(long count, boolean yields, long now) {
+    long word = count;
+    if (extended) {
+      if (claim == 0 && hasTakenOver && !yields && now - tookOverAt >= startNanos) {
+        int highest = IntStream.range(1, words.length).map(this::claimOf).max().orElseThrow();
+        claim = Math.min(Heartbeat.CLAIM_MAX, highest + 1);
+      }
+      word = Heartbeat.extended(count, claim);
+      for (int p = 1; p < words.length; p++) {
+        if (p != self && now - excusedAt[p] > UNREACHABLE_NANOS) {
+          word |= Heartbeat.unreachable(p);
+        }
+      }
+    }
+    words[self] = word;
+    return yields ? word | Heartbeat.YIELDS : word;
+  }
+
+  /** The preferred one of the eligible processes; 0 if there is none. */
+  int choose(IntPredicate eligible) {
+    boolean ranks = true;
+    for (int p = 1; p < words.length; p++) {
+      ranks &= !runs[p] || Heartbeat.isExtended(words[p]);
+    }
+    int best = 0;
+    int bestRank = -1;
+    for (int p = 1; p < words.length; p++) {
+      if (eligible.test(p)) {
+        int rank = ranks ? claimOf(p) + (isReachable(p) ? Heartbeat.CLAIM_MAX + 1 : 0) : 0;
+        if (rank > bestRank) {
+          best = p;
+          bestRank = rank;
+        }
+      }
+    }
+    return best;
+  }
+
+  private boolean isReachable(int process) {
+    int balance = 0;
+    for (int p = 1; p < words.length; p++) {
+      if (p != process && runs[p]) {
+        balance += (words[p] & Heartbeat.unreachable(process)) == 0 ? 1 : -1;
+      }
+    }
+    return balance >= 0;
+  }
+}

@@ -1,0 +1,51 @@
+package org.remora.crash;
+
+/**
+ * The word that a process writes in each period.
+ *
+ * <pre>
+ * plain     | 0 | yields 1 | 0 | count 61 |
+ * extended  | 0 | yields 1 | 1 | unreachable 16 | claim 17 | count 28 |
+ * </pre>
+ *
+ * <p>Earlier releases take all bits after {@code yields} for the count. They see it move, and take
+ * a fall for a restart, which only lengthens their timeout. A count that wraps has the same effect.
+ */
+final class Heartbeat {
+  /** The flag of a process that asks not to be the leader. */
+  static final long YIELDS = 1L << 62;
+
+  static final int CLAIM_MAX = (1 << 17) - 1;
+
+  private static final long EXTENDED = 1L << 61;
+  private static final int CLAIM_SHIFT = 28;
+  private static final long COUNT_MASK = (1L << CLAIM_SHIFT) - 1;
+  private static final int UNREACHABLE_SHIFT = 45;
+  private static final int UNREACHABLE_BITS = 16;
+
+  private Heartbeat() {}
+
+  static long extended(long count, int claim) {
+    return EXTENDED | ((long) claim << CLAIM_SHIFT) | (count & COUNT_MASK);
+  }
+
+  /**
+   * The flag of a writer that cannot connect to this process. Numbers that differ by 16 share one.
+   */
+  static long unreachable(int process) {
+    return 1L << (UNREACHABLE_SHIFT + process % UNREACHABLE_BITS);
+  }
+
+  static boolean isExtended(long word) {
+    return (word & EXTENDED) != 0;
+  }
+
+  static long count(long word) {
+    return word & (isExtended(word) ? COUNT_MASK : ~YIELDS);
+  }
+
+  /** The number with which the writer has taken the lead; 0 if it does not lead. */
+  static int claim(long word) {
+    return isExtended(word) ? (int) (word >>> CLAIM_SHIFT) & CLAIM_MAX : 0;
+  }
+}
