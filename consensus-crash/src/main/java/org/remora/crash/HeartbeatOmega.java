@@ -58,8 +58,9 @@ import org.slf4j.LoggerFactory;
  *       pause of all others too, because they often run on the same computer.
  *   <li>When the timeout has stayed the same for the calm time, it halves. But it does not fall
  *       below twice the longest pause in that time.
- *   <li>Each false suspicion of a process doubles the calm time for that process only. The doubling
- *       stops after {@value HeartbeatTimeouts#MISTAKES_MAX} false suspicions.
+ *   <li>Each false suspicion of a process doubles the calm time for that process only, and from the
+ *       second on also its longest timeout. The doubling stops after {@value
+ *       HeartbeatTimeouts#MISTAKES_MAX} false suspicions.
  * </ul>
  *
  * <p>So there are few false suspicions on a busy machine, and on an idle machine a silent process

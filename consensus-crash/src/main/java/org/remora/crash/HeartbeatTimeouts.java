@@ -5,7 +5,7 @@ package org.remora.crash;
  * which it adapts. All times are numbers of periods.
  */
 final class HeartbeatTimeouts {
-  /** The longest timeout, as a multiple of the shortest. */
+  /** The longest timeout before the second false suspicion, as a multiple of the shortest. */
   static final int PATIENCE_MAX = 16;
 
   /** The calm time doubles at most this many times. */
@@ -70,7 +70,9 @@ final class HeartbeatTimeouts {
 
   /** Sets the timeout of a process, within its bounds, and starts a new calm time. */
   private void give(int other, int periodsStill) {
-    given[other] = adapts ? Math.max(least, Math.min(PATIENCE_MAX * least, periodsStill)) : least;
+    // Heartbeats wait behind entries. With a fixed limit, a thin link would depose each leader.
+    int most = (PATIENCE_MAX * least) << Math.max(0, mistakes[other] - 1);
+    given[other] = adapts ? Math.max(least, Math.min(most, periodsStill)) : least;
     longest[other] = 0;
     easesAt[other] = periods + (calmPeriods << mistakes[other]);
   }
