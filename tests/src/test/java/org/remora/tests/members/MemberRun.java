@@ -30,11 +30,15 @@ import org.remora.sim.disk.SimDisk;
 /**
  * One random life of a group of whole members, from its founding. Machines lose power, are killed,
  * stop and restart at any step, alone or together, and are slow, full or cut off. In the end all is
- * repaired. Then each member must answer, and have the one history with all answered commands.
+ * repaired. Then each member must answer, and have the one history with all answered commands. In
+ * some runs one machine is then slow, and the others must answer within a bound meanwhile.
  */
 final class MemberRun {
   /** So many of the first faults end a member. They are drawn more often. */
   private static final int STOPS = 5;
+
+  /** The longest wait for a write beside one slow machine. */
+  private static final Duration BOUND = Duration.ofSeconds(5);
 
   private final Random random;
   private final int size;
@@ -50,6 +54,10 @@ final class MemberRun {
   private final List<String> story = new ArrayList<>();
   private History.Replica made;
   private Duration snapshotTime = Duration.ofMillis(1);
+
+  /** The member whose snapshots and restores take two seconds; 0 for none. */
+  private int slowAtSnapshots;
+
   private long commands;
   private long answered;
 
@@ -68,6 +76,16 @@ final class MemberRun {
     PAUSE,
     WRONG_CLOCK,
     SLOW_SNAPSHOT
+  }
+
+  private enum Slowness {
+    THIN_LINK,
+    SLOW_DISK,
+    HANGING_DISK,
+    PAUSES,
+    SLOW_SNAPSHOT,
+    ISOLATED,
+    WRONG_CLOCK
   }
 
   MemberRun(long seed, boolean byzantine) throws IOException {
@@ -110,6 +128,10 @@ final class MemberRun {
         }
       }
       check();
+      if (size > 1 && random.nextInt(4) == 0) {
+        workBesideSlowMachine();
+        check();
+      }
     } catch (Exception | AssertionError e) {
       throw new AssertionError(
           e.getMessage() + "\n" + history.violations + " after\n  " + String.join("\n  ", story),
@@ -147,7 +169,10 @@ final class MemberRun {
       history.require(badDisks.contains(number), "stopped: " + group.member(number).failure());
     }
     note("start " + number);
-    made = history.new Replica(() -> cluster.spend(snapshotTime));
+    made =
+        history
+        .new Replica(
+            () -> cluster.spend(number == slowAtSnapshots ? Duration.ofSeconds(2) : snapshotTime));
     replicas.put(number, made);
     try {
       group.restart(number);
@@ -235,6 +260,47 @@ final class MemberRun {
       }
     }
     cluster.runFor(upTo(300));
+  }
+
+  private void workBesideSlowMachine() throws InterruptedException {
+    for (int number : all()) {
+      cluster.machine(number).hangDisk(Duration.ZERO);
+    }
+    group.await(
+        "a whole group",
+        () ->
+            all().stream()
+                .allMatch(number -> group.member(number).log().summary().join().health().serves()));
+    int slow = random.nextBoolean() ? group.leader().number() : any();
+    Slowness kind = Slowness.values()[random.nextInt(Slowness.values().length)];
+    note("only " + slow + " is slow: " + kind);
+    SimMachine machine = cluster.machine(slow);
+    switch (kind) {
+      case THIN_LINK -> machine.links(30_000L << random.nextInt(8), upTo(300));
+      case SLOW_DISK -> machine.forceTime(upTo(10_000));
+      case HANGING_DISK -> machine.hangDisk(BOUND.multipliedBy(2));
+      case PAUSES -> machine.pause(upTo(10_000));
+      case SLOW_SNAPSHOT -> slowAtSnapshots = slow;
+      case ISOLATED -> group.isolate(slow);
+      case WRONG_CLOCK -> inject(Fault.WRONG_CLOCK, slow);
+    }
+    int returnsAt = random.nextInt(120);
+    for (int write = 0; write < 60; write++) {
+      if (write == returnsAt && kind != Slowness.HANGING_DISK) {
+        machine.kill();
+        start(slow);
+      } else if (kind == Slowness.PAUSES && random.nextInt(10) == 0) {
+        machine.pause(upTo(10_000));
+      }
+      int number = 1 + (slow + random.nextInt(size - 1)) % size;
+      CompletableFuture<?> request = submit(number);
+      assertThat(cluster.runUntil(request::isDone, BOUND))
+          .as("a write at member %d within %s, beside %s at %d", number, BOUND, kind, slow)
+          .isTrue();
+      request.join();
+      cluster.runFor(upTo(200));
+    }
+    slowAtSnapshots = 0;
   }
 
   private CompletableFuture<?> submit(int number) {
