@@ -159,12 +159,16 @@ public final class Access {
   boolean admits(@Nullable String header) {
     if (authorization == null) {
       return contexts == null;
-    } else if (header == null || header.length() != authorization.length()) {
+    } else if (header == null || !header.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {
+      return false;
+    }
+    String token = header.substring(SCHEME.length()).stripLeading();
+    if (SCHEME.length() + token.length() != authorization.length()) {
       return false;
     }
     int difference = 0;
-    for (int i = 0; i < header.length(); i++) {
-      difference |= header.charAt(i) ^ authorization.charAt(i);
+    for (int i = 0; i < token.length(); i++) {
+      difference |= token.charAt(i) ^ authorization.charAt(SCHEME.length() + i);
     }
     return difference == 0;
   }
