@@ -5,6 +5,12 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelProgressiveFuture;
+import io.netty.channel.ChannelProgressiveFutureListener;
+import io.netty.channel.ChannelProgressivePromise;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.nio.AbstractNioChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.DecoderResultProvider;
 import io.netty.handler.codec.TooLongFrameException;
@@ -25,12 +31,14 @@ import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.nio.channels.ClosedChannelException;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
@@ -43,6 +51,14 @@ import org.remora.memory.Value;
 final class Connection extends ChannelInboundHandlerAdapter {
   /** How long the rest of a refused request is read. Closing earlier can destroy the answer. */
   private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /**
+   * A transfer must average 2 KiB/s. At that rate a whole TLS record arrives within the timeout.
+   */
+  private static final long TRANSFER_NANOS_PER_BYTE = HttpPort.SECOND / 2048;
+
+  /** A handler gets the time to pass a body on to the other members at 1 Mbit/s. */
+  private static final long HANDLER_NANOS_PER_BYTE = HttpPort.SECOND / (128 * 1024);
 
   private static final Response NO_ROOM =
       Response.text(503, "too many large requests and answers are under way; try again");
@@ -95,11 +111,17 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private boolean keepAlive;
   private boolean isHead;
   private @Nullable Exchange exchange;
+  private @Nullable StreamSender sender;
+
+  // Of the latest request, for the header Allow.
+  private String method = "";
+  private List<String> methodsOfRoute = List.of();
 
   Connection(HttpPort port, Channel channel) {
     this.port = port;
     this.channel = channel;
     enter(State.RECEIVING, port.limits.requestNanos());
+    channel.pipeline().addFirst(new WriteProgress());
     channel.pipeline().addLast(new HttpResponseEncoder(), decoder, this);
   }
 
@@ -109,11 +131,18 @@ final class Connection extends ChannelInboundHandlerAdapter {
     deadline = since + nanos;
   }
 
+  /** Extends the deadline for bytes that were transferred, to at most one timeout from now. */
+  private void credit(long bytes) {
+    long nanos = Math.min(bytes * TRANSFER_NANOS_PER_BYTE, port.now() - since);
+    since += nanos;
+    deadline += nanos;
+  }
+
   State state() {
     return state;
   }
 
-  /** When the present state began, by the port's clock. */
+  /** When the present state began, or its transfer last kept pace; by the port's clock. */
   long since() {
     return since;
   }
@@ -134,13 +163,20 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   /** Ends the present state if its deadline has passed. */
   void expire(long now) {
+    if (sender != null && !sender.waitsForClient()) {
+      progressed(); // the time to produce the next part does not count against the client
+    } else if (state == State.SENDING && now - deadline >= 0) {
+      // Linux reports a socket as writable only when a third of its buffer is free, which may be
+      // over a MiB. Only a write shows smaller progress.
+      ((AbstractNioChannel) channel).unsafe().forceFlush();
+    }
     if (now - deadline < 0) {
       return;
     }
     if (state == State.WORKING) {
       send(Response.text(503, HttpPort.NO_ANSWER_YET));
     } else if (state == State.RECEIVING && exchange != null) {
-      refuse(Response.text(408, "the request did not arrive completely in time"), false);
+      refuse(Response.text(408, "the request has stalled, or arrives at less than 2 KiB/s"), false);
     } else {
       close();
     }
@@ -219,8 +255,12 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
     if (state == State.RECEIVING) {
       hold(held + bytes);
-      if (authenticated) {
-        deadline = since + port.limits.requestNanos() + (held >> 20) * HttpPort.SECOND;
+      // Blank lines and chunk extensions could prolong a request for ever. Twice the body leaves
+      // room for the headers of chunks.
+      long bodyBytesMax = exchange == null ? 0 : exchange.bodyBytesMax;
+      if (held
+          <= RequestDecoder.LINE_BYTES_MAX + RequestDecoder.HEADER_BYTES_MAX + 2 * bodyBytesMax) {
+        credit(bytes);
       }
       if (!port.makeRoomForBytes(this)) {
         refuse(NO_ROOM, true);
@@ -269,6 +309,15 @@ final class Connection extends ChannelInboundHandlerAdapter {
         hasCertificate || port.access.admits(head.headers().get(HttpHeaderNames.AUTHORIZATION));
     authenticated |= admitted;
     Route route = port.route(request, admitted, channel);
+    method = request.method();
+    methodsOfRoute = route.methods;
+    route.check(request);
+    for (String coding : head.headers().getAll(HttpHeaderNames.TRANSFER_ENCODING)) {
+      // Netty removes only the chunks. A handler would take the encoded bytes for the body.
+      if (!coding.equalsIgnoreCase("chunked") && !coding.equalsIgnoreCase("identity")) {
+        throw new HttpException(501, "Transfer-Encoding must be chunked, not " + coding);
+      }
+    }
     Exchange begun =
         new Exchange(request, route, head.protocolVersion().equals(HttpVersion.HTTP_1_0));
     checkSize(begun, HttpUtil.getContentLength(head, 0L));
@@ -305,7 +354,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private void dispatch(Exchange complete) {
     keepAlive &= !decoder.sawLongLine();
     decoder.pause();
-    enter(State.WORKING, complete.route.timeoutNanos);
+    enter(
+        State.WORKING,
+        complete.route.timeoutNanos + complete.request.body().length() * HANDLER_NANOS_PER_BYTE);
     CompletableFuture<Response> answer;
     try {
       answer = complete.route.handler.handle(complete.request);
@@ -371,13 +422,15 @@ final class Connection extends ChannelInboundHandlerAdapter {
     describe(response, head.headers());
     HttpUtil.setTransferEncodingChunked(head, !isHttp10);
     channel.writeAndFlush(head);
-    new StreamSender(channel, stream, this::progressed)
+    sender = new StreamSender(channel, stream, this::progressed);
+    sender
         .start()
         .whenCompleteAsync(
             (done, why) -> {
               if (why != null && channel.isActive()) {
                 port.warn("could not complete an answer", channel, why);
               }
+              sender = null;
               sent(why == null);
             },
             channel.eventLoop());
@@ -406,6 +459,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private void describe(Response response, HttpHeaders headers) {
+    headers.add(HttpHeaderNames.DATE, port.date());
     headers.add(HttpHeaderNames.CONTENT_TYPE, response.type);
     if (response.location != null) {
       headers.add(HttpHeaderNames.LOCATION, response.location);
@@ -414,6 +468,14 @@ final class Connection extends ChannelInboundHandlerAdapter {
     headers.add(HttpHeaderNames.CONNECTION, keepAlive ? "keep-alive" : "close");
     if (response.code() == 401) {
       headers.add(HttpHeaderNames.WWW_AUTHENTICATE, "Bearer");
+    } else if (response.code() == 405) {
+      // A handler may refuse one of its route's methods for a certain path.
+      headers.add(
+          HttpHeaderNames.ALLOW,
+          methodsOfRoute.stream()
+              .filter(each -> !each.equals(method))
+              .map(each -> each.equals("GET") ? "GET, HEAD" : each)
+              .collect(Collectors.joining(", ")));
     }
   }
 
@@ -464,5 +526,42 @@ final class Connection extends ChannelInboundHandlerAdapter {
                 channel.config().setAutoRead(true);
               }
             });
+  }
+
+  /**
+   * Credits the bytes of large writes as the socket takes them. It is below TLS, which reports no
+   * progress.
+   */
+  private final class WriteProgress extends ChannelOutboundHandlerAdapter {
+    @Override
+    public void write(ChannelHandlerContext own, Object bytes, ChannelPromise promise) {
+      if (((ByteBuf) bytes).readableBytes() <= HttpPort.SMALL_BYTES) {
+        own.write(bytes, promise);
+        return;
+      }
+      ChannelProgressivePromise watched = own.newProgressivePromise();
+      watched.addListener(
+          new ChannelProgressiveFutureListener() {
+            private long credited;
+
+            @Override
+            public void operationProgressed(ChannelProgressiveFuture write, long done, long all) {
+              if (state == State.SENDING) {
+                credit(done - credited);
+              }
+              credited = done;
+            }
+
+            @Override
+            public void operationComplete(ChannelProgressiveFuture write) {
+              if (write.isSuccess()) {
+                promise.trySuccess();
+              } else {
+                promise.tryFailure(write.cause());
+              }
+            }
+          });
+      own.write(bytes, watched);
+    }
   }
 }

@@ -14,13 +14,16 @@ import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.DateFormatter;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.channels.ClosedChannelException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Date;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -46,16 +49,16 @@ import org.slf4j.LoggerFactory;
  * <p>No client can block another, or use memory without a bound:
  *
  * <ul>
- *   <li>A request must arrive within 10 seconds of its first byte. For the first request that time
- *       begins with the connection, and includes the TLS handshake. Each MiB that an authenticated
- *       client sends adds a second.
- *   <li>A connection is closed if its client takes nothing of an answer for 20 seconds, or sends no
- *       request for 60 seconds.
+ *   <li>A request or an answer of any size may take as long as it moves at 2 KiB/s. A request may
+ *       pause, or fall behind that rate, for 10 seconds. For the first request that time begins
+ *       with the connection, and includes the TLS handshake.
+ *   <li>A connection is closed if its socket takes nothing of an answer for 20 seconds, or falls
+ *       that far behind; or if its client sends no request for 60 seconds.
  *   <li>There are at most 4,096 connections. A further one replaces the one that has waited longest
  *       for its client, and an unauthenticated one first.
  *   <li>Requests and answers of more than 4 KiB hold an eighth of the heap at most, unless there is
- *       only one. Beyond that, unauthenticated transfers and those older than a second are ended,
- *       and then new ones get 503.
+ *       only one. Beyond that, unauthenticated transfers and those a second behind are ended, and
+ *       then new ones get 503.
  *   <li>The requests of a connection are served one after the other.
  * </ul>
  */
@@ -74,7 +77,7 @@ public final class HttpPort implements AutoCloseable {
   private static final int READ_BYTES_MAX = 16 * 1024;
 
   /** Requests and answers up to this size always have room. */
-  private static final int SMALL_BYTES = 4096;
+  static final int SMALL_BYTES = 4096;
 
   /** The limits that the class comment names, and the time after which a transfer is slow. */
   record Limits(
@@ -107,6 +110,8 @@ public final class HttpPort implements AutoCloseable {
   long held;
 
   private long refused;
+  private long dateSecond;
+  private String date = "";
 
   private final String name;
   private final Map<String, Route> exact = new HashMap<>();
@@ -235,6 +240,21 @@ public final class HttpPort implements AutoCloseable {
     return clock.getAsLong();
   }
 
+  /** The value of the header {@code Date}. It is formatted once a second. */
+  String date() {
+    Instant time = Instant.now();
+    if (time.getEpochSecond() != dateSecond) {
+      dateSecond = time.getEpochSecond();
+      date = DateFormatter.format(Date.from(time));
+    }
+    return date;
+  }
+
+  /** Checks the deadlines now, and waits for that. For tests that move the clock. */
+  void awaitSweep() {
+    loop.submit(this::sweep).syncUninterruptibly();
+  }
+
   private void sweep() {
     long now = now();
     List.copyOf(connections).forEach(connection -> connection.expire(now));
@@ -287,7 +307,7 @@ public final class HttpPort implements AutoCloseable {
   /**
    * The route of a request whose headers have arrived.
    *
-   * @throws HttpException if there is none, or it does not take this request
+   * @throws HttpException if there is none, or the client lacks its credentials
    */
   Route route(Request request, boolean authenticated, Channel from) {
     String first = request.firstSegment();
@@ -298,19 +318,9 @@ public final class HttpPort implements AutoCloseable {
     if (!authenticated && !(route == null ? isForMonitors() : route.open)) {
       throw unauthenticated(from);
     }
-    String method = request.method();
+
     if (route == null) {
-      throw new HttpException(404, "unknown request: " + method + " " + request.path());
-    } else if (!route.methods.contains(method)) {
-      throw new HttpException(
-          405, "the method must be " + String.join(" or ", route.methods) + ", not " + method);
-    } else if (!method.equals("GET")) {
-      for (String given : request.parameters().keySet()) {
-        if (!route.parameters.contains(given)) {
-          throw new HttpException(
-              400, "unknown " + route.parameterNoun + " " + given + "; known: " + route.parameters);
-        }
-      }
+      throw new HttpException(404, "unknown request: " + request.method() + " " + request.path());
     }
     return route;
   }

@@ -120,11 +120,30 @@ public final class Route {
     return copy;
   }
 
-  /** This route with another time for its handler, after which the client gets 503. */
+  /**
+   * This route with another time for its handler, after which the client gets 503. Each 128 KiB of
+   * a body add a second.
+   */
   public Route timeout(Duration timeout) {
     Route copy = copy();
     copy.timeoutNanos = timeout.toNanos();
     return copy;
+  }
+
+  /** Throws {@link HttpException} unless this route takes the method and the parameters. */
+  void check(Request request) {
+    String method = request.method();
+    if (!methods.contains(method)) {
+      throw new HttpException(
+          405, "the method must be " + String.join(" or ", methods) + ", not " + method);
+    } else if (!method.equals("GET")) {
+      for (String given : request.parameters().keySet()) {
+        if (!parameters.contains(given)) {
+          throw new HttpException(
+              400, "unknown " + parameterNoun + " " + given + "; known: " + parameters);
+        }
+      }
+    }
   }
 
   /** The path as it was given. */

@@ -22,6 +22,7 @@ final class StreamSender extends OutputStream {
   private final Channel channel;
   private final Response.Stream stream;
   private final Runnable progress;
+  private volatile boolean waitsForClient;
 
   /** Creates a sender that calls {@code progress} on the I/O thread after each chunk. */
   StreamSender(Channel channel, Response.Stream stream, Runnable progress) {
@@ -39,6 +40,11 @@ final class StreamSender extends OutputStream {
           thread.setDaemon(true);
           thread.start();
         });
+  }
+
+  /** Whether a chunk is under way. Otherwise the stream is producing the next one. */
+  boolean waitsForClient() {
+    return waitsForClient;
   }
 
   private void run() {
@@ -68,9 +74,11 @@ final class StreamSender extends OutputStream {
   }
 
   private void send(HttpContent chunk) throws IOException {
+    waitsForClient = true;
     // This wait ends at the latest when the connection's deadline closes it.
     ChannelFuture write =
         channel.writeAndFlush(chunk).addListener(done -> progress.run()).awaitUninterruptibly();
+    waitsForClient = false;
     if (!write.isSuccess()) {
       throw new IOException("the connection has ended", write.cause());
     }

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -34,6 +35,8 @@ class HttpPortTest {
   private static final String HEADERS = " HTTP/1.1\r\nHost: h\r\nAuthorization: Bearer secret\r\n";
   private static final String PING = "GET /ping" + HEADERS + "\r\n";
 
+  private static final int LARGE = 12 << 20;
+
   private final AtomicLong clock = new AtomicLong();
   private final List<String> written = new CopyOnWriteArrayList<>();
   private final BlockingQueue<CompletableFuture<Response>> pending = new LinkedBlockingQueue<>();
@@ -48,7 +51,7 @@ class HttpPortTest {
             Route.of("GET", "/ping", request -> completedFuture(Response.text(200, "pong"))),
             Route.of("GET", "/open", request -> completedFuture(Response.text(200, "hi"))).open(),
             Route.of("PUT", "/put/*", this::put).parameters("if").body("a value", () -> 100_000),
-            Route.of("GET", "/later", request -> later()),
+            Route.of("GET", "/later", request -> later()).body("a body", () -> LARGE),
             Route.of("GET", "/bug", request -> completedFuture(List.<Response>of().get(0))),
             Backup.route(
                 request ->
@@ -102,6 +105,20 @@ class HttpPortTest {
     RawClient client = send(put("k", length) + "Expect: 100-continue\r\n\r\n");
     assertThat(client.answer()).isEqualTo("100 ");
     return client.send("x".repeat(sent));
+  }
+
+  /** Lets the server read what was sent, then moves the clock and checks the deadlines. */
+  private void passAndSweep(int seconds) throws IOException {
+    giveTurns(send(""));
+    pass(seconds);
+    port.awaitSweep();
+  }
+
+  private RawClient download(Response response) throws Exception {
+    RawClient client = send("GET /later" + HEADERS + "\r\n");
+    pending.take().complete(response);
+    assertThat(client.head()).startsWith("HTTP/1.1 200");
+    return client;
   }
 
   private void pass(int seconds) {
@@ -161,6 +178,102 @@ class HttpPortTest {
     pass(61);
     working.awaitEnd();
     uploads.get(0).awaitEnd();
+    assertThat(written).isEmpty();
+  }
+
+  @Test
+  void aSlowUploadCompletesAndADrippingOneIsEnded() throws Exception {
+    start();
+    RawClient slow = stalledUpload(100_000, 0);
+    RawClient longLine = send("PUT /put/k?if=");
+    RawClient dripping = stalledUpload(100_000, 90_000);
+    for (int i = 0; i < 10; i++) {
+      passAndSweep(4);
+      slow.send("x".repeat(10_000));
+      longLine.send("x".repeat(10_000));
+      if (i < 2) {
+        dripping.send("x".repeat(100));
+      } else if (i == 2) {
+        assertThat(dripping.answer()).startsWith("408 ");
+      }
+    }
+    assertThat(slow.answer()).isEqualTo("200 k");
+    assertThat(longLine.send(HEADERS + "\r\n").answer()).isEqualTo("200 k");
+  }
+
+  @Test
+  void paddingDoesNotProlongARequestForEver() throws Exception {
+    start();
+    String chunk = "1;" + "x".repeat(50_000) + "\r\nv\r\n";
+    RawClient client = send("GET /open HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n");
+    for (int i = 0; i < 10; i++) {
+      client.send(chunk);
+      passAndSweep(0);
+    }
+    passAndSweep(6);
+    client.send(chunk);
+    passAndSweep(6);
+    assertThat(client.answer()).startsWith("408 ");
+  }
+
+  @Test
+  void aSlowDownloadCompletesAndAStalledOneIsEnded() throws Exception {
+    start(TOKEN, 1000, 4 * LARGE);
+    Response large = Response.bytes(200, Value.of(new byte[LARGE]));
+    RawClient slow = download(large);
+    RawClient stalled = download(large);
+    int left = LARGE;
+    for (int i = 0; i < 10; i++) {
+      left -= slow.take(300_000); // too little to make the server's socket writable
+      passAndSweep(15);
+    }
+    assertThat(slow.take(left)).isEqualTo(left);
+    assertThat(stalled.awaitEnd()).isLessThan(LARGE);
+  }
+
+  @Test
+  void aDownloadWaitsForAStateThatIsSlowToEncode() throws Exception {
+    start();
+    CompletableFuture<byte[]> part = new CompletableFuture<>();
+    RawClient client =
+        download(
+            Response.stream(
+                new Response.Stream() {
+                  @Override
+                  public void writeTo(OutputStream out) throws IOException {
+                    out.write(part.join());
+                  }
+
+                  @Override
+                  public void release() {}
+                }));
+    passAndSweep(100);
+    part.complete(new byte[1000]);
+    assertThat(client.take(1000)).isEqualTo(1000);
+  }
+
+  @Test
+  void aHandlerGetsMoreTimeForALargeBody() throws Exception {
+    start();
+    RawClient client =
+        send("GET /later" + HEADERS + "Content-Length: 500000\r\n\r\n" + "x".repeat(500_000));
+    CompletableFuture<Response> answer = pending.take();
+    passAndSweep(5);
+    answer.complete(Response.text(200, "done"));
+    assertThat(client.answer()).isEqualTo("200 done");
+  }
+
+  @Test
+  void headersFollowTheStandard() throws Exception {
+    start();
+    assertThat(send(PING.replace("Bearer", "bearer ")).head())
+        .startsWith("HTTP/1.1 200")
+        .containsPattern("date: \\w{3}, \\d\\d \\w{3} \\d{4} [\\d:]{8} GMT\r\n");
+    assertThat(send(PING.replace("secret", "SECRET")).answer()).startsWith("401");
+    assertThat(send("PUT /ping" + HEADERS + "\r\n").head())
+        .contains("allow: GET, HEAD\r\n", "date: ");
+    String encoded = "Transfer-Encoding: gzip, chunked\r\n\r\n1\r\nv\r\n0\r\n\r\n";
+    assertThat(send("PUT /put/k" + HEADERS + encoded).answer()).startsWith("501 Transfer-Encoding");
     assertThat(written).isEmpty();
   }
 

@@ -22,6 +22,7 @@ final class RawClient implements AutoCloseable {
 
   RawClient(InetSocketAddress address) throws IOException {
     socket.setReceiveBufferSize(64 * 1024);
+    socket.setTcpNoDelay(true); // or the end of a text may arrive after a test has moved the clock
     socket.connect(address);
     socket.setSoTimeout(60_000);
     in = new BufferedInputStream(socket.getInputStream());
@@ -34,6 +35,19 @@ final class RawClient implements AutoCloseable {
 
   /** The status of the next answer, a space, and its body unless that has no length. */
   String answer() throws IOException {
+    String head = head();
+    Matcher length = LENGTH.matcher(head);
+    byte[] body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
+    return head.substring(9, 13) + new String(body, ISO_8859_1);
+  }
+
+  /** Reads so many bytes, unless the connection ends; returns their number. */
+  int take(int bytes) throws IOException {
+    return in.readNBytes(bytes).length;
+  }
+
+  /** The status line and the headers of the next answer. */
+  String head() throws IOException {
     StringBuilder head = new StringBuilder();
     while (head.indexOf("\r\n\r\n") < 0) {
       int next = in.read();
@@ -42,9 +56,7 @@ final class RawClient implements AutoCloseable {
       }
       head.append((char) next);
     }
-    Matcher length = LENGTH.matcher(head);
-    byte[] body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
-    return head.substring(9, 13) + new String(body, ISO_8859_1);
+    return head.toString();
   }
 
   /** Reads until the server has closed the connection; returns the number of bytes. */
