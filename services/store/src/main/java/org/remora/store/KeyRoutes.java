@@ -76,7 +76,7 @@ final class KeyRoutes {
     if (request.method().equals("GET")) {
       return log.read(Value.of(key)).thenApply(KeyRoutes::found);
     }
-    Value value = request.method().equals("PUT") ? request.body() : Value.BOTTOM;
+    Value value = value(request);
     return append(request, command(request, key, value).encode())
         .handle(
             (encoded, thrown) -> {
@@ -95,6 +95,25 @@ final class KeyRoutes {
   private static Response found(Value answer) {
     Value found = new ValueReader(answer).takeValue();
     return found.isBottom() ? Response.text(404, "no value") : Response.bytes(200, found);
+  }
+
+  /** The value that a write sets; ⊥ for a delete. Refuses a body that is not the whole value. */
+  private static Value value(Request request) {
+    if (request.header("Content-Range").isPresent()) {
+      throw new HttpException(
+          400, "the header Content-Range is not supported; send the whole value");
+    } else if (!request
+        .header("Content-Encoding")
+        .orElse("identity")
+        .equalsIgnoreCase("identity")) {
+      throw new HttpException(
+          415, "the header Content-Encoding is not supported; a value is stored as it is sent");
+    } else if (request.method().equals("PUT")) {
+      return request.body();
+    } else if (request.body().length() > 0) {
+      throw new HttpException(400, "DELETE takes no body; for a condition use ?expected=VALUE");
+    }
+    return Value.BOTTOM;
   }
 
   /** The command of a write. A condition that is not understood must not be ignored. */
@@ -129,7 +148,10 @@ final class KeyRoutes {
   }
 
   private CompletableFuture<Value> append(Request request, Value command) {
-    if (request.header("Remora-Session").isEmpty()) {
+    // A client that sends any of these headers relies on a repeated write taking effect once.
+    if (request.header("Remora-Session").isEmpty()
+        && request.header("Remora-Sequence").isEmpty()
+        && request.header("Remora-Answered-Below").isEmpty()) {
       return log.append(command, ROOM_NANOS_MAX);
     }
     long session = number(request, "Remora-Session");

@@ -183,6 +183,26 @@ class StoreServerTest {
     assertThat(client(1).get("lock")).contains("mine");
   }
 
+  @Test
+  void aWriteThatWouldBeMisreadChangesNothing() throws Exception {
+    client(0).set("k", "0123456789");
+    assertThat(putWith("Content-Range", "bytes 6-9/10")).isEqualTo(400);
+    assertThat(putWith("Content-Encoding", "gzip")).isEqualTo(415);
+    assertThat(putWith("Remora-Sequence", "1")).isEqualTo(400);
+    assertThat(send("DELETE", 0, "/keys/k", "expected=other").statusCode()).isEqualTo(400);
+    assertThat(client(1).get("k")).contains("0123456789");
+    assertThat(putWith("Content-Encoding", "identity")).isEqualTo(200);
+  }
+
+  private int putWith(String header, String value) throws Exception {
+    HttpRequest put =
+        request(0, "/keys/k")
+            .header(header, value)
+            .PUT(HttpRequest.BodyPublishers.ofString("6789"))
+            .build();
+    return HTTP.send(put, BodyHandlers.discarding()).statusCode();
+  }
+
   /** The answer comes while the client is still sending. */
   @Test
   void aValueFarBeyondTheLimitIsRefusedWithTheLimit() {
