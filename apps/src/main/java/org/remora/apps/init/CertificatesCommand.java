@@ -5,6 +5,7 @@ import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -23,6 +24,8 @@ import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Version;
 import org.remora.group.Group;
+import org.remora.group.config.InputFile;
+import org.remora.memory.files.DurableFiles;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -50,6 +53,7 @@ import picocli.CommandLine.Spec;
     })
 public final class CertificatesCommand implements Callable<Integer> {
   private static final String DRAFT = ".new";
+  private static final int ALIASES_BYTES_MAX = 1 << 16;
 
   @Spec private CommandSpec spec;
 
@@ -74,6 +78,14 @@ public final class CertificatesCommand implements Callable<Integer> {
       description = "The lifetime of the certificates; " + Authority.DAYS_DEFAULT + " by default.")
   private @Nullable Integer days;
 
+  @Option(
+      names = "--aliases",
+      paramLabel = "A,B",
+      description =
+          "Further host names or addresses in each replica's certificate. They replace the earlier"
+              + " ones, also for later renewals; '' removes them.")
+  private @Nullable String aliases;
+
   @Option(names = "--json", description = "Prints one JSON object.")
   private boolean json;
 
@@ -91,6 +103,13 @@ public final class CertificatesCommand implements Callable<Integer> {
       Instant now = Instant.now();
       for (Holder holder : holders) {
         issued.add(issue(authority, holder, files, now, lifetime));
+      }
+      if (aliases != null) {
+        byte[] line = (aliases + "\n").getBytes(StandardCharsets.UTF_8);
+        DurableFiles.replace(
+            directory.resolve(NewGroup.ALIASES),
+            directory.resolve(NewGroup.ALIASES + DRAFT),
+            out -> out.write(line));
       }
       files.keep();
       // A running member never sees half of a certificate.
@@ -110,7 +129,11 @@ public final class CertificatesCommand implements Callable<Integer> {
   private List<Holder> holders() {
     Group group = Group.read(directory.resolve(NewGroup.FILE));
     List<Holder> all =
-        Holder.all(group.replicas(), group.memories(), replica -> hostsForClients(group, replica));
+        Holder.all(
+            group.replicas(),
+            group.memories(),
+            replica -> hostsForClients(group, replica),
+            aliases());
     List<String> known = all.stream().map(Holder::name).toList();
     for (String name : names) {
       if (!known.contains(name)) {
@@ -126,6 +149,16 @@ public final class CertificatesCommand implements Callable<Integer> {
         .filter(at -> at.isUnresolved() || !at.getAddress().isAnyLocalAddress())
         .map(InetSocketAddress::getHostString)
         .toList();
+  }
+
+  private List<String> aliases() {
+    if (aliases != null) {
+      return InitCommand.aliases("--aliases", aliases);
+    }
+    Path kept = directory.resolve(NewGroup.ALIASES);
+    return Files.exists(kept)
+        ? InitCommand.aliases(kept.toString(), InputFile.read(kept, ALIASES_BYTES_MAX))
+        : List.of();
   }
 
   private Path trusted() {

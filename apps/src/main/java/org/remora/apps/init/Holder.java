@@ -18,12 +18,18 @@ record Holder(String name, List<String> hosts) {
    * All members of a group, and its clients.
    *
    * @param forClients the hosts at which clients reach a replica, by its number
+   * @param aliases further names of every replica
    */
   static List<Holder> all(
-      List<Endpoint> replicas, List<Endpoint> memories, IntFunction<List<String>> forClients) {
+      List<Endpoint> replicas,
+      List<Endpoint> memories,
+      IntFunction<List<String>> forClients,
+      List<String> aliases) {
     List<Holder> all = new ArrayList<>();
     for (int i = 0; i < replicas.size(); i++) {
-      all.add(new Holder("process-" + (i + 1), hosts(replicas.get(i), forClients.apply(i + 1))));
+      List<String> others = new ArrayList<>(forClients.apply(i + 1));
+      others.addAll(aliases);
+      all.add(new Holder("process-" + (i + 1), hosts(replicas.get(i), others)));
     }
     for (int i = 0; i < memories.size(); i++) {
       all.add(new Holder("memory-" + (i + 1), hosts(memories.get(i), List.of())));

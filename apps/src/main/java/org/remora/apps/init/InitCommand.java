@@ -118,6 +118,13 @@ public final class InitCommand implements Callable<Integer> {
   private @Nullable Integer days;
 
   @Option(
+      names = "--aliases",
+      paramLabel = "A,B",
+      description =
+          "Further host names or addresses in each replica's certificate, such as a load balancer's.")
+  private String aliases = "";
+
+  @Option(
       names = "--byzantine",
       description =
           "Tolerates f of 2f+1 replicas that lie. Implies --tls. A coordination service also gets"
@@ -151,7 +158,7 @@ public final class InitCommand implements Callable<Integer> {
     checkUnused(group);
     List<String> written;
     try (NewFiles files = new NewFiles(directory)) {
-      group.write(files, lifetime);
+      group.write(files, lifetime, aliases("--aliases", aliases));
       written = files.keep();
     } catch (IOException e) {
       throw new BadInputException("cannot write to " + directory + ": " + OutputFile.reason(e));
@@ -171,6 +178,11 @@ public final class InitCommand implements Callable<Integer> {
     return Duration.ofDays(count("--days", days, Authority.DAYS_DEFAULT, Authority.DAYS_MAX));
   }
 
+  /** Parses a list of aliases, which may be empty. Errors name its {@code source}. */
+  static List<String> aliases(String source, String list) {
+    return list.isBlank() ? List.of() : hosts(source, list);
+  }
+
   private NewGroup group() {
     refuseIf(
         !List.of("store", "coordination", "ordering").contains(service),
@@ -187,6 +199,7 @@ public final class InitCommand implements Callable<Integer> {
         clients != null && service.equals("ordering"),
         "--clients is not for the ordering service: each channel's configuration names its clients");
     refuseIf(days != null && !tls && !byzantine, "--days needs --tls");
+    refuseIf(!aliases.isEmpty() && !tls && !byzantine, "--aliases needs --tls");
     refuseIf(
         data.isBlank() || data.matches("(?s).*\\p{C}.*"),
         "--data must be a path without control characters");

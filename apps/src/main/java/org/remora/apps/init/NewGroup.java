@@ -39,6 +39,10 @@ record NewGroup(
     String data) {
   static final String FILE = "group.yaml";
   static final String CERTIFICATES = "certificates";
+
+  /** Keeps the value of {@code --aliases} for renewals and new members. */
+  static final String ALIASES = CERTIFICATES + "/aliases";
+
   static final String AUTHORITY = "authority";
   static final String LOOPBACK = "127.0.0.1";
   private static final String LEARNER = "app";
@@ -142,9 +146,9 @@ record NewGroup(
   }
 
   /** Writes all files. The group file is the last, so that it never names a missing one. */
-  void write(NewFiles files, Duration lifetime) throws IOException {
+  void write(NewFiles files, Duration lifetime, List<String> aliases) throws IOException {
     if (tls) {
-      writeCertificates(files, lifetime);
+      writeCertificates(files, lifetime, aliases);
     }
     if (hasKey()) {
       byte[] key = new byte[32];
@@ -182,15 +186,22 @@ record NewGroup(
     files.write(list, new Membership(keys));
   }
 
-  private void writeCertificates(NewFiles files, Duration lifetime) throws IOException {
+  private void writeCertificates(NewFiles files, Duration lifetime, List<String> aliases)
+      throws IOException {
     Instant now = Instant.now();
     Authority authority = Authority.create(now);
     files.writeSecret(AUTHORITY + "/ca.key", authority.keyText());
     files.write(AUTHORITY + "/ca.crt", Authority.text(authority.certificate()));
     files.write(CERTIFICATES + "/ca.crt", Authority.text(authority.certificate()));
+    if (!aliases.isEmpty()) {
+      files.write(ALIASES, String.join(",", aliases) + "\n");
+    }
     for (Holder holder :
         Holder.all(
-            addresses(Port.REPLICA), addresses(Port.MEMORY), n -> List.of(hosts.get(n - 1)))) {
+            addresses(Port.REPLICA),
+            addresses(Port.MEMORY),
+            n -> List.of(hosts.get(n - 1)),
+            aliases)) {
       KeyPair pair = Authority.newKey();
       files.writeSecret(holder.keyFile(), Authority.text(pair));
       files.write(

@@ -110,6 +110,8 @@ class InitCommandTest {
         "--transport rdma --hosts a --cards x --memory-hosts x | x is in both --cards",
         "--clients 2 | needs --byzantine",
         "--days 5 | needs --tls",
+        "--aliases shop | needs --tls",
+        "--tls --aliases shop:443 | --aliases must list host names",
         "--tls --days 0 | --days must be in 1.."
       })
   void aMistakeGetsOneLineAndNoFile(String options, String message) {
@@ -174,6 +176,29 @@ class InitCommandTest {
     byte[] certified = certificate("client").getPublicKey().getEncoded();
     assertThat(Base64.getMimeDecoder().decode(key))
         .endsWith(Arrays.copyOfRange(certified, certified.length - 65, certified.length));
+  }
+
+  @Test
+  void aliasesStayInRenewedCertificatesUntilTheyAreReplaced() throws Exception {
+    init("--tls --hosts 127.0.0.2 --aliases shop.test,127.0.0.9");
+    assertThat(hostsOf("process-1")).containsExactly("127.0.0.2", "shop.test", "127.0.0.9");
+    assertThat(hostsOf("memory-1")).containsExactly("127.0.0.2");
+    assertThat(renewed("")).containsExactly("127.0.0.2", "shop.test", "127.0.0.9");
+    assertThat(renewed("--aliases=other.test")).containsExactly("127.0.0.2", "other.test");
+    assertThat(renewed("")).containsExactly("127.0.0.2", "other.test");
+    assertThat(renewed("--aliases=")).containsExactly("127.0.0.2");
+  }
+
+  private List<String> renewed(String options) throws Exception {
+    assertThat(Ran.remora("certificates " + options, directory.toString()).err()).isEmpty();
+    return hostsOf("process-1");
+  }
+
+  private List<String> hostsOf(String holder) throws Exception {
+    return certificate(holder).getSubjectAlternativeNames().stream()
+        .skip(1)
+        .map(name -> name.get(1).toString())
+        .toList();
   }
 
   @Test

@@ -18,6 +18,8 @@ import java.time.Instant;
 import java.util.Base64;
 import java.util.Date;
 import java.util.List;
+import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
+import org.bouncycastle.asn1.sec.ECPrivateKey;
 import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x500.X500NameBuilder;
 import org.bouncycastle.asn1.x500.style.BCStyle;
@@ -39,6 +41,7 @@ import org.bouncycastle.util.IPAddress;
 
 /** A certificate authority of an organisation, for signatures or for TLS. All keys are on P-256. */
 final class Authority {
+  private static final int KEY_BITS = 256;
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /** The texts of two PEM files. */
@@ -132,10 +135,19 @@ final class Authority {
       extensions.addTo(certificate);
       return new Pair(
           pem("CERTIFICATE", certificate.build(new LowSigner(keys.getPrivate())).getEncoded()),
-          pem("PRIVATE KEY", holder.getPrivate().getEncoded()));
+          pem("PRIVATE KEY", privateKey(holder)));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot encode the certificate of " + subject, e);
     }
+  }
+
+  /** Java leaves out the public point. Without it, GnuTLS does not present the certificate. */
+  private static byte[] privateKey(KeyPair pair) throws IOException {
+    PrivateKeyInfo bare = PrivateKeyInfo.getInstance(pair.getPrivate().getEncoded());
+    BigInteger secret = ECPrivateKey.getInstance(bare.parsePrivateKey()).getKey();
+    ECPrivateKey whole =
+        new ECPrivateKey(KEY_BITS, secret, publicKey(pair).getPublicKeyData(), null);
+    return new PrivateKeyInfo(bare.getPrivateKeyAlgorithm(), whole).getEncoded();
   }
 
   private static KeyPair newKeys() {

@@ -13,6 +13,8 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import org.hyperledger.fabric.protos.common.HeaderType;
@@ -69,6 +71,18 @@ class DevelopmentNetworkTest {
       signers.add(config.identity(orderer.serialized()));
       assertThat(BlockSignatures.suffice(config, signers)).isEqualTo(signers.size() >= 3);
     }
+  }
+
+  @Test
+  void aKeyHasItsPublicPointForGnuTls() throws IOException {
+    byte[] key = decoded("server.key");
+    assertThat(decoded("server.crt"))
+        .containsSequence(Arrays.copyOfRange(key, key.length - 65, key.length));
+  }
+
+  private static byte[] decoded(String name) throws IOException {
+    String pem = Files.readString(NETWORK.orderer(1).tls(directory).resolve(name));
+    return Base64.getMimeDecoder().decode(pem.replaceAll("-.*-", ""));
   }
 
   @Test
