@@ -6,7 +6,11 @@
 #   kubectl apply --filename remora.yaml
 #
 # Use these full names: a pod finds its own in /etc/hosts, so it can listen before DNS knows it.
-# With "remora init --tls" there is no group.key. Create a second secret, and update it to renew the certificates:
+# For TLS, add these options of "remora init". They name the Service for clients, and the end of a forwarded port:
+#
+#   --tls --aliases remora,remora.default,remora.default.svc,remora.default.svc.cluster.local,localhost
+#
+# Then there is no group.key. Create a second secret, and update it to renew the certificates:
 #
 #   kubectl create secret generic remora-certificates --from-file group/certificates
 #
@@ -89,8 +93,8 @@ spec:
             - bash
             - -ec
             - |
-              service=$(sed -n 's/^service: *\([a-z]*\).*/\1/p' /etc/remora/group.yaml)
-              if [ "${service:-store}" = store ]; then service=replica; fi
+              service=$(sed -n 's/^service *:[^a-z]*\([a-z]*\).*/\1/p' /etc/remora/group.yaml)
+              case $service in coordination | ordering) ;; *) service=replica ;; esac
               ordinal=${HOSTNAME##*-}
               exec remora "$service" --group /etc/remora/group.yaml --number $((ordinal + 1)) --with-memory
           ports:
@@ -106,6 +110,8 @@ spec:
           # Needs no token, and no TLS.
           readinessProbe:
             httpGet: { path: /ready, port: admin }
+            # A member may take 2 s to answer.
+            timeoutSeconds: 3
             periodSeconds: 2
           resources:
             requests: { cpu: "1", memory: 1Gi }

@@ -68,6 +68,21 @@ uses_rdma() {
   return 1
 }
 
+# Whether all parts of the locale are installed, and its character set is more than ASCII.
+has_locale() {
+  case $(locale charmap 2>&1) in
+    "" | *[[:space:]]* | ANSI_X3.4-1968 | *ASCII) return 1 ;;
+  esac
+}
+
+# Java decodes arguments and file names as ASCII if any part of the locale is missing. Then this keeps the user's
+# character set if that is installed, and otherwise takes UTF-8.
+choose_locale() {
+  has_locale && return
+  export LC_ALL=${LC_ALL:-${LC_CTYPE:-${LANG:-C}}}
+  has_locale || LC_ALL=C.UTF-8
+}
+
 # Replaces this shell with the command, with the JVM options in $options: start CONF_DIRECTORY JAR ARGUMENT..
 start() {
   local conf=$1 jar=$2 name=$0 terminal=false own=()
@@ -82,10 +97,7 @@ start() {
     qualify) server_options "$conf/server.options" "$conf/rdma.options" ;;
   esac
   read -r -d '' -a own <<<"${REMORA_JAVA_OPTIONS:-}" || true
-  # Without a locale Java garbles non-ASCII characters on the command line.
-  case ${LC_ALL:-${LC_CTYPE:-${LANG:-}}} in
-    "" | C | POSIX) export LC_ALL=C.UTF-8 ;;
-  esac
+  choose_locale 2>/dev/null
   if [ -t 2 ]; then terminal=true; fi
   # The command prints commands to paste, with this name.
   if [ "$(command -v remora || true)" -ef "$0" ]; then name=remora; fi

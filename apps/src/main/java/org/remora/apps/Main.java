@@ -2,9 +2,12 @@ package org.remora.apps;
 
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
+import java.io.IOException;
 import java.io.OutputStreamWriter;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -114,7 +117,38 @@ public final class Main implements Runnable {
    * @param args the command line
    */
   public static void main(String[] args) {
-    System.exit(run(utf8(FileDescriptor.out), utf8(FileDescriptor.err), args));
+    PrintWriter err = utf8(FileDescriptor.err);
+    for (int i = 0; i < args.length; i++) {
+      if (!isDecoded(args[i])) {
+        error(
+            err,
+            "remora",
+            "argument "
+                + (i + 1)
+                + " is not valid in the character set "
+                + System.getProperty("sun.jnu.encoding")
+                + "; set LC_ALL to an installed locale that matches it (see 'locale -a')");
+        System.exit(ExitCode.BAD_INPUT);
+      }
+    }
+    System.exit(run(utf8(FileDescriptor.out), err, args));
+  }
+
+  /**
+   * Whether an argument is what the user typed. Java replaces bytes that it cannot decode by
+   * U+FFFD, so different keys would become one. That character is accepted only if the command line
+   * really has it.
+   */
+  private static boolean isDecoded(String argument) {
+    if (argument.indexOf('\uFFFD') < 0) {
+      return true;
+    }
+    try {
+      // Unlike the launcher, this fails on invalid UTF-8.
+      return Files.readString(Path.of("/proc/self/cmdline")).contains('\0' + argument + '\0');
+    } catch (IOException invalidOrUnknown) {
+      return false;
+    }
   }
 
   /** Runs the command. Returns the exit code. */

@@ -62,6 +62,7 @@ class DeployTest {
     assertThat(at(headless, "spec", "publishNotReadyAddresses")).isEqualTo(true);
     assertThat(at(set, "serviceName")).isEqualTo(at(headless, "metadata", "name"));
     assertThat(at(set, "podManagementPolicy")).isEqualTo("Parallel");
+    assertThat((Integer) at(container, "readinessProbe", "timeoutSeconds")).isGreaterThan(2);
 
     Object group = init("kubernetes/remora.yaml", " --service " + service);
     assertThat((List<?>) at(group, "replicas")).hasSize((Integer) at(set, "replicas"));

@@ -189,6 +189,65 @@ class ArchiveTest {
   }
 
   @Test
+  void theImageKeepsItsShareOfMemoryBesideOtherOptions() throws Exception {
+    Path conf = home.resolve("conf/server.options");
+    String shipped = Files.readString(conf);
+    try {
+      environment.put("TOP", home.toString());
+      output(
+          Files.readString(home.resolve("Containerfile"))
+              .replaceAll("(?s).*\nRUN ([^\n]*MaxRAM[^\n]*).*", "$1")
+              .replace("/opt/remora", "\"$TOP\""));
+      environment.put("REMORA_JAVA_OPTIONS", "-XX:+UseG1GC -XX:+PrintCommandLineFlags -version");
+      assertThat(output("remora replica")).contains("MaxRAMPercentage=60");
+      environment.put("JAVA_TOOL_OPTIONS", "-XX:MaxRAMPercentage=40");
+      assertThat(output("remora replica")).contains("MaxRAMPercentage=40");
+    } finally {
+      Files.writeString(conf, shipped);
+    }
+  }
+
+  /** The first case has no program {@code locale} on its PATH. */
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "LC_CTYPE=UTF-8",
+        "PATH=$PATH:/usr/bin LANG=xx_XX.UTF-8",
+        "PATH=$PATH:/usr/bin LANG=C.UTF-8 LC_TIME=xx_XX"
+      })
+  void argumentsSurviveALocaleThatIsNotInstalled(String settings) throws Exception {
+    assertRefused(
+        run(settings + " remora init g --service $'\\xe6\\x9d\\xb1\\xef\\xbf\\xbd'"),
+        "not 東\uFFFD");
+  }
+
+  @Test
+  void anArgumentThatCannotBeDecodedIsRefused() throws Exception {
+    assertRefused(
+        run("remora client put $'gr\\xf6n' v"),
+        "argument 3 is not valid in the character set UTF-8");
+    environment.put("JAR", home.resolve("remora-apps.jar").toString());
+    assertRefused(
+        run("LC_ALL=C java -jar \"$JAR\" client put k $'\\xc3\\xb6'"), "argument 4 is not valid");
+  }
+
+  @Test
+  void everyLibraryHasItsLicenceListed() throws IOException {
+    List<String> listed =
+        Pattern.compile("`([\\w*-]+)`(,| \\|)")
+            .matcher(Files.readString(home.resolve("licenses/README.md")))
+            .results()
+            .map(name -> name.group(1).replace("*", ".*") + "-\\d.*")
+            .toList();
+    try (Stream<Path> files = Files.walk(home.resolve("lib"))) {
+      assertThat(files.map(file -> file.getFileName().toString()))
+          .filteredOn(name -> name.endsWith(".jar") && !name.startsWith("remora-"))
+          .isNotEmpty()
+          .allMatch(name -> listed.stream().anyMatch(name::matches));
+    }
+  }
+
+  @Test
   void anOrdererTakesItsOwnOptionsOverThoseOfServers() throws Exception {
     environment.put("REMORA_JAVA_OPTIONS", "-XX:+PrintCommandLineFlags");
     assertThat(output("remora ordering --version"))
