@@ -281,8 +281,9 @@ public final class CoordinationCommand implements Callable<Integer> {
     return hosting.read(path, "coordination");
   }
 
-  private MemberStarter member(Path path) {
+  private MemberStarter member(Path path) throws IOException {
     MemberStarter starter = hosting.member(file(path), Objects.requireNonNull(number));
+    data.checkSource(file(path).storeOf(number));
     return data.backup() == null ? starter : starter.forRestore();
   }
 
@@ -308,7 +309,9 @@ public final class CoordinationCommand implements Callable<Integer> {
               InetSocketAddress.class,
               ListenAddress::forClients,
               ListenAddress.forClients("" + PORT));
-      return service.start(alone(address, settings), directory());
+      Path directory = directory();
+      data.checkSource(directory == null ? null : directory.resolve("replica"));
+      return service.start(alone(address, settings), directory);
     } else if (learner == null) {
       return service.start(member(group), hosting.withMemory());
     }

@@ -8,6 +8,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.Backup;
 import org.remora.apps.common.BadInputException;
+import org.remora.apps.group.StoreService;
+import org.remora.coordination.CoordinationState;
 import org.remora.coordination.Migration;
 import picocli.CommandLine.Option;
 
@@ -97,6 +99,22 @@ final class DataOptions {
     }
     if (awaits && !inGroup) {
       throw new BadInputException("--await-import needs --group");
+    }
+  }
+
+  /**
+   * Refuses a bad backup or a missing directory before a server without state starts. Otherwise it
+   * would found a log, and stop. A server with state may have been filled before, and then needs no
+   * files.
+   */
+  void checkSource(@Nullable Path store) throws IOException {
+    if ((backup == null && data == null) || StoreService.hasState(store)) {
+      return;
+    }
+    if (backup != null) {
+      Backup.read(backup, new CoordinationState());
+    } else if (data != null && !Files.isDirectory(data)) {
+      throw new BadInputException(data + " is not a directory");
     }
   }
 

@@ -54,7 +54,8 @@ public final class StoreService implements HostedService {
     }
   }
 
-  private static boolean hasState(@Nullable Path store) throws IOException {
+  /** Whether a replica has kept anything in this store; null stands for no store. */
+  public static boolean hasState(@Nullable Path store) throws IOException {
     if (store == null || !Files.exists(store)) {
       return false;
     }

@@ -377,7 +377,9 @@ public final class GroupFile implements Group {
     String missing =
         service == null || service.equals(DEFAULT_SERVICE)
             ? "clients is missing; a service other than the store needs 'admin: PORT' instead"
-            : "admin is missing: add 'admin: PORT' to each replica, and restart it";
+            : "admin is missing: add 'admin: PORT' to each replica, and restart it; or correct 'service: "
+                + service
+                + "' if that is mistyped";
     List<InetSocketAddress> all = new ArrayList<>();
     for (int replica = 1; replica <= replicas.size(); replica++) {
       YamlMap entry = replicaEntries.get(replica - 1);

@@ -11,6 +11,8 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.remora.group.GroupException;
 import org.remora.socket.Endpoint;
 import org.snakeyaml.engine.v2.api.LoadSettings;
@@ -30,6 +32,15 @@ import org.snakeyaml.engine.v2.nodes.Tag;
 /** A map read from a YAML file. It keeps the line number of each key, for error messages. */
 public final class YamlMap implements SettingSource {
   private static final int BYTES_MAX = 1 << 24;
+
+  /**
+   * Skips quotes, comments and the inside of words. Group 1 is an unusual space, or has no width.
+   */
+  private static final Pattern INVISIBLE =
+      Pattern.compile(
+          "\\\\.|\"(?:[^\"\\\\]|\\\\.)*+\"|'[^']*+'|(?<!\\S)#.*"
+              + "|(?<=[\\p{L}\\p{M}\\p{N}])[\\p{Z}\\p{Cf}](?=[\\p{L}\\p{N}])"
+              + "|(?! )([\\p{Z}\\p{Cf}])");
 
   /** The base of relative paths in a text that is in no file: the working directory. */
   private static final Path NO_FILE = Path.of("the group");
@@ -75,7 +86,29 @@ public final class YamlMap implements SettingSource {
 
   /** The root of a file, whatever its keys. */
   static Node compose(Path file) {
-    return compose(file, InputFile.read(file, BYTES_MAX));
+    String text = InputFile.read(file, BYTES_MAX);
+    refuseInvisible(file, text);
+    return compose(file, text);
+  }
+
+  /**
+   * Names a character that was pasted in place of a space. YAML would make it part of a key or a
+   * value.
+   */
+  private static void refuseInvisible(Path file, String text) {
+    List<String> lines = text.lines().toList();
+    for (int i = 0; i < lines.size(); i++) {
+      Matcher found = INVISIBLE.matcher(lines.get(i));
+      while (found.find()) {
+        if (found.group(1) != null) {
+          int character = found.group(1).codePointAt(0);
+          throw new GroupException(
+              "%s:%s: column %s has the character U+%04X (%s); use a plain space, or quote the value"
+                  .formatted(
+                      file, i + 1, found.start() + 1, character, Character.getName(character)));
+        }
+      }
+    }
   }
 
   private static Node compose(Path file, String text) {
