@@ -29,6 +29,10 @@
       <artifactId>jackson-core</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.snakeyaml</groupId>
+      <artifactId>snakeyaml-engine</artifactId>
+    </dependency>
+    <dependency>
       <!-- An independent eigenvalue solver, against which the certificates are tested. -->
       <groupId>org.ejml</groupId>
       <artifactId>ejml-ddense</artifactId>

@@ -29,7 +29,7 @@ import org.remora.topology.io.Table;
  * Reads and writes graph files. The file extension selects the format. The planner's own JSON files
  * ({@link Plan}), CSV edge lists, DOT and GraphML can be read and written. GML, node-link JSON and
  * tab-separated tables can only be read. So can the output of {@code ibnetdiscover} and Slurm's
- * {@code topology.conf}, under any other name.
+ * {@code topology.conf} and {@code topology.yaml}, under any other name.
  *
  * <p>A CSV file has a header that names the two ends of a link, like {@code node_a,node_b}, and a
  * row for each link; a row without the second name is a node without links. DOT and GraphML store a
@@ -238,7 +238,8 @@ public final class GraphFiles {
     }
     throw new BadGraphException(
         "a graph file's name must end in .csv, .dot, .graphml or .json (or, for reading only, .tsv"
-            + " or .gml), unless it is the output of ibnetdiscover or Slurm's topology.conf. If"
+            + " or .gml), unless it is the output of ibnetdiscover or Slurm's topology.conf"
+            + " or .yaml. If"
             + " the file is a text table, save it as .csv");
   }
 

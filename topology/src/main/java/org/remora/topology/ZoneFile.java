@@ -19,14 +19,17 @@ import org.remora.topology.io.Table;
  * between them. A row gives the node's zone (such as its rack), its degree (how many links it may
  * have), or both. The header is {@code "node,zone"}, {@code "node,degree"} or {@code
  * "node,zone,degree"}; the columns may be in any order. The file may use any separator and encoding
- * that {@link GraphFiles} accepts. Slurm's {@code topology.conf} with blocks is read too; each
- * block is a zone. Instances are immutable.
+ * that {@link GraphFiles} accepts. Slurm's {@code topology.conf} or {@code topology.yaml} with
+ * blocks is read too; each block is a zone. Instances are immutable.
  */
 public final class ZoneFile {
   private static final List<String> NODE =
       List.of("node", "name", "host", "hostname", "device", "server", "machine", "id");
   private static final List<String> ZONE = List.of("zone", "rack", "cabinet");
   private static final List<String> DEGREE = List.of("degree", "links");
+
+  /** kubectl prints the second for a missing label. */
+  private static final List<String> NO_ZONE = List.of("", "<none>");
 
   private record Columns(int node, int zone, int degree, List<String> unused)
       implements Table.Header {
@@ -94,7 +97,7 @@ public final class ZoneFile {
     if (node != count) {
       throw CablingBuilder.error(line, "node " + name + " is listed twice");
     }
-    if (columns.zone() >= 0 && !row.get(columns.zone()).isEmpty()) {
+    if (columns.zone() >= 0 && !NO_ZONE.contains(row.get(columns.zone()))) {
       nodes.zone(node, name, row.get(columns.zone()), line);
       anyZone = true;
     }

@@ -61,6 +61,32 @@ class ClusterFilesTest {
          Nodes="r[1-2]n[9-10]-ib,login"
       """;
 
+  private static final String YAML =
+      """
+      ---
+      - topology: racks
+        block:
+          block_sizes: [2, 4]
+          blocks:
+            - block: a
+              nodes: n[1-2]
+            - {block: b, nodes: n3}
+      - topology: old
+        tree:
+          switches: []
+      - cluster_default: True
+        topology: rows
+        tree:
+          switches:
+            - switch: top
+              children: row[1-2]
+              nodes: null
+            - switch: row1
+              nodes: gpu[08-10,12],login # the old row
+            - switch: row2
+              nodes: "r[1-2]n[9-10]-ib,login"
+      """;
+
   @TempDir private Path folder;
 
   private Path file(String name, String text) throws IOException {
@@ -234,6 +260,64 @@ class ClusterFilesTest {
   }
 
   @Test
+  void slurmsYamlGivesTheSameNetworkAndZones() throws IOException {
+    Cabling read = read("topology.yaml", YAML);
+    assertThat(cables(read)).isEqualTo(cables(read("topology.conf", TREE)));
+    assertThat(read.notes()).contains("of 3 topologies, only rows is used");
+    ZoneFile zones = ZoneFile.read(folder.resolve("topology.yaml"));
+    assertThat(zones.zonesFor(zones.labels()).perNode()).containsExactly("a", "a", "b");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          True     | false  | choose one of the topologies old, rows
+          tree     | ring   | the file has no tree topology
+          children | childs | line 17: unknown key childs
+          children | nodes  | line 18: nodes is given twice
+          null     | [a]    | line 18: expected a single value
+          row[1-2] | row3   | line 16: switch row3 has no line
+          """)
+  void mistakesInSlurmsYamlAreRefused(String right, String wrong, String message) {
+    assertThatThrownBy(() -> read("t.yaml", YAML.replace(right, wrong)))
+        .hasMessageStartingWith("t.yaml: " + message);
+  }
+
+  @Test
+  void theAlignedColumnsOfKubectlAreRead() throws IOException {
+    String nodes =
+        """
+        $ kubectl get nodes -o wide -L pool,topology.kubernetes.io/zone
+        NAME   STATUS                     OS-IMAGE           POOL   ZONE
+        n1     Ready,SchedulingDisabled   Ubuntu 24.04 LTS   gpu    west-a
+        n2     Ready                      Talos (v1.9)              west-b
+        """;
+    ZoneFile zones = ZoneFile.read(file("nodes", nodes));
+    assertThat(zones.zonesFor(List.of("n1", "n2")).perNode()).containsExactly("west-a", "west-b");
+    for (String none : List.of("", "<none>")) {
+      assertThatThrownBy(() -> ZoneFile.read(file("nodes", nodes.replace("west-a", none))))
+          .hasMessageContaining("node n1 has no zone");
+    }
+    assertThatThrownBy(() -> ZoneFile.read(file("nodes", nodes.replace(" west-b", "west-b"))))
+        .hasMessageContaining("line 4: 'west-b' is not aligned");
+    assertThat(read("a.csv", "From   To\na      b\n").cables()).hasSize(1);
+    assertThatThrownBy(() -> read("a.csv", "From   To\na b\n"))
+        .hasMessageContaining("line 2: 'a b' is not aligned");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MT4119 ConnectX5", "ConnectX-6 Dx", "(Mellanox HCA)", "HCA 1"})
+  void aHostsNameMayPrecedeTheProduct(String product) throws IOException {
+    Cabling named = read("f", FABRIC.replaceAll("ash mlx5_.", "ash " + product));
+    assertThat(Network.of(named, null).hosts()).containsExactly("ash", "elm");
+    assertThat(named.cables()).hasSize(4);
+    Cabling unnamed = read("f", FABRIC.replaceAll("ash mlx5_.", "NVIDIA " + product));
+    assertThat(unnamed.nodes()).extracting(Cabling.Node::name).doesNotContain("NVIDIA");
+  }
+
+  @Test
   void slurmsBlocksAreZones() throws IOException {
     ZoneFile zones =
         ZoneFile.read(
@@ -311,7 +395,7 @@ class ClusterFilesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {FABRIC, TREE})
+  @ValueSource(strings = {FABRIC, TREE, YAML})
   void damagedFilesAreReadOrRefusedButNeverCrash(String good) throws IOException {
     Random random = new Random(Seeds.SEED);
     String signs = "[]\"\\,=-#\n 019";

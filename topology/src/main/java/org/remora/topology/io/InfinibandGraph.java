@@ -46,11 +46,26 @@ public final class InfinibandGraph {
           "SDR", 2.5, "DDR", 5.0, "QDR", 10.0, "FDR10", 10.0, "FDR", 14.0, "EDR", 25.0, "HDR", 50.0,
           "NDR", 100.0, "XDR", 200.0);
 
-  /** A host's name, and perhaps a device such as mlx5_0, HCA-1, hfi1_0 or ibp12s0. */
+  /** A word of a vendor's description of an adapter. */
+  private static final String PRODUCT =
+      "(?i:MT\\d{4,5}|MCX\\d\\S*|(?:Connect-?(?:X|IB)|BlueField|InfiniHost)\\S*|InfiniBand|HCA"
+          + "|Mellanox|NVIDIA|QLogic|Intel|Voltaire|HPE?|IBM|Dell|Lenovo|Cisco|Sun|Oracle)";
+
+  /**
+   * A host's name, and perhaps a device such as mlx5_0, HCA-1, hfi1_0 or ibp12s0, or else a product
+   * such as MT4119 ConnectX5. A host may have one product several times.
+   */
   private static final Pattern HOSTED =
       Pattern.compile(
-          "(?!localhost\\b|HCA-\\d+$|mlx\\d_\\d+$)([\\p{L}\\p{N}][\\p{L}\\p{N}._-]*)"
-              + "(?: ((?:HCA-|hca)\\d+|[a-z][a-z0-9_]*[0-9][a-z0-9_]*)(?: .*)?)?");
+          "(?!localhost\\b|HCA-\\d+$|mlx\\d_\\d+$|"
+              + PRODUCT
+              + " (?!HCA-\\d)\\(?"
+              + PRODUCT
+              + "\\b)"
+              + "([\\p{L}\\p{N}][\\p{L}\\p{N}._-]*)"
+              + "(?: ((?:HCA-|hca)\\d+|[a-z][a-z0-9_]*[0-9][a-z0-9_]*)(?: .*)?| \\(?"
+              + PRODUCT
+              + "\\b.*)?");
 
   /** A managed switch, or one chip of a modular switch: {@code MF0;leaf01:MQM8700/U1}. */
   private static final Pattern MANAGED = Pattern.compile("MF\\d+;([^:]+):.*");
@@ -238,7 +253,7 @@ public final class InfinibandGraph {
     String advice =
         " ("
             + Names.some(new LinkedHashSet<>(unnamed))
-            + "): name them with rdma-ndd or with --node-name-map of ibnetdiscover";
+            + "): name them like 'host7 mlx5_0', with rdma-ndd or with --node-name-map of ibnetdiscover";
     if (adapters.isEmpty() && !unnamed.isEmpty()) {
       throw new BadGraphException("no adapter has the name of its host" + advice);
     }

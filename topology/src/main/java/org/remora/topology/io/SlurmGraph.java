@@ -14,9 +14,9 @@ import org.remora.topology.Cabling;
 import org.remora.topology.PlanRequest;
 
 /**
- * Reads Slurm's {@code topology.conf}. For the plugin {@code topology/tree} it lists switches with
- * their hosts or child switches. For {@code topology/block} it lists groups of hosts and no
- * network; those are zones.
+ * Reads Slurm's {@code topology.conf} or {@code topology.yaml}. For the plugin {@code
+ * topology/tree} it lists switches with their hosts or child switches. For {@code topology/block}
+ * it lists groups of hosts and no network; those are zones.
  */
 public final class SlurmGraph {
   /** The limit on the names in all host lists together: a million hosts on two switches each. */
@@ -37,7 +37,15 @@ public final class SlurmGraph {
   private double names;
   private boolean speeds;
 
-  private SlurmGraph(String text) {
+  private SlurmGraph(String text, SlurmYaml.Kind wanted) {
+    if (SlurmYaml.isOne(text)) {
+      SlurmYaml.read(text, wanted, this::add, cabling::note);
+    } else {
+      parseLines(text);
+    }
+  }
+
+  private void parseLines(String text) {
     List<String> lines = text.lines().toList();
     StringBuilder whole = new StringBuilder();
     int first = 1;
@@ -56,19 +64,19 @@ public final class SlurmGraph {
 
   /** Whether a text has a line of this format. */
   public static boolean isOne(String text) {
-    return START.matcher(text).find();
+    return START.matcher(text).find() || SlurmYaml.isOne(text);
   }
 
   /**
    * Reads the switches and their hosts; throws {@link BadGraphException} if the file is invalid.
    */
   public static Cabling read(String text) {
-    return new SlurmGraph(text).tree();
+    return new SlurmGraph(text, SlurmYaml.Kind.TREE).tree();
   }
 
   /** Reads the hosts, each with its block as zone; throws {@link BadGraphException} otherwise. */
   public static Cabling readBlocks(String text) {
-    return new SlurmGraph(text).zones();
+    return new SlurmGraph(text, SlurmYaml.Kind.BLOCK).zones();
   }
 
   private void parse(int line, String text) {
@@ -131,7 +139,7 @@ public final class SlurmGraph {
             cabling.attribute(cabling.node(name, entry.line()), "role", "switch", entry.line()));
     switches.forEach(this::connect);
     cabling.note(
-        "topology.conf is often simpler than the real network: each switch counts as one device,"
+        "Slurm's topology is often simpler than the real network: each switch counts as one device,"
             + " and each connection as one cable");
     if (speeds) {
       cabling.note("LinkSpeed is not used, because it has no unit");
@@ -144,7 +152,7 @@ public final class SlurmGraph {
     int parent = cabling.node(name, line);
     for (String child : new LinkedHashSet<>(entry.switches().names())) {
       if (!switches.containsKey(child)) {
-        throw CablingBuilder.error(line, "switch " + child + " has no line SwitchName=" + child);
+        throw CablingBuilder.error(line, "switch " + child + " has no line that defines it");
       }
       cabling.cable(line, parent, cabling.node(child, line), Map.of());
     }

@@ -10,8 +10,9 @@ import org.remora.topology.BadGraphException;
 
 /**
  * Reads a text table that was saved by a spreadsheet or written by hand. Any common separator is
- * accepted. Other lines, such as a caption, may precede the header row. Blank rows, divider lines
- * and comments may appear between the rows. A row may omit empty values at its end.
+ * accepted, and so are aligned columns. Other lines, such as a caption, may precede the header row.
+ * Blank rows, divider lines and comments may appear between the rows. A row may omit empty values
+ * at its end.
  *
  * @param <H> the type of the parsed header row, which says what each column holds
  */
@@ -68,6 +69,10 @@ public final class Table<H extends Table.Header> {
       if (table != null && (best == null || table.line() < best.line())) {
         best = table;
       }
+    }
+    if (best == null) {
+      String aligned = AlignedColumns.toCsv(text, HEADER_ROWS, row -> columns.apply(row) != null);
+      best = open(new Csv(aligned, ','), columns);
     }
     if (best != null) {
       return best;
