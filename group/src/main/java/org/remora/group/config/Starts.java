@@ -264,7 +264,7 @@ public final class Starts {
   /** Creates a directory and its parents, so that they are still there after a power failure. */
   static void createDirectory(Path directory) throws IOException {
     try {
-      DurableFiles.createDirectories(directory);
+      DurableFiles.createPrivateDirectories(directory);
     } catch (FileSystemException e) {
       String why =
           e instanceof FileAlreadyExistsException

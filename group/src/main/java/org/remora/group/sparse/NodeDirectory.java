@@ -48,7 +48,7 @@ final class NodeDirectory {
     String owner = FORMAT + number + " " + HEX.formatHex(cluster.derived("owner"), 0, 16);
     try {
       // If the directory vanished in a power failure, the next start would look like the first.
-      DurableFiles.createDirectories(path);
+      DurableFiles.createPrivateDirectories(path);
       if (!Files.exists(file)) {
         write(file, owner);
       }

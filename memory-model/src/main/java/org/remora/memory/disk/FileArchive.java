@@ -134,7 +134,7 @@ public final class FileArchive implements Archive {
   private static FileArchive open(Path directory, boolean forces, boolean isOnlyCopy)
       throws IOException {
     try {
-      DurableFiles.createDirectories(directory);
+      DurableFiles.createPrivateDirectories(directory);
     } catch (FileAlreadyExistsException file) {
       throw new IOException(
           file.getFile() + " is a file, but a replica's store must be a directory", file);

@@ -90,7 +90,7 @@ public final class IdentityFile {
     Path file = directory.resolve(NAME);
     String line = "remora log " + VERSION + " " + log + " " + checksum(log) + "\n";
     try {
-      DurableFiles.createDirectories(directory);
+      DurableFiles.createPrivateDirectories(directory);
       DurableFiles.replace(
           file, ArchiveFiles.unfinished(file), out -> out.write(line.getBytes(ISO_8859_1)));
     } catch (IOException e) {

@@ -11,6 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Objects;
 
@@ -56,18 +57,30 @@ public final class DurableFiles {
   }
 
   private static Path newDraft(Path file) throws IOException {
-    boolean isPosix = file.getFileSystem().supportedFileAttributeViews().contains("posix");
-    var ownerOnly =
-        PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------"));
     int number = 0;
     while (true) {
       Path draft = file.resolveSibling("." + file.getFileName() + "." + number + ".partial");
       try {
-        return isPosix ? Files.createFile(draft, ownerOnly) : Files.createFile(draft);
+        return Files.createFile(draft, ownerOnly(draft));
       } catch (FileAlreadyExistsException taken) {
         number++;
       }
     }
+  }
+
+  /**
+   * The attributes of a new file that only its owner may use; none if its file system has no modes.
+   */
+  public static FileAttribute<?>[] ownerOnly(Path file) {
+    return mode(file, "rw-------");
+  }
+
+  private static FileAttribute<?>[] mode(Path path, String mode) {
+    return path.getFileSystem().supportedFileAttributeViews().contains("posix")
+        ? new FileAttribute<?>[] {
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))
+        }
+        : new FileAttribute<?>[0];
   }
 
   /** Forces the directory that holds a file or another directory. */
@@ -101,14 +114,26 @@ public final class DurableFiles {
 
   /** Creates a directory and its parents, as far as they are missing. */
   public static void createDirectories(Path directory) throws IOException {
+    create(directory);
+  }
+
+  /**
+   * As {@link #createDirectories}, for data: only the owner may enter the new ones. One that exists
+   * keeps its mode.
+   */
+  public static void createPrivateDirectories(Path directory) throws IOException {
+    create(directory, mode(directory, "rwx------"));
+  }
+
+  private static void create(Path directory, FileAttribute<?>... mode) throws IOException {
     Path parent = directory.toAbsolutePath().getParent();
     if (parent == null) {
       return;
     }
     if (!Files.isDirectory(directory)) { // Java 17 takes a link to a directory for a file
-      createDirectories(parent);
+      create(parent, mode);
       try {
-        Files.createDirectories(directory); // another process may be faster
+        Files.createDirectories(directory, mode); // another process may be faster
       } catch (FileAlreadyExistsException e) {
         throw new FileAlreadyExistsException(e.getFile(), null, "it exists and is no directory");
       }

@@ -42,7 +42,10 @@ public final class LargeFiles {
     }
   }
 
-  /** Cuts off the contents of a file that has no name any more. */
+  /**
+   * Cuts off the contents of a file that has no name any more. A program that still has it open,
+   * such as {@code tar}, sees it shrink.
+   */
   public static void empty(FileChannel channel) throws IOException {
     for (long size = channel.size() - STEP_BYTES; size > 0; size -= STEP_BYTES) {
       long began = System.nanoTime();

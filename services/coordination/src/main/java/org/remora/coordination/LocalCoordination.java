@@ -14,6 +14,7 @@ import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
 import org.remora.group.Member;
 import org.remora.log.LogStatus;
+import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.OperatingSystem;
 import org.remora.socket.Durability;
 import org.remora.socket.Endpoint;
@@ -73,7 +74,7 @@ public final class LocalCoordination implements AutoCloseable {
     CoordinationSettings all = settings;
     if (store != null) {
       if (!Files.isDirectory(store)) { // Java 17 takes a link to one for a file
-        Files.createDirectories(store);
+        DurableFiles.createPrivateDirectories(store);
       }
       group.set("replicas.1.store", store.resolve("replica").toAbsolutePath());
       // Windows has no journals. There the replica's store alone keeps the state.

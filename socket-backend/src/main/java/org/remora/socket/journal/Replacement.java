@@ -5,7 +5,9 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.EnumSet;
 import java.util.Objects;
+import org.remora.memory.files.DurableFiles;
 
 /**
  * The file that will replace a {@link Journal}'s, while the contents are copied into it. The memory
@@ -41,9 +43,9 @@ final class Replacement {
       channel =
           FileChannel.open(
               path,
-              StandardOpenOption.CREATE_NEW,
-              StandardOpenOption.READ,
-              StandardOpenOption.WRITE);
+              EnumSet.of(
+                  StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE),
+              DurableFiles.ownerOnly(path));
       JournalLock.lock(channel, path);
       Object key = Objects.requireNonNull(Journal.keyOf(path));
       file = JournalFile.begin(channel, path, key, number, incarnation, forced);

@@ -80,7 +80,7 @@ final class BlockStore implements Closeable {
         Files.move(path, kept);
         damage.accept("the first line of " + path + " is damaged; the file is kept as " + kept);
       }
-      DurableFiles.createDirectories(directory);
+      DurableFiles.createPrivateDirectories(directory);
       replace(path, RecordFile.firstLine(owner));
       records = RecordFile.open(path);
       if (records == null) {

@@ -130,7 +130,7 @@ public final class Ledgers implements Closeable {
     LockFile lock = null;
     Path real;
     try {
-      DurableFiles.createDirectories(directory);
+      DurableFiles.createPrivateDirectories(directory);
       real = directory.toRealPath();
       lock = LockFile.claim(real.resolve(LOCK_FILE));
       if (lock == null || !LockFile.tryLock(lock.open())) {
