@@ -19,7 +19,7 @@ import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
-import org.remora.memory.disk.FileArchive;
+import org.remora.memory.disk.StoreCheck;
 import org.remora.store.KeyValueStore;
 import org.remora.store.StoreServer;
 import org.remora.store.backup.Restoration;
@@ -56,12 +56,8 @@ public final class StoreService implements HostedService {
 
   /** Whether a replica has kept anything in this store; null stands for no store. */
   public static boolean hasState(@Nullable Path store) throws IOException {
-    if (store == null || !Files.exists(store)) {
-      return false;
-    }
-    try (FileArchive kept = FileArchive.open(store, true)) {
-      return !kept.isEmpty();
-    }
+    // Only reads. Opening the archive would set a damaged snapshot aside, even the only copy.
+    return store != null && Files.isDirectory(store) && StoreCheck.of(store).last() > 0;
   }
 
   @Override

@@ -99,4 +99,17 @@ class MistakenInputTest {
         "missing");
     assertThat(directory).isEmptyDirectory();
   }
+
+  @Test
+  void aRefusedRestoreLeavesADamagedStoreAsItIs() throws IOException {
+    Path file = init("store");
+    Path store = Files.createDirectories(Group.read(file).storeOf(1));
+    String snapshot = "snapshot-0000000000000000005";
+    Files.write(store.resolve(snapshot), new byte[100]);
+    assertRefused(
+        Ran.remora(
+            "replica --number 1", "--group=" + file, "--restore=" + directory.resolve("missing")),
+        "missing");
+    assertThat(store.toFile().list()).containsOnly(snapshot);
+  }
 }
