@@ -22,7 +22,9 @@ class ElectionTest {
   private static final HeartbeatOmega.Settings ADAPTIVE = PLAIN.calm(10 * PERIOD);
 
   private static HeartbeatOmega start(SimWorld world, int self, HeartbeatOmega.Settings settings) {
-    world.defineEverywhere(HeartbeatOmega.region(world.processes()));
+    if (self == 1) {
+      world.defineEverywhere(HeartbeatOmega.region(world.processes()));
+    }
     HeartbeatOmega omega = HeartbeatOmega.start(world.process(self), settings);
     omega.onChange(() -> claim(omega, self));
     world.process(self).execute(() -> claim(omega, self));
