@@ -1,11 +1,12 @@
 # Three members of the service that the group file names. Set "image" below, then, for the namespace "default":
 #
 #   domain=remora-members.default.svc.cluster.local
-#   remora init group --data /var/lib/remora --hosts remora-0.$domain,remora-1.$domain,remora-2.$domain
+#   remora init group --data /var/lib/remora --bind 0.0.0.0 --hosts remora-0.$domain,remora-1.$domain,remora-2.$domain
 #   kubectl create secret generic remora-group --from-file group/group.yaml --from-file group/group.key
 #   kubectl apply --filename remora.yaml
 #
-# Use these full names: a pod finds its own in /etc/hosts, so it can listen before DNS knows it.
+# Use these full names: a pod finds its own in /etc/hosts, so it reaches its memory before DNS knows it.
+# "kubectl port-forward" needs --bind, because it connects to the loopback address of the pod.
 # For TLS, add these options of "remora init". They name the Service for clients, and the end of a forwarded port:
 #
 #   --tls --aliases remora,remora.default,remora.default.svc,remora.default.svc.cluster.local,localhost

@@ -67,6 +67,7 @@ class DeployTest {
     Object group = init("kubernetes/remora.yaml", " --service " + service);
     assertThat((List<?>) at(group, "replicas")).hasSize((Integer) at(set, "replicas"));
     assertThat(at(group, "directory")).isEqualTo(at(container, "volumeMounts", 2, "mountPath"));
+    assertThat(at(group, "bind")).as("for port-forward").isEqualTo("0.0.0.0");
     String host = "tcp:remora-1." + at(set, "serviceName") + ".default.svc.cluster.local:";
     assertThat(at(group, "replicas", 1, "admin"))
         .isEqualTo(host + at(container, "ports", 0, "containerPort"));

@@ -97,6 +97,16 @@ public interface Group {
    */
   Optional<InetSocketAddress> admin(int replica);
 
+  /** The address to listen at for {@link #clients(int)}. The setting {@code bind} can change it. */
+  default Optional<InetSocketAddress> boundClients(int replica) {
+    return GroupFile.of(this).boundClients(replica);
+  }
+
+  /** The address to listen at for {@link #admin}. The setting {@code bind} can change it. */
+  default Optional<InetSocketAddress> boundAdmin(int replica) {
+    return GroupFile.of(this).boundAdmin(replica);
+  }
+
   /** Whether the addresses of the replicas and memories are those of RDMA cards. */
   default boolean isOverRdma() {
     return GroupFile.of(this).isOverRdma();

@@ -66,6 +66,16 @@ public final class GroupBuilder {
     return set("replicas." + replica + ".admin", tcp(address));
   }
 
+  /**
+   * The host at which all members listen, such as {@code 0.0.0.0}, in place of those that the
+   * others call. Loopback addresses stay. For single ports, {@link #set} {@code memories.N.bind},
+   * {@code replicas.N.bind}, {@code replicas.N.bind-clients} or {@code replicas.N.bind-admin} to a
+   * host or an {@link Endpoint}.
+   */
+  public GroupBuilder bind(String host) {
+    return set("bind", host);
+  }
+
   /** The secret that all members share: at least 16 random bytes. It is copied. */
   public GroupBuilder key(byte[] secret) {
     key = secret.clone();

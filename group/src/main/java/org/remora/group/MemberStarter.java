@@ -29,6 +29,7 @@ import org.remora.memory.Host;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.Node;
 import org.remora.memory.disk.FileArchive;
+import org.remora.socket.Endpoint;
 import org.remora.socket.MemoryHost;
 import org.remora.socket.SocketGuest;
 import org.slf4j.Logger;
@@ -285,9 +286,9 @@ public final class MemberStarter {
   private void startMemory(Resources held) throws IOException {
     if (withMemory) {
       Host memory = held.add(Starts.memory(group, self, List.of()));
-      if (memory instanceof MemoryHost host
-          && host.endpoint().port() != group.memories().get(self - 1).port()) {
-        group = group.withMemoryAt(self, host.endpoint());
+      Endpoint announced = group.memories().get(self - 1);
+      if (memory instanceof MemoryHost host && announced.port() == 0 && announced.host() != null) {
+        group = group.withMemoryAt(self, Endpoint.tcp(announced.host(), host.endpoint().port()));
       }
       held.watch(() -> memory.failure().map(why -> "memory " + self + ": " + why.getMessage()));
     }

@@ -33,7 +33,7 @@ record SimulatedMachines(int size, SimCluster cluster) implements TestMachines {
   public <M> M start(int number, Start<M> start) throws IOException {
     GroupBuilder group = Group.builder().set("id", "5eeded01");
     for (int other = 1; other <= size; other++) {
-      String host = cluster.machine(other).host();
+      String host = cluster.machine(other).name();
       group.member(Endpoint.tcp(host, 7200), Endpoint.tcp(host, 7100));
     }
     SimMachine machine = cluster.machine(number);

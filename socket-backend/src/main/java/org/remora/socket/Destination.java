@@ -1,6 +1,7 @@
 package org.remora.socket;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -15,6 +16,9 @@ import org.remora.memory.remote.SilenceTimeout;
 final class Destination {
   /** Outlasts the connections, so that the next one waits longer after an expiry. */
   final SilenceTimeout timeout;
+
+  /** The last connection that was begun. */
+  @Nullable Connection newest;
 
   private final Endpoint endpoint;
 
@@ -31,8 +35,12 @@ final class Destination {
             : NamedAddress.of(InetSocketAddress.createUnresolved(host, endpoint.port()));
   }
 
-  /** Opens a non-blocking channel. It is connected, or still connecting. */
-  SocketChannel connect() throws IOException {
+  /**
+   * Opens a non-blocking channel. It is connected, or still connecting.
+   *
+   * @param own the address at which this process listens; the other end may learn it
+   */
+  SocketChannel connect(@Nullable InetAddress own) throws IOException {
     SocketChannel channel =
         address == null
             ? SocketChannel.open(StandardProtocolFamily.UNIX)
@@ -40,14 +48,43 @@ final class Destination {
     try {
       channel.configureBlocking(false);
       Endpoint.tune(channel);
-      channel.connect(
-          address == null
-              ? UnixDomainSocketAddress.of(Objects.requireNonNull(endpoint.path()))
-              : address.get());
+      if (address == null) {
+        channel.connect(UnixDomainSocketAddress.of(Objects.requireNonNull(endpoint.path())));
+      } else {
+        InetSocketAddress target = address.get();
+        if (own != null && address.isName() && canCall(own, target.getAddress())) {
+          // A machine with several addresses might otherwise call from one at which nobody listens.
+          channel.bind(new InetSocketAddress(own, 0));
+        }
+        channel.connect(target);
+      }
       return channel;
     } catch (IOException e) {
       channel.close();
       throw new IOException("cannot connect to " + endpoint + ": " + e, e);
+    }
+  }
+
+  private static boolean canCall(InetAddress from, InetAddress to) {
+    return !from.isAnyLocalAddress()
+        && from.getClass() == to.getClass()
+        && from.isLoopbackAddress() == to.isLoopbackAddress();
+  }
+
+  /** As {@link NamedAddress#learn}. It ends an attempt that has reached nobody so far. */
+  void learn(InetAddress source) {
+    if (address != null
+        && address.learn(source)
+        && newest != null
+        && !newest.channel.isConnected()) {
+      newest.close("the member has moved to " + source.getHostAddress(), null);
+    }
+  }
+
+  /** As {@link NamedAddress#reached}. */
+  void reached() {
+    if (address != null) {
+      address.reached();
     }
   }
 

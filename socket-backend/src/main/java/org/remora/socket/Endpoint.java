@@ -7,9 +7,9 @@ import java.net.SocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.StandardSocketOptions;
 import java.net.UnixDomainSocketAddress;
+import java.net.UnknownHostException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
-import java.nio.channels.UnresolvedAddressException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
@@ -104,9 +104,13 @@ public record Endpoint(@Nullable String host, int port, @Nullable Path path) {
       channel.bind(address(), BACKLOG);
       channel.configureBlocking(false);
       return channel;
-    } catch (IOException | UnresolvedAddressException e) {
+    } catch (IOException e) {
       channel.close();
-      throw new IOException("cannot listen on " + this + ": " + e, e);
+      String advice =
+          String.valueOf(e.getMessage()).contains("assign requested address")
+              ? ". This machine does not have that address. If NAT forwards it here, set 'bind: 0.0.0.0' in the group file"
+              : "";
+      throw new IOException("cannot listen on " + this + ": " + e + advice, e);
     }
   }
 
@@ -135,9 +139,9 @@ public record Endpoint(@Nullable String host, int port, @Nullable Path path) {
     }
   }
 
-  private SocketAddress address() {
+  private SocketAddress address() throws UnknownHostException {
     return path == null
-        ? new InetSocketAddress(Objects.requireNonNull(host), port)
+        ? new InetSocketAddress(Platform.current().resolve(Objects.requireNonNull(host)), port)
         : UnixDomainSocketAddress.of(path);
   }
 

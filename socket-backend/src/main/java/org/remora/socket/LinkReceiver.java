@@ -1,6 +1,7 @@
 package org.remora.socket;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Objects;
@@ -218,6 +219,9 @@ final class LinkReceiver extends Connection {
     }
     peer = sender;
     begin(Wire.READY, 0, Long.BYTES).putLong(sender.inbox.received());
+    if (remoteAddress() instanceof InetSocketAddress source) {
+      process.transport.learn(number, source.getAddress());
+    }
     process.sender(number).meets(hello.session());
     return true;
   }

@@ -32,7 +32,7 @@ final class LinkSender implements Network.Ticking {
 
   private final SocketProcess process;
   private final int to;
-  private final Destination destination;
+  final Destination destination;
   private final LinkOutbox outbox;
   private final Backoff backoff;
   private @Nullable LinkConnection connection;
@@ -226,6 +226,8 @@ final class LinkSender implements Network.Ticking {
         }
         if (isClosed() || handshake.isMistrusted()) {
           process.warnOfMismatch("process " + to + " at " + destination);
+        } else {
+          destination.reached();
         }
         return true;
       }

@@ -1,6 +1,8 @@
 package org.remora.socket;
 
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
@@ -50,6 +52,9 @@ final class Network implements Waiter {
   /** The time for an accepted connection to authenticate. */
   final SilenceTimeout handshakes = new SilenceTimeout(TimeUnit.SECONDS.toNanos(5));
 
+  /** The address at which the process listens; null without a TCP port. */
+  @Nullable InetAddress address;
+
   final Sockets sockets;
   final SplittableRandom jitter = new SplittableRandom(Platform.current().random().nextLong());
   private final int self;
@@ -69,6 +74,7 @@ final class Network implements Waiter {
 
   /** Accepts connections from {@code listener}. Called before the loop starts. */
   void listen(ServerSocketChannel listener, SocketProcess process) throws IOException {
+    address = listener.getLocalAddress() instanceof InetSocketAddress at ? at.getAddress() : null;
     sockets.register(listener, SelectionKey.OP_ACCEPT, key -> accept(key, listener, process));
   }
 

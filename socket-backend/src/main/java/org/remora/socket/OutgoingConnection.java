@@ -24,8 +24,11 @@ abstract class OutgoingConnection extends Connection {
     super(
         process.network().sockets,
         Pipes.connecting(
-            destination.connect(), process.network().sockets.scratch, process.security()));
+            destination.connect(process.network().address),
+            process.network().sockets.scratch,
+            process.security()));
     this.destination = destination;
+    destination.newest = this;
     clock = process.network().clock;
     heardAt = clock.now();
   }

@@ -78,7 +78,7 @@ public final class SocketProcess implements Node {
   private final Network network;
   private final CostCounter costs = new CostCounter();
   private final Endpoint listening;
-  private final SocketTransport transport;
+  final SocketTransport transport;
   private final RemoteMemories memories;
   final LogCheck logCheck;
 
@@ -101,11 +101,11 @@ public final class SocketProcess implements Node {
     this.settings = settings;
     self = settings.self;
     group = settings.group;
-    transport = new SocketTransport(this, group.memories());
+    transport = new SocketTransport(this, group);
     logCheck = new LogCheck(this, transport, settings.identity);
     network = new Network(self, settings.looks, transport::awaitsAnswer);
     loop = new EventLoop("remora-process-" + self, this::failed, network);
-    Endpoint own = group.processes().get(self - 1);
+    Endpoint own = settings.bind;
     listening = listener == null ? own : own.of(listener);
     if (listener != null) {
       network.listen(listener, this);
@@ -365,7 +365,7 @@ public final class SocketProcess implements Node {
       return; // a newer run may listen there by now
     }
     try {
-      group.processes().get(self - 1).removeFile();
+      listening.removeFile();
     } catch (IOException e) {
       LOG.warn("process {}: cannot remove the socket file of {}", self, listening, e);
     }
@@ -404,10 +404,6 @@ public final class SocketProcess implements Node {
 
   RemoteMemories remotes() {
     return memories;
-  }
-
-  Endpoint memoryEndpoint(int memory) {
-    return group.memories().get(memory - 1);
   }
 
   boolean hasLinks() {
@@ -531,6 +527,7 @@ public final class SocketProcess implements Node {
     private @Nullable LogIdentity identity;
     private boolean callerRuns;
     private ProcessSet used;
+    private Endpoint bind;
     private EarlierRuns earlierRuns = EarlierRuns.UNKNOWN;
     private long epoch;
     private int messageBytesMax = 16 << 20;
@@ -546,6 +543,13 @@ public final class SocketProcess implements Node {
       this.group = group;
       this.security = Objects.requireNonNull(security);
       used = ProcessSet.all(group.memories().size());
+      bind = group.processes().get(self - 1);
+    }
+
+    /** The endpoint to listen at, for example behind NAT; by default the one in the group. */
+    public Settings bind(Endpoint local) {
+      bind = Objects.requireNonNull(local);
+      return this;
     }
 
     /**
@@ -655,7 +659,7 @@ public final class SocketProcess implements Node {
      * @throws IOException if it cannot listen at its endpoint of the group
      */
     public SocketProcess start() throws IOException {
-      return start(group.processes().get(self - 1).listen());
+      return start(bind.listen());
     }
 
     /** Starts a process with a listener that is open already; with none for a guest. */

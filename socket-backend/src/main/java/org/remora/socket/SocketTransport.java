@@ -1,6 +1,7 @@
 package org.remora.socket;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -9,6 +10,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.memory.remote.NamedAddress;
 import org.remora.memory.remote.Operation;
 import org.remora.memory.remote.OperationGate;
 import org.remora.memory.remote.RemoteConnection;
@@ -23,6 +25,7 @@ final class SocketTransport implements Transport, Network.Ticking {
   private static final Logger LOG = LoggerFactory.getLogger(SocketProcess.class);
 
   private final SocketProcess process;
+  private final SocketProcess.Group group;
 
   /** The connections to memories, established or in progress. */
   private final List<MemoryConnection> connections = new ArrayList<>();
@@ -30,10 +33,13 @@ final class SocketTransport implements Transport, Network.Ticking {
   private final List<Destination> hosts;
   private String trouble = "";
 
-  SocketTransport(SocketProcess process, List<Endpoint> memories) {
+  SocketTransport(SocketProcess process, SocketProcess.Group group) {
+    this.group = group;
     this.process = process;
     hosts =
-        memories.stream().map(at -> new Destination(at, MemoryConnection.SILENCE_NANOS)).toList();
+        group.memories().stream()
+            .map(at -> new Destination(at, MemoryConnection.SILENCE_NANOS))
+            .toList();
   }
 
   @Override
@@ -83,7 +89,7 @@ final class SocketTransport implements Transport, Network.Ticking {
 
   @Override
   public String address(int memory) {
-    return process.memoryEndpoint(memory).toString();
+    return hosts.get(memory - 1).toString();
   }
 
   @Override
@@ -103,6 +109,19 @@ final class SocketTransport implements Transport, Network.Ticking {
   @Override
   public String trouble() {
     return trouble;
+  }
+
+  @Override
+  public void authenticated(int memory) {
+    hosts.get(memory - 1).reached();
+  }
+
+  /** Another process has authenticated a connection from this address. */
+  void learn(int other, InetAddress source) {
+    process.sender(other).destination.learn(source);
+    NamedAddress.memoriesBeside(
+            other, group.processes(), group.memories(), at -> String.valueOf(at.host()))
+        .forEach(memory -> hosts.get(memory - 1).learn(source));
   }
 
   /** Whether an operation is in flight to any memory. */

@@ -22,6 +22,7 @@ import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.Signer;
 import org.remora.memory.remote.LinkOwner;
+import org.remora.memory.remote.NamedAddress;
 import org.remora.memory.remote.RemoteMemories;
 import org.remora.verbs.channel.ChannelLinks;
 import org.remora.verbs.channel.PeerAuthentication;
@@ -105,6 +106,11 @@ public final class VerbsNode extends ForwardingProcess implements Node {
       throw e;
     }
     opened.set(links);
+    links.onPeerAddress(
+        (peer, source) ->
+            NamedAddress.memoriesBeside(
+                    peer, group.processes(), group.memories(), InetSocketAddress::getHostString)
+                .forEach(memory -> process.host(memory).learn(source)));
     process.poll(links);
     if (settings.identity != null) {
       process.logCheck().use(settings.identity);

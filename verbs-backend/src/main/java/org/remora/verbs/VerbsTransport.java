@@ -129,6 +129,11 @@ final class VerbsTransport implements Transport {
   }
 
   @Override
+  public void authenticated(int memory) {
+    process.host(memory).reached();
+  }
+
+  @Override
   public @Nullable RemoteConnection connect(RemoteMemory client) {
     int owner = connections.indexOf(null);
     if (owner < 0) {

@@ -132,7 +132,7 @@ public final class CoordinationService implements HostedService {
   public List<InetSocketAddress> adminAddresses(Group group, int replica) {
     boolean isOfStore =
         group.service().isEmpty() && group.admin(replica).equals(group.clients(replica));
-    InetSocketAddress called = isOfStore ? null : group.admin(replica).orElse(null);
+    InetSocketAddress called = isOfStore ? null : group.boundAdmin(replica).orElse(null);
     if (group.toleratesLies() && admin != null && called != null && !covers(admin, called)) {
       // The administrator and the other members know only the address in the group file.
       Optional<String> refusal = refusalOf(called);
@@ -195,7 +195,11 @@ public final class CoordinationService implements HostedService {
     // they should connect to another server.
     member.log().summary().join();
     return CoordinationServer.listen(
-        member.node(), member.log(), state, file.clients().get(self - 1), all);
+        member.node(),
+        member.log(),
+        state,
+        file.boundClients(self).orElse(file.clients().get(self - 1)),
+        all);
   }
 
   /**

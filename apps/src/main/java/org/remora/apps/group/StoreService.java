@@ -62,7 +62,7 @@ public final class StoreService implements HostedService {
 
   @Override
   public List<InetSocketAddress> adminAddresses(Group group, int replica) {
-    return Stream.concat(group.clients(replica).stream(), group.admin(replica).stream())
+    return Stream.concat(group.boundClients(replica).stream(), group.boundAdmin(replica).stream())
         .distinct()
         .toList();
   }

@@ -90,6 +90,13 @@ public final class InitCommand implements Callable<Integer> {
   private @Nullable String memoryHosts;
 
   @Option(
+      names = "--bind",
+      paramLabel = "IP",
+      description =
+          "The address at which members listen in place of their hosts, such as 0.0.0.0 behind NAT.")
+  private @Nullable String bind;
+
+  @Option(
       names = "--transport",
       paramLabel = "NAME",
       description = "tcp (the default) or rdma, between the members. Clients always use TCP.")
@@ -194,6 +201,9 @@ public final class InitCommand implements Callable<Integer> {
     refuseIf(members != null && hosts != null, "give either --members or --hosts, not both");
     refuseIf(members != null && !isLocal(), "give either --members or several --cards, not both");
     refuseIf(memoryHosts != null && isLocal(), "--memory-hosts needs --hosts");
+    refuseIf(
+        bind != null && (isLocal() || !IPAddress.isValid(bind)),
+        "--bind takes an IP address, and needs --hosts");
     refuseIf(clients != null && !byzantine, "--clients needs --byzantine");
     refuseIf(
         clients != null && service.equals("ordering"),
@@ -234,7 +244,8 @@ public final class InitCommand implements Callable<Integer> {
         isLocal() ? FreePorts.block(NewGroup.ports(ofReplicas.size())) : 0,
         tls || byzantine,
         byzantine ? count("--clients", clients, 1, CLIENTS_MAX) : 0,
-        data);
+        data,
+        bind);
   }
 
   private boolean isOverRdma() {

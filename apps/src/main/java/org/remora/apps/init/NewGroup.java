@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.remora.apps.group.LearnerFile;
 import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PrivateKey;
@@ -27,6 +28,7 @@ import org.remora.socket.Endpoint;
  *     host
  * @param signingClients the number of clients of a Byzantine group; 0 for crash faults
  * @param data the value of {@code directory} in the group file
+ * @param bind the value of {@code bind} in the group file; null for none
  */
 record NewGroup(
     String service,
@@ -36,7 +38,8 @@ record NewGroup(
     int firstPort,
     boolean tls,
     int signingClients,
-    String data) {
+    String data,
+    @Nullable String bind) {
   static final String FILE = "group.yaml";
   static final String CERTIFICATES = "certificates";
 
@@ -232,6 +235,9 @@ record NewGroup(
     text.append("service: ").append(service).append('\n');
     // Without ./ the name "none" would mean that nothing is kept.
     text.append("directory: ").append(scalar(data.equals("none") ? "./none" : data)).append('\n');
+    if (bind != null) {
+      text.append("bind: ").append(scalar(bind)).append('\n');
+    }
     if (isOverRdma()) {
       text.append("transport: rdma # each 'listen' is on an RDMA card; clients use TCP\n");
       text.append(

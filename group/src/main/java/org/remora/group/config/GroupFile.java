@@ -34,6 +34,7 @@ public final class GroupFile implements Group {
           "key-file",
           "tls",
           "transport",
+          "bind",
           "memories",
           "replicas",
           "log",
@@ -41,7 +42,17 @@ public final class GroupFile implements Group {
           "byzantine");
 
   private static final Set<String> REPLICA_KEYS =
-      Set.of("listen", "clients", "admin", "learners", "store", "spare", "added");
+      Set.of(
+          "listen",
+          "clients",
+          "admin",
+          "learners",
+          "store",
+          "spare",
+          "added",
+          "bind",
+          "bind-clients",
+          "bind-admin");
 
   /** The service that a file without {@code service} stands for. */
   public static final String DEFAULT_SERVICE = "store";
@@ -68,6 +79,7 @@ public final class GroupFile implements Group {
   private final LogSection log;
   private final RdmaSection rdma;
   private final Stores stores;
+  private final Bindings bindings;
   private Successions.@Nullable Step step;
 
   /** Read once, because checking the public keys is slow. */
@@ -86,7 +98,7 @@ public final class GroupFile implements Group {
     service = top.has("service") ? top.value("service", GroupFile::service) : null;
     id = top.has("id") ? top.value("id", Ownership::parseId) : 0;
     Set<String> ofMemory = new TreeSet<>(MemorySettings.KEYS);
-    ofMemory.addAll(List.of("listen", "spare"));
+    ofMemory.addAll(List.of("listen", "spare", "bind"));
     List<Integer> firstMemories = new ArrayList<>();
     memoryEntries = top.list("memories", ofMemory);
     for (YamlMap memory : memoryEntries) {
@@ -120,6 +132,7 @@ public final class GroupFile implements Group {
       }
     }
     checkTransport();
+    bindings = new Bindings(top, memoryEntries, replicaEntries, isOverRdma());
     if (firstMemories.isEmpty() || firstReplicas.isEmpty()) {
       throw top.mistake("the group needs at least one memory and one replica that are not spares");
     }
@@ -399,6 +412,30 @@ public final class GroupFile implements Group {
     Optional<InetSocketAddress> ofStore =
         clients(replica).filter(address -> service == null || service.equals(DEFAULT_SERVICE));
     return Optional.ofNullable(admins.get(replica)).or(() -> ofStore);
+  }
+
+  @Override
+  public Optional<InetSocketAddress> boundClients(int replica) {
+    return clients(replica).map(at -> bindings.of(replicaEntries.get(replica - 1), "clients", at));
+  }
+
+  @Override
+  public Optional<InetSocketAddress> boundAdmin(int replica) {
+    Optional<InetSocketAddress> admin = admin(replica);
+    YamlMap entry = replicaEntries.get(replica - 1);
+    return admin.equals(clients(replica)) && !entry.has("bind-admin")
+        ? boundClients(replica)
+        : admin.map(at -> bindings.of(entry, "admin", at));
+  }
+
+  /** The socket to bind for the address {@code listen} or {@code learners} of a replica. */
+  Endpoint boundReplica(int replica, String key) {
+    YamlMap entry = replicaEntries.get(replica - 1);
+    return bindings.of(entry, key, entry.endpoint(key));
+  }
+
+  Endpoint boundMemory(int memory, Endpoint announced) {
+    return bindings.of(memoryEntries.get(memory - 1), "listen", announced);
   }
 
   @Override

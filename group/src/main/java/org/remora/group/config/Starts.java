@@ -77,7 +77,12 @@ public final class Starts {
     }
     boolean ownKeys = given.has("key-file") || given.has("tls-store");
     Security security = ownKeys ? given.security() : file.credentials().ofMemory(number);
-    MemoryHost.Settings settings = MemoryHost.of(number, given.listen(), security);
+    Endpoint bound =
+        new MemorySettings(own).has("listen")
+            ? given.listen()
+            : file.boundMemory(number, given.listen());
+    Bindings.warnOfLoopback(file, "memory " + number, bound);
+    MemoryHost.Settings settings = MemoryHost.of(number, bound, security);
     given.complete(settings.group(file.id()));
     ByzantineGroup byzantine = file.byzantine();
     if (byzantine != null) {
@@ -169,6 +174,9 @@ public final class Starts {
     }
     SocketProcess.Settings settings =
         SocketProcess.of(self, file.group(), file.credentials().ofReplica(self)).epoch(epoch);
+    Endpoint bound = file.boundReplica(self, "listen");
+    Bindings.warnOfLoopback(file, "replica " + self, bound);
+    settings.bind(bound);
     if (identity != null) {
       settings.identity(identity);
     }
@@ -194,10 +202,10 @@ public final class Starts {
   public static SocketGuest.@Nullable Port learnerPort(
       GroupFile file, Node replica, Function<Value, CompletableFuture<Value>> answers)
       throws IOException {
-    Endpoint address = file.learners(replica.self()).orElse(null);
-    if (address == null) {
+    if (file.learners(replica.self()).isEmpty()) {
       return null;
     }
+    Endpoint address = file.boundReplica(replica.self(), "learners");
     int requestBytesMax = Objects.requireNonNull(file.byzantine()).log().entryBytes();
     return SocketGuest.Port.open(
         replica, address, file.credentials().ofReplica(replica.self()), requestBytesMax, answers);

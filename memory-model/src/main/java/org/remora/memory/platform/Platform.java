@@ -1,5 +1,7 @@
 package org.remora.memory.platform;
 
+import java.net.InetAddress;
+import java.net.UnknownHostException;
 import java.nio.channels.spi.SelectorProvider;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -66,6 +68,11 @@ public class Platform {
   /** The source of sockets and selectors. */
   public SelectorProvider sockets() {
     return SelectorProvider.provider();
+  }
+
+  /** As {@link InetAddress#getByName}. Only the simulator answers without blocking. */
+  public InetAddress resolve(String host) throws UnknownHostException {
+    return InetAddress.getByName(host);
   }
 
   /** The owners of the file locks of this process, which the system cannot tell apart. */

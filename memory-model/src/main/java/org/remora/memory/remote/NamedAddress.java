@@ -3,19 +3,26 @@ package org.remora.memory.remote;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.platform.Platform;
 
 /**
  * The address of a member whose host may be given by name. The name is looked up on another thread,
  * because a name server can take seconds to answer, and an event loop must not wait for it.
  *
- * <p>Each use gets the last address that was found, and starts a new lookup. So a member that has
- * moved is reached by the second attempt to connect. A failed lookup leaves the last address in
- * use, since the member may outlive the name server. Thread-safe.
+ * <p>Each use gets the last address that was found, and starts a new lookup. A failed lookup leaves
+ * the last address in use, since the member may outlive the name server.
+ *
+ * <p>The JVM and name servers cache their answers, so a name can lead to the former address of a
+ * member that has moved. The member's own connections show its new one: see {@link #learn}.
+ * Thread-safe.
  */
 public final class NamedAddress {
   /** Users wait for the first lookup until this time after the construction, and never later. */
@@ -34,6 +41,21 @@ public final class NamedAddress {
   private final CountDownLatch firstLookup = new CountDownLatch(1);
   private final AtomicBoolean looksUp = new AtomicBoolean();
   private volatile @Nullable InetSocketAddress found;
+  private final boolean isSimulated = Platform.current().isSimulated();
+
+  // Guarded by this.
+  private @Nullable InetSocketAddress learned;
+  private Turn turn = Turn.ONLY_NAME;
+
+  /** The turn after a success of the last attempt. */
+  private Turn proven = Turn.ONLY_NAME;
+
+  /** The source of the next attempt's address. */
+  private enum Turn {
+    LEARNED,
+    NAME,
+    ONLY_NAME
+  }
 
   private NamedAddress(InetSocketAddress given, Resolver resolver) {
     this.given = given;
@@ -42,7 +64,7 @@ public final class NamedAddress {
 
   /** Begins to look up an address, unless it is resolved or numeric. */
   public static NamedAddress of(InetSocketAddress address) {
-    return of(address, InetAddress::getByName);
+    return of(address, Platform.current()::resolve);
   }
 
   static NamedAddress of(InetSocketAddress address, Resolver resolver) {
@@ -68,7 +90,7 @@ public final class NamedAddress {
       return given;
     }
     boolean hasAnswered = awaitFirstLookup();
-    InetSocketAddress last = found;
+    InetSocketAddress last = takeTurn();
     lookUpLater();
     if (last == null) {
       throw new UnknownHostException(
@@ -77,6 +99,60 @@ public final class NamedAddress {
               : "the name server has not answered for " + given.getHostString());
     }
     return last;
+  }
+
+  /** Whether the host was given by name, and so may move. */
+  public boolean isName() {
+    return given.isUnresolved();
+  }
+
+  private synchronized @Nullable InetSocketAddress takeTurn() {
+    boolean usesLearned = turn == Turn.LEARNED;
+    // If the name works where the learned address has failed, that one is of no use, as behind NAT.
+    proven = usesLearned ? Turn.LEARNED : Turn.ONLY_NAME;
+    if (turn != Turn.ONLY_NAME) {
+      turn = usesLearned ? Turn.NAME : Turn.LEARNED;
+    }
+    return usesLearned ? learned : found;
+  }
+
+  /**
+   * Takes the source of an authenticated connection from the member's machine. The next attempt
+   * goes there, with the given port. Failed attempts alternate between it and the name, so a wrong
+   * source cannot hide the member. Without effect on a numeric address.
+   *
+   * @return whether the member seems to have moved, so that an attempt in progress is in vain
+   */
+  public synchronized boolean learn(InetAddress source) {
+    InetSocketAddress address = new InetSocketAddress(source, given.getPort());
+    if (!given.isUnresolved() || address.equals(learned)) {
+      return false;
+    }
+    boolean hasMoved = learned != null || !address.equals(found);
+    if (hasMoved) {
+      learned = address;
+      turn = Turn.LEARNED;
+      proven = turn;
+    }
+    return hasMoved;
+  }
+
+  /** The member has proven its identity at the last address of {@link #get}, which stays in use. */
+  public synchronized void reached() {
+    turn = proven;
+  }
+
+  /**
+   * The numbers of the memories that move with a process: those with its host name. None if another
+   * process has that name too, because a process may speak only for a machine of its own.
+   */
+  public static <T> IntStream memoriesBeside(
+      int process, List<T> processes, List<T> memories, Function<T, String> host) {
+    String own = host.apply(processes.get(process - 1));
+    return processes.stream().map(host).filter(own::equalsIgnoreCase).count() > 1
+        ? IntStream.empty()
+        : IntStream.rangeClosed(1, memories.size())
+            .filter(memory -> own.equalsIgnoreCase(host.apply(memories.get(memory - 1))));
   }
 
   private boolean awaitFirstLookup() {
@@ -90,7 +166,9 @@ public final class NamedAddress {
   }
 
   private void lookUpLater() {
-    if (looksUp.compareAndSet(false, true)) {
+    if (isSimulated) {
+      lookUp();
+    } else if (looksUp.compareAndSet(false, true)) {
       Thread thread = new Thread(this::lookUp, "remora-name-lookup");
       thread.setDaemon(true);
       thread.start();

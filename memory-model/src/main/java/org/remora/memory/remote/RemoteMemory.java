@@ -539,6 +539,7 @@ public final class RemoteMemory implements Memory {
    * client is crashed from now on, and its connection is closed.
    */
   public boolean admits(long proven) {
+    transport.authenticated(number);
     if (incarnation == 0 || incarnation == proven) {
       return true;
     }

@@ -66,6 +66,9 @@ public interface Transport {
    */
   @Nullable RemoteConnection connect(RemoteMemory client);
 
+  /** Called when the host of a memory has proven its identity on a new connection. */
+  default void authenticated(int memory) {}
+
   /** Why {@link #connect} returned null. */
   String trouble();
 

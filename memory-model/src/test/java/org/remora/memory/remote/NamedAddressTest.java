@@ -2,11 +2,13 @@ package org.remora.memory.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 import static org.remora.tests.support.Await.await;
 
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
+import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -74,5 +76,31 @@ class NamedAddressTest {
     assertThat(use(address("127.0.0.9"))).isEqualTo("127.0.0.9");
     assertThat(use(address("::1"))).isEqualTo("0:0:0:0:0:0:0:1");
     assertThat(lookups).hasValue(0);
+  }
+
+  @Test
+  void aWrongSourceCannotHideAMember() throws Exception {
+    InetAddress right = InetAddress.getByAddress(new byte[] {127, 0, 0, 2});
+    InetAddress wrong = InetAddress.getByAddress(new byte[] {127, 0, 0, 3});
+    NamedAddress address =
+        NamedAddress.of(InetSocketAddress.createUnresolved("member", 1), name -> right);
+    await("the first lookup").until(() -> catchThrowable(address::get) == null);
+    assertThat(address.learn(right)).isFalse();
+    assertThat(address.learn(wrong)).isTrue();
+    assertThat(address.get().getAddress()).isEqualTo(wrong);
+    assertThat(address.get().getAddress()).isEqualTo(right);
+    address.reached();
+    assertThat(address.learn(wrong)).isFalse();
+    assertThat(List.of(address.get(), address.get())).containsOnly(new InetSocketAddress(right, 1));
+    assertThat(NamedAddress.of(new InetSocketAddress(right, 1)).learn(wrong)).isFalse();
+  }
+
+  @Test
+  void aProcessMovesOnlyTheMemoriesOfItsOwnMachine() {
+    List<String> processes = List.of("a", "b", "b");
+    List<String> memories = List.of("c", "A", "b");
+    assertThat(NamedAddress.memoriesBeside(1, processes, memories, host -> host))
+        .containsExactly(2);
+    assertThat(NamedAddress.memoriesBeside(2, processes, memories, host -> host)).isEmpty();
   }
 }

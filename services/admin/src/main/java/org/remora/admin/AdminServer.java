@@ -66,7 +66,7 @@ public final class AdminServer implements AutoCloseable {
   /** Prepares the admin port of a member, with its metrics and its group's address, if any. */
   public static Builder of(Member member) {
     Builder builder = new Builder(member.log(), Access.ofReplica(member.group(), member.number()));
-    member.group().admin(member.number()).ifPresent(builder::listen);
+    member.group().boundAdmin(member.number()).ifPresent(builder::listen);
     member.metrics().ifPresent(builder::metrics);
     if (member.log().toleratesLies() && SignedRoutes.areServedIn(member.group())) {
       SignedRoutes.of(member, builder.access).forEach(builder::route);

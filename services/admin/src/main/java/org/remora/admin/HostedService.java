@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 public interface HostedService {
   /** The addresses of a replica's admin port; by default the group's. A learner has none. */
   default List<InetSocketAddress> adminAddresses(Group group, int replica) {
-    return group.admin(replica).stream().toList();
+    return group.boundAdmin(replica).stream().toList();
   }
 
   /** A new state machine in its initial state. */

@@ -104,8 +104,8 @@ public final class StoreServer implements AutoCloseable {
           "clients of this server trust one replica: a Byzantine group needs ByzantineStoreServer");
     }
     AdminServer.Builder admin = AdminServer.of(member);
-    member.group().clients(member.number()).ifPresent(admin::listen);
-    member.group().admin(member.number()).ifPresent(admin::alsoListen);
+    member.group().boundClients(member.number()).ifPresent(admin::listen);
+    member.group().boundAdmin(member.number()).ifPresent(admin::alsoListen);
     return new StoreServer(admin, member.log(), restored);
   }
 

@@ -1,6 +1,8 @@
 package org.remora.sim.cluster;
 
+import java.net.InetAddress;
 import java.net.SocketAddress;
+import java.net.UnknownHostException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -145,6 +147,19 @@ public final class SimCluster {
     } else {
       arrival.run();
     }
+  }
+
+  /** Looks up a host for a machine, and never asks the system's name server. */
+  InetAddress resolve(SimMachine asker, String host) throws UnknownHostException {
+    for (SimMachine machine : machines) {
+      if (machine.name().equals(host)) {
+        return InetAddress.getByName(machine.equals(asker) ? machine.host() : machine.cachedHost());
+      }
+    }
+    if (!host.matches("\\d+(\\.\\d+){3}")) {
+      throw new UnknownHostException(host);
+    }
+    return InetAddress.getByName(host);
   }
 
   void retransmit() {

@@ -27,9 +27,10 @@ final class SimListener extends ServerSocketChannel implements SimSelector.Sourc
   }
 
   @Override
-  public ServerSocketChannel bind(SocketAddress local, int backlog) throws BindException {
-    if (process.hasCrashed
-        || !((InetSocketAddress) local).getHostString().equals(process.machine.host())) {
+  public ServerSocketChannel bind(SocketAddress wanted, int backlog) throws BindException {
+    InetSocketAddress given = (InetSocketAddress) wanted;
+    SocketAddress local = new InetSocketAddress(process.machine.host(), given.getPort());
+    if (process.hasCrashed || !(given.equals(local) || given.getAddress().isAnyLocalAddress())) {
       throw new BindException("Cannot assign requested address");
     } else if (process.cluster.listeners.putIfAbsent(local, this) != null) {
       throw new BindException("Address already in use");

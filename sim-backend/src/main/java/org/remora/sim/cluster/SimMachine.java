@@ -36,6 +36,9 @@ public final class SimMachine {
   private long latencyNanos = 100_000;
   private long forceNanos = 500_000;
   private long hangsUntil;
+  private int moves;
+  private String staleHost = "";
+  private long staleUntil;
   private long bytesReceived;
 
   private Duration clockError = Duration.ZERO;
@@ -60,7 +63,30 @@ public final class SimMachine {
 
   /** The numeric address of this machine. It exists only in the cluster. */
   public String host() {
-    return "192.0.2." + number;
+    return (moves == 0 ? "192.0.2." : "198.18." + moves % 256 + ".") + number;
+  }
+
+  /** The host name of this machine. It exists only in the cluster. */
+  public String name() {
+    return "machine-" + number + ".invalid";
+  }
+
+  /**
+   * Kills the process, and gives the machine a new {@link #host}. The former address is silent from
+   * now on.
+   *
+   * @param stale the time for which the other machines get their present answer for the {@link
+   *     #name}
+   */
+  public void move(Duration stale) {
+    kill();
+    staleHost = cachedHost();
+    staleUntil = cluster.now + SimCluster.nanos(stale);
+    moves++;
+  }
+
+  String cachedHost() {
+    return cluster.now < staleUntil ? staleHost : host();
   }
 
   /** The disk. Use {@link #onDisk}, {@link #kill} and {@link #powerCut} in place of its own. */
@@ -70,7 +96,8 @@ public final class SimMachine {
 
   /**
    * Runs code in the machine's process, which starts if there is none. Members that the code starts
-   * are simulated, if they have TCP addresses at a {@link #host} and paths on the {@link #disk}.
+   * are simulated, if they have TCP addresses at a {@link #host} or {@link #name}, and paths on the
+   * {@link #disk}.
    */
   public <T> T run(Program<T> program) throws IOException {
     cluster.checkThread();

@@ -1,6 +1,8 @@
 package org.remora.sim.cluster;
 
+import java.net.InetAddress;
 import java.net.ProtocolFamily;
+import java.net.UnknownHostException;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.Pipe;
 import java.nio.channels.ServerSocketChannel;
@@ -73,6 +75,11 @@ final class SimPlatform extends Platform {
   @Override
   public SelectorProvider sockets() {
     return sockets;
+  }
+
+  @Override
+  public InetAddress resolve(String host) throws UnknownHostException {
+    return cluster.resolve(machine, host);
   }
 
   @Override

@@ -28,6 +28,7 @@ final class SimSocket extends SocketChannel implements SimSelector.Source {
 
   private final SimPlatform process;
   private final SimCluster cluster;
+  private final String host;
   private final Queue<ByteBuffer> received = new ArrayDeque<>();
   private Runnable changed = () -> {};
 
@@ -49,6 +50,7 @@ final class SimSocket extends SocketChannel implements SimSelector.Source {
     super(process.sockets());
     this.process = process;
     cluster = process.cluster;
+    host = process.machine.host();
     process.open.put(this, this::implCloseSelectableChannel);
   }
 
@@ -56,7 +58,8 @@ final class SimSocket extends SocketChannel implements SimSelector.Source {
   public boolean connect(SocketAddress remote) {
     SimMachine to =
         cluster.machine(((InetSocketAddress) remote).getAddress().getAddress()[3] & 0xff);
-    blocked = () -> to.isUnreachable;
+    String called = ((InetSocketAddress) remote).getAddress().getHostAddress();
+    blocked = () -> to.isUnreachable || !called.equals(to.host());
     send(to, 0, () -> reached(to, closed ? null : cluster.listeners.get(remote)));
     return false;
   }
@@ -207,7 +210,7 @@ final class SimSocket extends SocketChannel implements SimSelector.Source {
 
   @Override
   public SocketAddress getLocalAddress() {
-    return new InetSocketAddress(process.machine.host(), 0);
+    return new InetSocketAddress(host, 0);
   }
 
   @Override
@@ -240,7 +243,7 @@ final class SimSocket extends SocketChannel implements SimSelector.Source {
 
   @Override
   public SocketChannel bind(SocketAddress local) {
-    throw SimPlatform.unsupported();
+    return this; // A machine has one address.
   }
 
   @Override

@@ -1,6 +1,7 @@
 package org.remora.verbs.channel;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.CancelledKeyException;
 import java.nio.channels.ClosedSelectorException;
@@ -170,6 +171,7 @@ public final class ChannelLinks implements AutoCloseable {
   private Runnable replaced = () -> {};
   private volatile boolean closed;
   LinkConnection.@Nullable Logs logs;
+  private BiConsumer<Integer, InetAddress> sources = (peer, source) -> {};
 
   /** The peers whose connection has ended since the last round of the links' thread. */
   private final Queue<Integer> broken = new ConcurrentLinkedQueue<>();
@@ -242,6 +244,14 @@ public final class ChannelLinks implements AutoCloseable {
    */
   public void checkLog(LongSupplier own, BiConsumer<Integer, Long> met) {
     logs = new LinkConnection.Logs(Objects.requireNonNull(own), Objects.requireNonNull(met));
+  }
+
+  /**
+   * Reports each authenticated peer's address to a listener that never blocks. Call it before
+   * {@link #start}.
+   */
+  public void onPeerAddress(BiConsumer<Integer, InetAddress> listener) {
+    sources = Objects.requireNonNull(listener);
   }
 
   /**
@@ -485,6 +495,13 @@ public final class ChannelLinks implements AutoCloseable {
       before.channel.close();
     }
     refusals.admittedBy(connection.peer);
+    InetSocketAddress source = connection.channel.remoteAddress();
+    if (peer.attempt == connection) {
+      addresses.get(connection.peer - 1).reached();
+    } else if (source != null) {
+      addresses.get(connection.peer - 1).learn(source.getAddress());
+      sources.accept(connection.peer, source.getAddress());
+    }
     peer.inbox.admit(connection.run(), connection.incarnation(), proof.next());
     peer.connection = connection;
     peer.attempt = null;

@@ -197,7 +197,7 @@ final class OrdererConfig implements OrderingModule.Config {
 
   private InetSocketAddress clients() {
     return group
-        .clients(self)
+        .boundClients(self)
         .orElseGet(
             () -> {
               int port =

@@ -123,8 +123,8 @@ public final class ByzantineStoreServer implements AutoCloseable {
    */
   public static ByzantineStoreServer start(Member member) throws IOException {
     AdminServer.Builder admin = AdminServer.of(member);
-    member.group().clients(member.number()).ifPresent(admin::listen);
-    member.group().admin(member.number()).ifPresent(admin::alsoListen);
+    member.group().boundClients(member.number()).ifPresent(admin::listen);
+    member.group().boundAdmin(member.number()).ifPresent(admin::alsoListen);
     Access access = Access.ofReplica(member.group(), member.number());
     return new ByzantineStoreServer(admin, member.log(), access);
   }
