@@ -530,7 +530,8 @@ public final class HeartbeatOmega implements Omega {
     for (int p = 1; p <= process.processes(); p++) {
       if (p != self) {
         timeouts.fit(p, late);
-        counted = Math.min(counted, timeouts.of(p) / 4 + 1);
+        int quarter = timeouts.of(p) / 4;
+        counted = Math.min(counted, Math.max(quarter + 1, 3 * quarter - settings.fall()));
       }
     }
     // A memory in this JVM has paused too, and lacks the heartbeats of that time. A part of the
