@@ -2,6 +2,7 @@ package org.remora.memory;
 
 import java.util.Iterator;
 import java.util.List;
+import java.util.function.Consumer;
 
 /**
  * The write-ahead log and snapshot store of one process, for recovery after a restart. It holds one
@@ -77,8 +78,8 @@ public interface Archive extends AutoCloseable {
 
   /**
    * Runs long work on a state, such as hashing it, on another thread. Jobs run one at a time, in
-   * the order of these calls, and must not throw. They may call {@link #stage}. By default a job
-   * runs at once, on the calling thread.
+   * the order of these calls, and must not throw. They may call {@link #stage} and {@link
+   * #identify}. By default a job runs at once, on the calling thread.
    */
   default void offload(Runnable job) {
     job.run();
@@ -126,6 +127,11 @@ public interface Archive extends AutoCloseable {
     /** The bytes of the parts that are kept in memory because they could not be stored. */
     default long spilledBytes() {
       return 0;
+    }
+
+    /** Whether {@link #add} may soon wait for the disk. An event loop should then fetch no more. */
+    default boolean isBacklogged() {
+      return false;
     }
 
     /** Returns all parts, to be iterated over once; nothing may be added afterwards. */
@@ -179,6 +185,21 @@ public interface Archive extends AutoCloseable {
 
   /** The reason why nothing can be written now, as text for users; empty if there is none. */
   String trouble();
+
+  /**
+   * Names a disk of this process that does not answer, as text for users; empty if there is none,
+   * and by default. May be called on any thread.
+   */
+  default String hang() {
+    return "";
+  }
+
+  /**
+   * Sets a listener that runs about ten times a second while a write is slow, and once when a hang
+   * has ended. Its argument names the archive's disk while that hangs, and is empty otherwise. It
+   * runs on one other thread, and must not block. By default it never runs.
+   */
+  default void onSlow(Consumer<String> listener) {}
 
   /** Gives up the contents, and stores nothing more: the next run finds an empty archive. */
   void forget();

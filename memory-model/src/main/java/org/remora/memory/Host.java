@@ -27,6 +27,11 @@ public interface Host extends AutoCloseable {
    */
   Optional<Throwable> failure();
 
+  /** Names the disk of the journal while it does not answer; otherwise empty. For any thread. */
+  default String hang() {
+    return "";
+  }
+
   /** Stops the host. It answers nothing afterwards. */
   @Override
   void close();

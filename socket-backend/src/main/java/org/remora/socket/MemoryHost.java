@@ -216,6 +216,11 @@ public final class MemoryHost implements Host {
     return Optional.ofNullable(failure);
   }
 
+  @Override
+  public String hang() {
+    return memory.journal == null ? "" : memory.journal.hang();
+  }
+
   /** Counters since the start of the host. */
   public HostCounts counts() {
     return state.counts();

@@ -11,9 +11,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.remora.memory.Archive;
+import org.remora.memory.Host;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DiskWatch;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.FinalWrites;
 import org.remora.memory.files.IoErrors;
@@ -52,9 +56,13 @@ public final class FileArchive implements Archive {
   private final List<String> damage;
 
   private final Jobs jobs = new Jobs();
+  private final DiskWatch watch;
+  private final DiskWatch.Lane identifying;
+  private final DiskWatch.Lane staging;
+  private volatile Supplier<String> otherHang = () -> "";
 
   /** The staged files that may be open. Its lock also guards changes of {@link #closed}. */
-  private final List<StagedFile> staged = new ArrayList<>();
+  private final List<StagedQueue> staged = new ArrayList<>();
 
   private volatile boolean closed;
 
@@ -104,8 +112,12 @@ public final class FileArchive implements Archive {
     // The note does not hold for this run, which may crash before it has written all its records.
     Files.deleteIfExists(directory.resolve(ArchiveFiles.CLOSED));
     DirectorySync.force(directory);
-    records = new RecordWriter(directory, forces, last, spares);
-    snapshots = new SnapshotWriter(directory, records, spares);
+    watch = new DiskWatch(directory);
+    identifying = watch.lane();
+    staging = watch.lane();
+    records = new RecordWriter(directory, forces, last, spares, watch.lane());
+    snapshots = new SnapshotWriter(directory, records, spares, watch.lane());
+    watch.start();
     // A run that ends before it has recovered cannot have fetched what is missing.
     records.markIncomplete(!whole);
   }
@@ -318,8 +330,8 @@ public final class FileArchive implements Archive {
       if (closed) {
         return Staging.inMemory(); // The directory may belong to the next run by now.
       }
-      staged.removeIf(StagedFile::isClosed);
-      StagedFile file = new StagedFile(directory);
+      staged.removeIf(StagedQueue::isFreed);
+      StagedQueue file = new StagedQueue(directory, jobs, staging);
       staged.add(file);
       return file;
     }
@@ -337,11 +349,14 @@ public final class FileArchive implements Archive {
 
   @Override
   public String identify(String log) {
+    identifying.begin();
     try {
       IdentityFile.claim(directory, log);
       return "";
     } catch (IOException e) {
       return String.valueOf(e.getMessage());
+    } finally {
+      identifying.end();
     }
   }
 
@@ -362,6 +377,22 @@ public final class FileArchive implements Archive {
     return trouble.isEmpty() && closed && records.hasGap()
         ? directory + " was closed without the records after " + kept()
         : trouble;
+  }
+
+  @Override
+  public String hang() {
+    String own = watch.hang();
+    return own.isEmpty() ? otherHang.get() : own;
+  }
+
+  /** Makes {@link #hang} also name the disk of a memory in this process. */
+  public void alsoWatch(Host memory) {
+    otherHang = memory::hang;
+  }
+
+  @Override
+  public void onSlow(Consumer<String> listener) {
+    watch.onSlow(listener);
   }
 
   @Override
@@ -388,10 +419,11 @@ public final class FileArchive implements Archive {
     jobs.close();
     synchronized (staged) {
       closed = true;
-      staged.forEach(StagedFile::close);
+      staged.forEach(StagedQueue::free);
       staged.clear();
     }
     spares.refuse();
+    watch.close();
     try {
       lock.close();
     } catch (IOException e) {

@@ -79,6 +79,11 @@ public interface MemoryStore extends AutoCloseable {
   /** Checks the store, and tries to repair it after a failure. To be called regularly. */
   void inspect();
 
+  /** Names the disk of the journal while it does not answer; otherwise empty. For any thread. */
+  default String hang() {
+    return "";
+  }
+
   /**
    * Replaces all registers in one step, marks the store as complete, and closes it. It needs no
    * room in the heap for them.

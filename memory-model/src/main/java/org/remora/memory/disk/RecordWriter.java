@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.BootId;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DiskWatch;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.platform.Platform;
@@ -58,6 +59,7 @@ final class RecordWriter {
   private final boolean forces;
   private final long gatherMillis;
   private final SpareFiles spares;
+  private final DiskWatch.Lane disk;
   private final Value bootId;
 
   /** The last record of earlier runs. The start has forced it. */
@@ -138,15 +140,22 @@ final class RecordWriter {
   /** The size of the open file, as far as {@link #fillAhead} knows. */
   private long filled;
 
-  RecordWriter(Path directory, boolean forces, long last, SpareFiles spares) {
-    this(directory, forces, last, spares, forces ? FORCED_GATHER_MILLIS : LOOK_MILLIS);
+  RecordWriter(Path directory, boolean forces, long last, SpareFiles spares, DiskWatch.Lane disk) {
+    this(directory, forces, last, spares, disk, forces ? FORCED_GATHER_MILLIS : LOOK_MILLIS);
   }
 
-  RecordWriter(Path directory, boolean forces, long last, SpareFiles spares, long gatherMillis) {
+  RecordWriter(
+      Path directory,
+      boolean forces,
+      long last,
+      SpareFiles spares,
+      DiskWatch.Lane disk,
+      long gatherMillis) {
     this.directory = directory;
     this.forces = forces;
     this.gatherMillis = gatherMillis;
     this.spares = spares;
+    this.disk = disk;
     bootId = BootId.current(directory);
     recovered = last;
     written = last;
@@ -251,12 +260,14 @@ final class RecordWriter {
     if (nanos == Worker.END) {
       closeFiles();
       note();
+      disk.end();
     }
     if (nanos != 0) {
       return nanos;
     }
     try {
       while (done < taken.size()) {
+        disk.begin();
         done = write(taken, done);
         trouble = "";
       }
@@ -272,6 +283,8 @@ final class RecordWriter {
         closeFiles();
         return Worker.END;
       }
+    } finally {
+      disk.end();
     }
     return 0;
   }
@@ -449,6 +462,7 @@ final class RecordWriter {
     while (bytes.hasRemaining()) {
       position += to.write(bytes, position);
       reached = Math.max(reached, position);
+      disk.begin();
     }
     return position;
   }

@@ -13,6 +13,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
+import org.remora.memory.files.DiskWatch;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.platform.Platform;
@@ -26,6 +27,7 @@ final class SnapshotWriter {
   private final Path directory;
   private final RecordWriter records;
   private final SpareFiles spares;
+  private final DiskWatch.Lane disk;
   private final Platform platform = Platform.current();
   private final Worker worker;
 
@@ -49,10 +51,11 @@ final class SnapshotWriter {
   private volatile long lastBytes;
   private volatile String trouble = "";
 
-  SnapshotWriter(Path directory, RecordWriter records, SpareFiles spares) {
+  SnapshotWriter(Path directory, RecordWriter records, SpareFiles spares, DiskWatch.Lane disk) {
     this.directory = directory;
     this.records = records;
     this.spares = spares;
+    this.disk = disk;
     worker = platform.start("remora-archive-snapshots", this::step);
   }
 
@@ -106,12 +109,14 @@ final class SnapshotWriter {
     Path file = ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, job.number);
     Path unfinished = ArchiveFiles.unfinished(file);
     String why = "";
+    disk.begin();
     try {
       if (isWritten) {
         Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
         DirectorySync.force(directory);
         lastBytes = Files.size(file);
         records.coveredUpTo(job.number);
+        disk.end(); // Freeing large files takes long on a sound disk, too.
         deleteBefore(job.number);
       } else {
         mark(); // First: once the snapshot has its name, a start deletes older unmarked ones.
@@ -126,6 +131,8 @@ final class SnapshotWriter {
     } catch (RuntimeException e) {
       // The parts come from the application.
       why = "a snapshot for " + directory + " could not be made: " + e;
+    } finally {
+      disk.end();
     }
     if (!isWritten) {
       delete(unfinished);
@@ -156,6 +163,7 @@ final class SnapshotWriter {
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE)) {
+      disk.end(); // The time that the application takes for a part is not the disk's.
       boolean done =
           ArchiveFiles.writeState(
               new ForcedInSteps(channel),
@@ -165,6 +173,7 @@ final class SnapshotWriter {
               job.parts,
               this::isObsolete);
       if (done) {
+        disk.begin();
         channel.force(true);
       }
       return done;
@@ -175,7 +184,7 @@ final class SnapshotWriter {
    * Forces a file while it is written. If the system wrote a large state at once, the memories'
    * forced writes would wait for all of it.
    */
-  private static final class ForcedInSteps extends OutputStream {
+  private final class ForcedInSteps extends OutputStream {
     private static final int STEP_BYTES = 1 << 20;
 
     private final FileChannel channel;
@@ -194,6 +203,7 @@ final class SnapshotWriter {
     public void write(byte[] bytes, int from, int length) throws IOException {
       for (int done = 0; done < length; ) {
         int count = Math.min(length - done, STEP_BYTES - unforced);
+        disk.begin();
         count = channel.write(ByteBuffer.wrap(bytes, from + done, count));
         done += count;
         unforced += count;
@@ -203,6 +213,7 @@ final class SnapshotWriter {
           channel.force(false);
           LargeFiles.giveWay(began);
         }
+        disk.end();
       }
     }
   }

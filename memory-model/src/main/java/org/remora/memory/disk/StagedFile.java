@@ -126,7 +126,7 @@ final class StagedFile implements Archive.Staging {
     }
   }
 
-  private static UncheckedIOException unreadable(IOException e) {
+  static UncheckedIOException unreadable(IOException e) {
     return new UncheckedIOException("cannot read a snapshot part from its temporary file", e);
   }
 
@@ -159,10 +159,6 @@ final class StagedFile implements Archive.Staging {
         throw unreadable(e);
       }
     }
-  }
-
-  boolean isClosed() {
-    return closed;
   }
 
   @Override

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.memory.files.DiskWatch;
 import org.remora.tests.support.Await;
 import org.remora.tests.support.Integration;
 
@@ -277,7 +278,8 @@ class DamagedStoreTest {
   /** As after a state transfer, while the last records before it are still being gathered. */
   @Test
   void aSnapshotThatOvertakesTheRecordsIsNoDamage(@TempDir Path other) throws IOException {
-    RecordWriter writer = new RecordWriter(other, false, 0, new SpareFiles(), 3_600_000);
+    RecordWriter writer =
+        new RecordWriter(other, false, 0, new SpareFiles(), new DiskWatch(other).lane(), 3_600_000);
     writer.add(1, Value.of("r1"));
     writer.roll(3, true);
     Files.copy(store.resolve(SNAPSHOT), other.resolve(SNAPSHOT));

@@ -182,6 +182,6 @@ class FetchedStateTest {
     archive.close();
 
     assertThatThrownBy(() -> staged.parts().hasNext()).isInstanceOf(UncheckedIOException.class);
-    assertThat(archive.stage()).isNotInstanceOf(StagedFile.class);
+    assertThat(archive.stage()).isNotInstanceOf(StagedQueue.class);
   }
 }

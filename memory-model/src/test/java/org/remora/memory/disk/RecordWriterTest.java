@@ -8,6 +8,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.memory.Value;
+import org.remora.memory.files.DiskWatch;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
 
@@ -21,7 +22,7 @@ class RecordWriterTest {
     RecordWriter writer(Path folder) {
       Platform previous = enter(this);
       try {
-        return new RecordWriter(folder, true, 0, new SpareFiles());
+        return new RecordWriter(folder, true, 0, new SpareFiles(), new DiskWatch(folder).lane());
       } finally {
         enter(previous);
       }

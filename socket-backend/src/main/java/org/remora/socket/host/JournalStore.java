@@ -135,6 +135,11 @@ public final class JournalStore implements MemoryStore {
   }
 
   @Override
+  public String hang() {
+    return journal.hang();
+  }
+
+  @Override
   public void closeWith(BiFunction<Integer, Integer, Value> contents) throws IOException {
     memory.closeWith(contents);
   }

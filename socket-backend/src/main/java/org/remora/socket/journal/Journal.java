@@ -112,6 +112,7 @@ public final class Journal {
   private final JournalRules rules;
   private @Nullable JournalFile current;
   private final Compactor compactor;
+  private final JournalWatch watch;
 
   /** The position up to which the file has been forced. */
   private long forced;
@@ -157,6 +158,7 @@ public final class Journal {
     this.incarnation = incarnation;
     this.snapshot = snapshot;
     compactor = new Compactor(this, file, number);
+    watch = new JournalWatch(file, number);
   }
 
   /**
@@ -207,6 +209,7 @@ public final class Journal {
         journal = recover(lock, durability, number, channel, key, contents, snapshot, rules);
       }
       journal.startForcing();
+      journal.watch.disk.start();
       return journal;
     } catch (IOException | RuntimeException e) {
       if (channel != null) {
@@ -316,6 +319,15 @@ public final class Journal {
     if (current().fits(bytes)) {
       return;
     }
+    watch.writes.begin();
+    try {
+      grow(bytes);
+    } finally {
+      watch.writes.end();
+    }
+  }
+
+  private void grow(int bytes) throws FullException {
     compactor.beginIfDue();
     boolean forcesRoom;
     try {
@@ -347,6 +359,7 @@ public final class Journal {
 
   /** As {@link #put}, for a record that a failure of the system may lose. Nobody waits for it. */
   public synchronized void putUnforced(int type, int region, int register, Value value) {
+    watch.writes.begin();
     if (rules.addsToCompaction()) {
       compactor.add(type, region, register, value);
     }
@@ -357,6 +370,7 @@ public final class Journal {
       // everything has been written anew.
       fail("writing to " + file + " failed", e);
     }
+    watch.writes.end();
   }
 
   /**
@@ -398,11 +412,13 @@ public final class Journal {
         end = mine.position();
       }
       Throwable error = null;
+      watch.forces.begin();
       try {
         mine.force(from, end);
       } catch (IOException | RuntimeException | Error e) {
         error = e;
       }
+      watch.forces.end();
       synchronized (this) {
         if (current() == mine && error != null) {
           fail("forcing " + file + " to the disk failed", error);
@@ -442,6 +458,11 @@ public final class Journal {
     }
   }
 
+  /** Names the disk while it does not answer; otherwise empty. Never waits. */
+  public String hang() {
+    return watch.disk.hang();
+  }
+
   /** Whether nothing may be answered until the file has been written anew. */
   public boolean hasFailed() {
     return failure != null;
@@ -456,6 +477,7 @@ public final class Journal {
       if (closed) {
         return;
       }
+      watch.writes.begin();
       try {
         if (failure == null && !isInPlace()) {
           fail(file + " is gone", null);
@@ -474,6 +496,7 @@ public final class Journal {
           LOG.error("memory {} answers nothing: {}", number, e.getMessage());
         }
       }
+      watch.writes.end();
     }
   }
 
@@ -494,6 +517,7 @@ public final class Journal {
   /** Forces everything, and marks the file as complete. */
   public void close() {
     closed = true;
+    watch.disk.close();
     synchronized (forcing) {
       synchronized (this) {
         compactor.abandon();
@@ -562,6 +586,7 @@ public final class Journal {
     // The directory is opened before the file is moved, because a failure can still be undone then.
     try (DirectorySync directory = openDirectory()) {
       for (boolean more = true; more; ) {
+        watch.writes.begin();
         more = next.copySome();
       }
       next.file.grow(0);
@@ -593,6 +618,8 @@ public final class Journal {
       }
       next.abandon();
       throw JournalLock.explained("cannot write", file, e);
+    } finally {
+      watch.writes.end();
     }
   }
 

@@ -1,0 +1,195 @@
+package org.remora.memory.disk;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.Objects;
+import java.util.Queue;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.Archive;
+import org.remora.memory.Value;
+import org.remora.memory.files.DiskWatch;
+
+/**
+ * Passes parts to a {@link StagedFile} in background jobs, so that an event loop does not wait for
+ * the disk. The heap is bounded: a caller that is too far ahead of the jobs writes by itself.
+ */
+final class StagedQueue implements Archive.Staging {
+  private static final long BYTES_MAX = 4 << 20;
+
+  private final Path directory;
+  private final Jobs jobs;
+
+  /** Its lock is held during each write, and taken before this object's. */
+  private final DiskWatch.Lane disk;
+
+  private volatile @Nullable StagedFile file;
+  private volatile long spilled;
+  private volatile boolean closed;
+  private volatile boolean freed;
+
+  // Guarded by this object's lock, which is never held during a write.
+  private final Queue<Value> waiting = new ArrayDeque<>();
+  private long bytes;
+  private int written;
+  private boolean hasJob;
+
+  StagedQueue(Path directory, Jobs jobs, DiskWatch.Lane disk) {
+    this.directory = directory;
+    this.jobs = jobs;
+    this.disk = disk;
+  }
+
+  @Override
+  public void add(Value part) {
+    synchronized (this) {
+      if (closed) {
+        return;
+      }
+      waiting.add(part);
+      bytes += part.length();
+      writeLater();
+    }
+    while (exceeds(BYTES_MAX)) {
+      write();
+    }
+  }
+
+  @Override
+  public boolean isBacklogged() {
+    return exceeds(BYTES_MAX / 2);
+  }
+
+  private synchronized boolean exceeds(long most) {
+    return !waiting.isEmpty() && bytes > most;
+  }
+
+  private synchronized void writeLater() {
+    if (!hasJob && !waiting.isEmpty()) {
+      hasJob = true;
+      jobs.add(
+          () -> {
+            write();
+            synchronized (this) {
+              hasJob = false;
+              writeLater();
+            }
+          });
+    }
+  }
+
+  /** Creates the file, or writes one part. */
+  private void write() {
+    synchronized (disk) {
+      Value part;
+      synchronized (this) {
+        part = waiting.peek();
+      }
+      if (part == null) {
+        return;
+      }
+      disk.begin();
+      try {
+        StagedFile to = file;
+        if (to == null) {
+          file = new StagedFile(directory);
+          return;
+        }
+        to.add(part);
+        spilled = to.spilledBytes();
+      } finally {
+        disk.end();
+      }
+      synchronized (this) {
+        waiting.poll();
+        bytes -= part.length();
+        written++;
+      }
+    }
+  }
+
+  @Override
+  public synchronized long spilledBytes() {
+    return spilled == 0 ? 0 : spilled + bytes; // After a failure no further part is stored.
+  }
+
+  @Override
+  public Value part(int number) {
+    synchronized (this) {
+      requireOpen();
+      if (number >= written) {
+        return waiting.stream().skip(number - written).findFirst().orElseThrow();
+      }
+    }
+    return Objects.requireNonNull(file).part(number);
+  }
+
+  @Override
+  public Iterator<Value> parts() {
+    Queue<Value> rest;
+    int stored;
+    synchronized (this) {
+      rest = new ArrayDeque<>(waiting);
+      waiting.clear();
+      stored = written;
+    }
+    Iterator<Value> first = stored == 0 ? Collections.emptyIterator() : storedParts();
+    return new Iterator<>() {
+      private int taken;
+
+      @Override
+      public boolean hasNext() {
+        requireOpen(); // The parts so far must not pass for the whole state.
+        return taken < stored || !rest.isEmpty();
+      }
+
+      @Override
+      public Value next() {
+        requireOpen();
+        return taken++ < stored ? first.next() : rest.remove();
+      }
+    };
+  }
+
+  private Iterator<Value> storedParts() {
+    synchronized (disk) { // A last write may be under way.
+      return Objects.requireNonNull(file).parts();
+    }
+  }
+
+  private void requireOpen() {
+    if (closed) {
+      throw StagedFile.unreadable(new IOException("the file is closed"));
+    }
+  }
+
+  @Override
+  public synchronized void close() {
+    if (!closed) {
+      closed = true;
+      waiting.clear();
+      jobs.add(this::free);
+    }
+  }
+
+  /** Closes the file on the calling thread. */
+  void free() {
+    synchronized (disk) {
+      synchronized (this) {
+        closed = true;
+        waiting.clear();
+      }
+      StagedFile open = file;
+      if (open != null) {
+        open.close();
+      }
+      freed = true;
+    }
+  }
+
+  boolean isFreed() {
+    return freed;
+  }
+}
