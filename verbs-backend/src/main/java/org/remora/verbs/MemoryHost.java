@@ -58,10 +58,10 @@ public final class MemoryHost implements Host {
   static final int PROCESSES_MAX = 0xFFFF;
 
   private final HostServer server;
-  private final boolean hasStore;
+  private final @Nullable MemoryStore store;
 
-  private MemoryHost(HostServer server, boolean hasStore) {
-    this.hasStore = hasStore;
+  private MemoryHost(HostServer server, @Nullable MemoryStore store) {
+    this.store = store;
     this.server = server;
   }
 
@@ -289,7 +289,7 @@ public final class MemoryHost implements Host {
         throw e;
       }
       server.start();
-      MemoryHost host = new MemoryHost(server, store != null);
+      MemoryHost host = new MemoryHost(server, store);
       if (store != null) {
         FinalWrites.add(host);
       }
@@ -323,6 +323,11 @@ public final class MemoryHost implements Host {
   @Override
   public Optional<Throwable> failure() {
     return Optional.ofNullable(server.failure());
+  }
+
+  @Override
+  public String hang() {
+    return store == null ? "" : store.hang();
   }
 
   /** The counters so far. */
@@ -377,7 +382,7 @@ public final class MemoryHost implements Host {
   public void close() {
     server.loop.stop();
     while (!server.loop.awaitEnd(CLOSE_NANOS_MAX)) {
-      if (!hasStore) {
+      if (store == null) {
         LOG.warn("memory {}: the host's thread did not stop in time", server.number);
         return;
       }
