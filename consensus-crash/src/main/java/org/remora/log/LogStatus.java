@@ -33,10 +33,14 @@ public record LogStatus(
     NO_LEADER,
     /** This replica reaches too few members to get anything decided. */
     CUT_OFF,
-    /** This replica cannot write to its store, so the log may soon take no more commands. */
+    /**
+     * A disk of this member fails or does not answer, so the log may soon take no more commands.
+     */
     DISK_FAILS,
     /** This replica has stopped. */
-    ENDED;
+    ENDED,
+    /** This replica was removed from the group, or has no leader because it was not added yet. */
+    NOT_MEMBER;
 
     /** Whether the replica is likely to answer requests soon. */
     public boolean serves() {

@@ -200,11 +200,11 @@ public final class MemberStarter {
   }
 
   private Member startCrash(StateMachine machine, Resources held) throws IOException {
-    LogIdentity identity = Ownership.ofReplica(group, self);
+    LogIdentity identity = Ownership.ofReplica(group, self, held::offload);
     // The store comes first. Its lock refuses a second start of this member, before that one's
     // connections make the memories refuse the first.
     Archive archive = openStore(held);
-    startMemory(held);
+    startMemory(held, archive);
     Node node = held.add(Starts.process(group, self, null, callerRuns, identity, archive));
     held.watch(() -> node.failure().map(Throwable::toString));
     AtomicReference<@Nullable String> ended = new AtomicReference<>();
@@ -261,7 +261,7 @@ public final class MemberStarter {
     ByzantineGroup.Joiner joiner = liar == null ? byzantine.joiner() : liar.apply(group);
     var signer = byzantine.ofReplica(self);
     Archive archive = openStore(held); // first, as for the crash log
-    startMemory(held);
+    startMemory(held, archive);
     Node node = held.add(Starts.process(group, self, signer, false, null, archive));
     held.watch(() -> node.failure().map(Throwable::toString));
     Log log = joiner.join(node, machine, archive, held::watch);
@@ -283,9 +283,12 @@ public final class MemberStarter {
     return archive;
   }
 
-  private void startMemory(Resources held) throws IOException {
+  private void startMemory(Resources held, Archive archive) throws IOException {
     if (withMemory) {
       Host memory = held.add(Starts.memory(group, self, List.of()));
+      if (archive instanceof FileArchive files) {
+        files.alsoWatch(memory);
+      }
       Endpoint announced = group.memories().get(self - 1);
       if (memory instanceof MemoryHost host && announced.port() == 0 && announced.host() != null) {
         group = group.withMemoryAt(self, Endpoint.tcp(announced.host(), host.endpoint().port()));

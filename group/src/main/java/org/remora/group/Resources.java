@@ -35,6 +35,12 @@ final class Resources {
     return part;
   }
 
+  /** Runs a task on a thread of its own. Closing waits for it, after all other parts. */
+  void offload(Runnable task) {
+    Worker worker = platform.start("remora-files-" + member, Worker.once(task));
+    parts.addLast(() -> worker.awaitEnd(Long.MAX_VALUE));
+  }
+
   /** Adds a source of the reason why a part has stopped by itself. */
   void watch(Supplier<Optional<String>> failure) {
     failures.add(failure);

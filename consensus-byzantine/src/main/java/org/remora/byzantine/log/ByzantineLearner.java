@@ -19,7 +19,6 @@ import org.remora.log.LogStatus;
 import org.remora.log.Origin;
 import org.remora.log.internal.Arguments;
 import org.remora.memory.Calls;
-import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
@@ -235,24 +234,32 @@ public final class ByzantineLearner implements Log, Backups {
 
   private void check(CompletableFuture<LogStatus> status) {
     CompletableFuture<Value> passed = new CompletableFuture<>();
-    Clock.Timer timer =
-        process
-            .clock()
-            .after(
-                TIMEOUTS_OF_A_CHECK * log.patienceNanos(),
-                () -> {
-                  learner().submissions.abandon(passed);
-                  status.complete(learner().status(false));
-                });
+    limit(status, passed, TIMEOUTS_OF_A_CHECK);
     var unused =
         passed.whenComplete(
             (nothing, thrown) -> {
               if (!failsAsStopped(status)) {
-                timer.cancel();
                 status.complete(learner().status(thrown == null));
               }
             });
     learner().submissions.barrier(passed);
+  }
+
+  /** Waits for one timeout after another, so that a pause of this JVM uses up only one of them. */
+  private void limit(
+      CompletableFuture<LogStatus> status, CompletableFuture<Value> passed, long timeouts) {
+    process
+        .clock()
+        .after(
+            log.patienceNanos(),
+            () -> {
+              if (!status.isDone() && timeouts > 1) {
+                limit(status, passed, timeouts - 1);
+              } else if (!status.isDone()) {
+                learner().submissions.abandon(passed);
+                status.complete(learner().status(false));
+              }
+            });
   }
 
   private LogStatus ended(Throwable why) {

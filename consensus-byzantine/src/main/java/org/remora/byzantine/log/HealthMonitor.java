@@ -48,11 +48,14 @@ import org.remora.memory.Value;
  * if need be. Safety never depends on this class. Used on the event loop.
  */
 final class HealthMonitor {
-  /** So many checks in a row must find a leader cut off. A pause of its JVM can fail one. */
+  /** So many checks in a row must find a leader cut off. A busy network can fail one. */
   private static final int CUT_OFF_CHECKS = 2;
 
   /** A check grows with the timeout up to this length, so that a probe gets an answer in time. */
   private static final long GROWN_NANOS_MAX = 900_000_000;
+
+  /** A check waits in so many steps, so that a pause of this JVM uses up only one of them. */
+  private static final int STEPS = 4;
 
   private final Core core;
   private final Status status;
@@ -186,7 +189,7 @@ final class HealthMonitor {
     current = next;
     next = new ArrayList<>();
     long grown = Math.min(core.timeoutNanos(), GROWN_NANOS_MAX);
-    deadline = process.clock().after(Math.max(config.patienceNanos(), grown), this::expired);
+    await(Math.max(config.patienceNanos(), grown) / STEPS, STEPS);
     appliedBefore = core.executor.lastApplied();
     goal = core.requests.since() == Long.MAX_VALUE ? 0 : core.executor.lastApplied() + 1;
     if (barrier != null && barrier.isDone()) {
@@ -209,6 +212,13 @@ final class HealthMonitor {
       ping(memory);
     }
     changed();
+  }
+
+  private void await(long stepNanos, int steps) {
+    deadline =
+        process
+            .clock()
+            .after(stepNanos, steps == 1 ? this::expired : () -> await(stepNanos, steps - 1));
   }
 
   private void ping(int memory) {
@@ -280,12 +290,14 @@ final class HealthMonitor {
       deadline = null;
     }
     Health health = health();
-    if (health.serves() && !status.hasRejoined()) {
+    String disk = health == Health.ENDED ? "" : core.disk.trouble();
+    if (health.serves() && disk.isEmpty() && !status.hasRejoined()) {
       appendEmpty(); // An idle log would not make the certificate that this replica waits for.
     }
     cutOffChecks = health == Health.CUT_OFF ? Math.min(cutOffChecks + 1, CUT_OFF_CHECKS) : 0;
     changed();
-    Report result = report(health, detail(health));
+    Report result =
+        disk.isEmpty() ? report(health, detail(health)) : report(Health.DISK_FAILS, disk);
     List<CompletableFuture<Report>> asked = current;
     current = new ArrayList<>();
     asked.forEach(summary -> summary.complete(result));
@@ -375,8 +387,7 @@ final class HealthMonitor {
   private Health health() {
     if (core.executor.successor() != null) {
       return Health.ENDED;
-    } else if (!core.disk.trouble().isEmpty()) {
-      return Health.DISK_FAILS;
+
     } else if (isServing()) {
       return weaknesses().isEmpty() ? Health.UP : Health.DEGRADED;
     } else if (!hasSigners() || core.context.memories().loss() != null) {
@@ -395,9 +406,9 @@ final class HealthMonitor {
       return String.valueOf(new LogEndedException(successor).getMessage());
     }
     return switch (health) {
-      case UP, ENDED -> "";
+      case UP, ENDED, DISK_FAILS, NOT_MEMBER -> "";
       case DEGRADED -> String.join("; ", weaknesses());
-      case DISK_FAILS -> core.disk.trouble();
+
       case BEHIND -> core.missingEntries();
       case CUT_OFF ->
           hasSigners()

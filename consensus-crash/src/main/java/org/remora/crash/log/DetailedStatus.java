@@ -20,4 +20,12 @@ public interface DetailedStatus {
    * @param both combines the two; called on the event loop, so it must be short
    */
   <T> CompletableFuture<T> status(Value question, BiFunction<ReplicaStatus, Value, T> both);
+
+  /**
+   * The last entry that this replica has written to its store; without a store, the last applied
+   * one.
+   */
+  default CompletableFuture<Long> stored() {
+    return status().thenApply(ReplicaStatus::applied);
+  }
 }

@@ -19,6 +19,7 @@ import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.Layout;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Marker;
+import org.remora.crash.log.leader.DiskComparison;
 import org.remora.crash.log.leader.LeaderTerm;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.leader.QuorumMonitor;
@@ -86,6 +87,7 @@ final class LogCore
   final StatusProbe statusProbe;
   final LossSurvey lossSurvey;
   final HealthCheck health;
+  private final DiskComparison disks;
 
   /** Null if the settings are not compared with those of the memories. */
   private @Nullable Admission admission;
@@ -127,7 +129,8 @@ final class LogCore
     resizing = new Resizing(this, requests, region, messenger, memories, requests.appends());
     guard = new ChangeGuard(this, requests, memories);
     statusProbe = new StatusProbe(this, leadership, this::status, memories);
-    health = new HealthCheck(this, requests.reads(), state.keeper(), () -> status().summary());
+    disks = new DiskComparison(this, leadership, state.keeper());
+    health = new HealthCheck(this, requests, leadership, state.keeper(), () -> status().summary());
     lossSurvey = new LossSurvey(this, requests, memories, recovery);
   }
 
@@ -144,6 +147,7 @@ final class LogCore
       return; // the state machine threw on what the previous run had left
     }
     comparison.start();
+    state.keeper().watchDisk(disks::look);
     messenger.onReceive(this::received);
     messenger.onBreak(catchUp::broken);
     leadership.start();
@@ -288,6 +292,7 @@ final class LogCore
   public void applied(long index) {
     requests.advanced();
     leadership.progress().applied(index);
+    health.advanced();
     comparison.advanced();
   }
 
@@ -484,6 +489,7 @@ final class LogCore
     } else if (message instanceof LogMessage.Forward forward) {
       leadership.received(from, forward);
     } else if (message instanceof LogMessage.Report report) {
+      disks.received(from, report);
       leadership.received(from, report);
     } else if (message instanceof LogMessage.ReadAsk ask) {
       requests.reads().received(from, ask);
@@ -557,6 +563,7 @@ final class LogCore
     resizing.fail(closedException());
     guard.fail(closedException());
     statusProbe.end();
+    health.answerAll();
     lossSurvey.fail(closedException());
     closing.forEach(each -> each.complete(null));
   }

@@ -114,7 +114,10 @@ public final class LoggingListener implements ReplicaListener {
       LOG.info("replica {} can write to its store on disk again", self);
     } else {
       LOG.warn(
-          "replica {} cannot write to its store on disk, and gives up leadership: {}", self, why);
+          "replica {} cannot write to its store on disk, and gives up leadership if another"
+              + " replica can: {}",
+          self,
+          why);
     }
   }
 

@@ -228,6 +228,11 @@ public final class Replica
   }
 
   @Override
+  public CompletableFuture<Long> stored() {
+    return ask(stored -> stored.complete(core.state.keeper().kept()));
+  }
+
+  @Override
   public <T> CompletableFuture<T> status(Value question, BiFunction<ReplicaStatus, Value, T> both) {
     Objects.requireNonNull(question);
     CompletableFuture<Value> answer = new CompletableFuture<>();

@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import org.remora.group.Group;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.disk.IdentityFile;
@@ -31,9 +32,11 @@ public final class Ownership {
    * The identity of a replica of the crash log that is about to start. Reads its store, and changes
    * nothing there.
    *
+   * @param background records the founding, so that the event loop does not wait for the disk
    * @throws IOException if the store belongs to another group, or its identity is unreadable
    */
-  public static LogIdentity ofReplica(GroupFile file, int self) throws IOException {
+  public static LogIdentity ofReplica(GroupFile file, int self, Executor background)
+      throws IOException {
     long group = LogIdentity.ofGroup(file.id());
     Path store = file.storeOf(self);
     Optional<String> recorded = store == null ? Optional.empty() : IdentityFile.read(store);
@@ -54,8 +57,8 @@ public final class Ownership {
             file.members().memories());
     if (group != 0) {
       Recorder recorder = new Recorder(file, identity);
-      recorder.run();
-      identity.onChange(recorder);
+      recorder.check(Runnable::run);
+      identity.onChange(() -> recorder.check(background));
     }
     return identity;
   }
@@ -80,7 +83,7 @@ public final class Ownership {
   }
 
   /** Records the founding once the replica knows its log. */
-  private static final class Recorder implements Runnable {
+  private static final class Recorder {
     private final GroupFile file;
     private final LogIdentity identity;
     private boolean done;
@@ -90,12 +93,15 @@ public final class Ownership {
       this.identity = identity;
     }
 
-    @Override
-    public void run() {
+    void check(Executor writer) {
       if (done || !LogIdentity.isLog(identity.value())) {
         return;
       }
       done = true;
+      writer.execute(this::write);
+    }
+
+    private void write() {
       try {
         var unused = create(founded(file), "This group was founded. Keep this file.\n");
       } catch (IOException e) {

@@ -253,7 +253,7 @@ public final class AdminServer implements AutoCloseable {
 
     private CompletableFuture<Response> status() {
       return log.feature(DetailedStatus.class)
-          .map(this::detailedStatus)
+          .map(each -> each.stored().thenCompose(stored -> detailedStatus(each, stored)))
           .or(() -> log.feature(FaultStatus.class).map(this::faultStatus))
           .orElseGet(this::commonStatus)
           .thenApply(json -> Response.json(200, json));
@@ -282,18 +282,20 @@ public final class AdminServer implements AutoCloseable {
     }
 
     /** The status and the service's fields are of one moment, so that replicas can be compared. */
-    private CompletableFuture<String> detailedStatus(DetailedStatus detailed) {
+    private CompletableFuture<String> detailedStatus(DetailedStatus detailed, long stored) {
       Value asked = question;
       CompletableFuture<Function<LogStatus, String>> json =
           asked == null
               ? detailed
                   .status()
                   .thenApply(
-                      now -> all -> StatusJson.of(now, Health.of(all, waitsFor.get()), Map.of()))
+                      now ->
+                          all ->
+                              StatusJson.of(now, stored, Health.of(all, waitsFor.get()), Map.of()))
               : detailed.status(
                   asked,
                   (now, answer) ->
-                      all -> StatusJson.of(now, health(all, answer), fields.apply(answer)));
+                      all -> StatusJson.of(now, stored, health(all, answer), fields.apply(answer)));
       return json.thenCompose(with -> log.summary().thenApply(with));
     }
   }

@@ -50,7 +50,17 @@ final class Readiness {
             .max((one, other) -> Long.compare(number(one, "term"), number(other, "term")))
             .orElse(null);
     if (leader == null) {
-      return "no replica leads";
+      return all.stream()
+          .filter(Readiness::diskFails)
+          .map(each -> health(number(each, "replica"), each))
+          .findFirst()
+          .orElse("no replica leads");
+    }
+    // A disk comes first, because it also makes the leader DEGRADED.
+    for (long member : Json.numbers(leader, "replicas")) {
+      if (member <= all.size() && diskFails(all.get((int) member - 1))) {
+        return health(member, all.get((int) member - 1));
+      }
     }
     for (long member : Json.numbers(leader, "replicas")) {
       if (member > all.size()) {
@@ -60,9 +70,12 @@ final class Readiness {
       if (replica.isEmpty()) {
         return "replica " + member + " does not answer";
       } else if (!"UP".equals(replica.get("health"))) {
-        return "replica " + member + " is " + replica.get("health");
+        return health(member, replica);
       } else if (number(replica, "applied") < entry) {
         return "replica " + member + " lacks entries";
+      } else if (replica.containsKey("stored") && number(replica, "stored") < entry) {
+        // A disk that hung while the group was idle shows in the health only a second later.
+        return "replica " + member + " has not written all entries to its disk";
       } else if (!agree(leader, replica)) {
         return "the history of replica " + member + " is not known to equal the leader's";
       }
@@ -78,6 +91,15 @@ final class Readiness {
       }
     }
     return null;
+  }
+
+  private static boolean diskFails(Map<String, Object> replica) {
+    return "DISK_FAILS".equals(replica.get("health"));
+  }
+
+  private static String health(long number, Map<String, Object> replica) {
+    String detail = replica.containsKey("detail") ? ": " + replica.get("detail") : "";
+    return "replica " + number + " is " + AdminClient.line(replica.get("health") + detail);
   }
 
   /** Whether one of two replicas has found their histories equal, up to the entry of this check. */

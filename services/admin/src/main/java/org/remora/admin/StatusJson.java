@@ -40,7 +40,7 @@ final class StatusJson {
     return of(report.summary(), health, fields);
   }
 
-  static String of(ReplicaStatus status, Health health, Map<String, ?> service) {
+  static String of(ReplicaStatus status, long stored, Health health, Map<String, ?> service) {
     return JsonText.object(
         json -> {
           json.writeNumberField("replica", status.process());
@@ -50,6 +50,7 @@ final class StatusJson {
           json.writeNumberField("term", status.proposal());
           json.writeNumberField("applied", status.applied());
           json.writeNumberField("decided", status.decided());
+          json.writeNumberField("stored", stored);
           json.writeStringField("log", status.log());
           JsonText.write(service, json);
           json.writeNumberField("sessions", status.sessions());

@@ -93,4 +93,15 @@ class ReadinessTest {
     behind.set(1, Optional.of(FOLLOWER));
     assertThat(readiness.missing(behind)).isNull();
   }
+
+  @Test
+  void aDiskIsNamed() {
+    assertThat(missing(LEADER, FOLLOWER.replace("}", ",\"stored\":8}")))
+        .isEqualTo("replica 2 has not written all entries to its disk");
+    String fails = FOLLOWER.replace("UP", "DISK_FAILS\",\"detail\":\"it hangs");
+    assertThat(missing(LEADER.replace("UP", "DEGRADED"), fails))
+        .isEqualTo("replica 2 is DISK_FAILS: it hangs");
+    assertThat(missing(LEADER.replace("true", "false"), fails))
+        .isEqualTo("replica 2 is DISK_FAILS: it hangs");
+  }
 }

@@ -12,7 +12,6 @@ import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicaStatus.Health;
 import org.remora.log.Log;
-import org.remora.log.LogStatus;
 import org.remora.memory.ProcessContext;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -156,9 +155,11 @@ public final class CoordinationServer implements AutoCloseable {
         .health()
         .thenApply(
             health ->
-                health == LogStatus.Health.DISK_FAILS
-                    ? Health.CUT_OFF
-                    : Health.valueOf(health.name()));
+                switch (health) {
+                  case DISK_FAILS -> Health.CUT_OFF;
+                  case NOT_MEMBER -> Health.NO_LEADER;
+                  default -> Health.valueOf(health.name());
+                });
   }
 
   /** Why this server accepts no sessions now, for people; empty if it does. Does not block. */

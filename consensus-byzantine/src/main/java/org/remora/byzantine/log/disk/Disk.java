@@ -94,6 +94,9 @@ public final class Disk {
   private boolean polling;
   private volatile String trouble = "";
 
+  /** The last hang that was logged. Used by the thread of {@link Archive#onSlow}. */
+  private String hang = "";
+
   /**
    * A disk that is idle until {@link #recover}.
    *
@@ -151,6 +154,7 @@ public final class Disk {
     complete = replay.isComplete();
     kept = last;
     archive.onKept(() -> process.execute(this::look));
+    archive.onSlow(this::slow);
     if (last == 0) {
       write(Records.head(history.identity(), context.self()));
     } else if (!archive.isWhole() && archive.wantsSnapshot()) {
@@ -364,7 +368,18 @@ public final class Disk {
 
   /** Why the disk cannot be written now, as text for users; empty if it can. For any thread. */
   public String trouble() {
-    return trouble;
+    String failure = trouble;
+    return failure.isEmpty() ? archive.hang() : failure;
+  }
+
+  /** Only logs. The others replace a leader or signer that holds up a request. */
+  private void slow(String now) {
+    if (now.isEmpty() && !hang.isEmpty()) {
+      LOG.info("the disk of replica {} answers again", context.self());
+    } else if (!now.equals(hang)) {
+      LOG.warn("replica {} signs nothing that it cannot store: {}", context.self(), now);
+    }
+    hang = now;
   }
 
   private void await(long number) {

@@ -67,6 +67,11 @@ public final class StateKeeper {
   /** The reason why nothing can be written at present; empty if all is well. */
   private String trouble = "";
 
+  /** Names the disk while it does not answer; otherwise empty. */
+  private String hang = "";
+
+  private boolean yields;
+
   StateKeeper(LogContext core, Owner owner, Archive archive) {
     this.core = core;
     this.owner = owner;
@@ -238,10 +243,14 @@ public final class StateKeeper {
 
   /** Records the log in the archive. If that fails, its snapshots and entries still name it. */
   void identify(String log) {
-    String failure = archive.identify(log);
-    if (!failure.isEmpty()) {
-      LOG.warn("replica {} cannot record its log: {}", core.process().self(), failure);
-    }
+    int self = core.process().self();
+    archive.offload(
+        () -> {
+          String failure = archive.identify(log);
+          if (!failure.isEmpty()) {
+            LOG.warn("replica {} cannot record its log: {}", self, failure);
+          }
+        });
   }
 
   /** Keeps later runs from serving this state, for example in a loop of automatic restarts. */
@@ -282,14 +291,46 @@ public final class StateKeeper {
     archive.forget();
   }
 
-  /** Whether nothing can be written at present. */
+  /** Whether another replica should lead, because nothing can be written here. */
   public boolean isStuck() {
-    return !trouble.isEmpty();
+    return yields || !trouble.isEmpty();
   }
 
-  /** Why the archive cannot be written at this moment; empty if it can. */
+  /** Why a disk of this process cannot be written at this moment; empty if all can. */
   public String trouble() {
-    return archive.trouble();
+    String failure = archive.trouble();
+    return failure.isEmpty() ? archive.hang() : failure;
+  }
+
+  /**
+   * Reports a hanging disk from now on, and runs a task as often as {@link Archive#onSlow} says.
+   */
+  public void watchDisk(Runnable whileSlow) {
+    archive.onSlow(now -> core.process().execute(() -> slow(now, whileSlow)));
+  }
+
+  private void slow(String now, Runnable whileSlow) {
+    if (core.isClosed()) {
+      return;
+    }
+    if (!now.equals(hang) && trouble.isEmpty()) {
+      core.listener().diskFails(now);
+    }
+    hang = now;
+    if (yields && now.isEmpty()) {
+      yields = false;
+      owner.stand();
+    }
+    lookLater(); // A hang often ends with an error.
+    whileSlow.run();
+  }
+
+  /** Yields leadership until the disk answers again. Without effect unless it hangs. */
+  public void yieldIfHanging() {
+    if (!yields && !hang.isEmpty()) {
+      yields = true;
+      owner.stand();
+    }
   }
 
   private void lookLater() {
@@ -313,7 +354,7 @@ public final class StateKeeper {
     String now = archive.trouble();
     if (now.isEmpty() != trouble.isEmpty()) {
       trouble = now;
-      core.listener().diskFails(now);
+      core.listener().diskFails(now.isEmpty() ? hang : now);
       owner.stand();
     }
     if (!now.isEmpty() || lacksSnapshot) {
