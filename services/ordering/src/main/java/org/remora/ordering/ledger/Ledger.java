@@ -196,7 +196,7 @@ public final class Ledger {
 
   /** A writer that waits for the disk cannot report that itself. */
   private synchronized boolean isWriterStuck() {
-    return isWorking && System.nanoTime() - stepBegan > ledgers.timeoutNanos;
+    return isWorking && ledgers.clock.now() - stepBegan > ledgers.timeoutNanos;
   }
 
   /** Whether a block that it was given is not shown yet. */
@@ -300,7 +300,7 @@ public final class Ledger {
     hasNews = true;
     if (!isWorking && !closed.isDone()) {
       isWorking = true;
-      stepBegan = System.nanoTime();
+      stepBegan = ledgers.clock.now();
       ledgers.threads.execute(this::work);
     }
   }
@@ -319,7 +319,7 @@ public final class Ledger {
   private synchronized boolean takeNews() {
     isWorking = hasNews && !closed.isDone();
     hasNews = false;
-    stepBegan = System.nanoTime();
+    stepBegan = ledgers.clock.now();
     return isWorking;
   }
 
@@ -552,10 +552,10 @@ public final class Ledger {
       cause = String.join("; ", causes);
     }
     if (!wasBehind || shown.height > status.height()) {
-      behindSince = System.nanoTime();
+      behindSince = ledgers.clock.now();
     }
     wasBehind = shown.height < decided;
-    boolean isLate = wasBehind && System.nanoTime() - behindSince > ledgers.timeoutNanos;
+    boolean isLate = wasBehind && ledgers.clock.now() - behindSince > ledgers.timeoutNanos;
     delay = isLate || !diskProblem.isEmpty() ? cause : "";
     LedgerStatus now = new LedgerStatus(state, shown.height, cause);
     long heights = signed.height + stored.height;

@@ -83,6 +83,8 @@ public final class Ledgers implements Closeable {
   private volatile long usableBytes;
   private volatile boolean isHanging;
 
+  final AwakeClock clock = new AwakeClock(System::nanoTime, TimeUnit.SECONDS.toNanos(1));
+
   // Guarded by this.
   private CompletableFuture<?> deletions = CompletableFuture.completedFuture(null);
   private boolean isClosed;
@@ -247,13 +249,13 @@ public final class Ledgers implements Closeable {
    * same block.
    */
   boolean awaitMemory() {
-    long began = System.nanoTime();
+    long began = clock.now();
     while (backlog.get() >= backlogBytesMax) {
       if (isHanging || isFull() || diskProblem().isPresent()) {
         return false;
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
-      isHanging = System.nanoTime() - began > timeoutNanos;
+      isHanging = clock.now() - began > timeoutNanos;
     }
     isHanging = false;
     return true;
@@ -285,6 +287,7 @@ public final class Ledgers implements Closeable {
           LOG.info("the disk of {} has room again", directory);
         }
         wasNearlyFull = isNearlyFull();
+        clock.now(); // keeps it going
         channels.values().forEach(Ledger::tick);
       }
     } catch (InterruptedException closed) {

@@ -22,6 +22,7 @@ import org.remora.ordering.chain.Channel;
 import org.remora.ordering.config.ChannelConfig;
 import org.remora.ordering.config.ParsedEnvelope;
 import org.remora.ordering.config.Refusal;
+import org.remora.ordering.ledger.AwakeClock;
 import org.remora.ordering.ledger.Ledger;
 import org.remora.ordering.ledger.LedgerStatus;
 import org.remora.ordering.msp.MspException;
@@ -71,6 +72,7 @@ public final class Channels {
 
   final Chains chains;
   final LogMonitor log;
+  private final AwakeClock clock = new AwakeClock(System::nanoTime, LogMonitor.HALT_NANOS / 3);
 
   private final Certificates certificates;
   private final LogThrottle throttle = new LogThrottle();
@@ -86,13 +88,13 @@ public final class Channels {
   /** Creates the view of these chains, which run on that log. */
   public Channels(Chains chains, Log log, Certificates certificates) {
     this.chains = chains;
-    this.log = new LogMonitor(log::summary, System.nanoTime());
+    this.log = new LogMonitor(log::summary, clock.now());
     this.certificates = certificates;
   }
 
   /** Looks at the log and the configurations. One thread calls it regularly. */
   public void tick() {
-    log.tick(System.nanoTime());
+    log.tick(clock.now());
     relate();
   }
 

@@ -34,7 +34,7 @@ final class LogMonitor {
    * Creates a monitor that has not asked yet.
    *
    * @param summary {@link org.remora.log.Log#summary}
-   * @param now by {@link System#nanoTime}
+   * @param now in nanoseconds, by the clock of {@link #tick}
    */
   LogMonitor(Supplier<CompletableFuture<LogStatus>> summary, long now) {
     this.summary = summary;
