@@ -56,6 +56,7 @@ final class Batches {
   private final ProcessContext process;
   private final Log replica;
   private final LongSupplier wallClock;
+  private final GroupClock clock;
 
   /** Only the Byzantine log waits: there each batch costs signatures and forced writes. */
   private final BatchWait wait;
@@ -95,6 +96,20 @@ final class Batches {
     this.run = run;
     confirmed = process.clock().now();
     wait = new BatchWait(process.clock(), this::flush);
+    clock = new GroupClock(process, replica, wallClock, this::flush);
+  }
+
+  GroupClock clock() {
+    return clock;
+  }
+
+  /** A batch of any server is about to take effect. */
+  void begins(int server, Batch batch) {
+    if (batch.run() == run) {
+      clock.ownBatch();
+    } else {
+      clock.read(server, batch.reading(), unconfirmedNanos() / 1_000_000);
+    }
   }
 
   /** This server's clock, in milliseconds since 1970. */
@@ -160,6 +175,11 @@ final class Batches {
     return waiting.size() + sent.size();
   }
 
+  /** Whether no batch is in flight, and none could be sent. */
+  boolean isIdle() {
+    return !underWay && !hasNext();
+  }
+
   /** How many batches were appended. */
   long appended() {
     return appended;
@@ -167,7 +187,7 @@ final class Batches {
 
   /** Appends the queued requests as one batch, unless a batch is in flight. */
   void flush() {
-    if (underWay || ended || waiting.isEmpty()) {
+    if (underWay || ended || !hasNext()) {
       return;
     }
     int commandBytes = replica.commandBytes(); // it grows if the log is resized
@@ -185,12 +205,21 @@ final class Batches {
       sent.add(next);
       bytes += sizeOf(next.command);
       waitingBytes -= OVERHEAD_BYTES + sizeOf(next.command);
-    } while (!waiting.isEmpty() && bytes + sizeOf(waiting.element().command) < batchBytes);
-    Batch batch = new Batch(run, millis(), sent.stream().map(Waiting::command).toList());
+    } while (hasNext() && bytes + sizeOf(waiting.element().command) < batchBytes);
+    long own = millis();
+    Batch batch =
+        new Batch(run, clock.forChanges(own), sent.stream().map(Waiting::command).toList())
+            .withReading(own);
     underWay = true;
     since = process.clock().now();
     Value encoded = batch.encode();
     append(Fragment.split(replica.process(), run + appended, encoded, commandBytes).iterator());
+  }
+
+  /** Whether a command may be sent. A client's request needs the time. */
+  private boolean hasNext() {
+    return !waiting.isEmpty()
+        && (clock.isKnown() || !(waiting.element().command instanceof Command.Request));
   }
 
   /** The approximate size of a command in a batch. A batch larger than a log command is split. */

@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import org.remora.coordination.state.Answer;
+import org.remora.coordination.state.Batch;
 import org.remora.coordination.state.ReplicatedState;
 import org.remora.coordination.state.Rule;
 import org.remora.coordination.state.Session;
@@ -302,6 +303,11 @@ final class Clients implements StateObserver {
       }
     }
     return heard;
+  }
+
+  @Override
+  public void begins(int server, Batch batch) {
+    guard(() -> batches.begins(server, batch));
   }
 
   @Override

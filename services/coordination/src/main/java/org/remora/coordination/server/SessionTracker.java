@@ -72,6 +72,11 @@ final class SessionTracker {
   /** The time during which this server has watched and the log has answered, in nanoseconds. */
   private long lived;
 
+  /** The time of the last round, and the result of {@link #watchedSilence} then. */
+  private long roundAt;
+
+  private long watched;
+
   private long answeredAt;
   private long sweptAt;
 
@@ -118,6 +123,8 @@ final class SessionTracker {
         });
     sweptAt = process.clock().now();
     answeredAt = sweptAt;
+    roundAt = sweptAt;
+    batches.clock().start(clients.state().clock(), roundNanos / 1_000_000);
     round();
     sweepIfDue();
   }
@@ -134,7 +141,21 @@ final class SessionTracker {
 
   /** Whether the log answers: no batch has waited for too long. */
   boolean serves() {
-    return clients.batches().silentNanos() <= cutOffNanos;
+    return watchedSilence() <= cutOffNanos;
+  }
+
+  /**
+   * For how long the log has been silent while this server ran. After a pause of this JVM the
+   * answer may be waiting unread, so a late round counts little more than a punctual one.
+   */
+  private long watchedSilence() {
+    long silent = clients.batches().silentNanos();
+    long elapsed = process.clock().now() - roundAt;
+    return Math.min(silent, (silent < elapsed ? 0 : watched) + Math.min(elapsed, longestRound()));
+  }
+
+  private long longestRound() {
+    return roundNanos + roundNanos / 2;
   }
 
   /** Accepts clients again as soon as the log answers, without waiting for the next round. */
@@ -173,16 +194,24 @@ final class SessionTracker {
     if (ended) {
       return;
     }
+    long now = process.clock().now();
+    boolean hasPaused = now - roundAt > longestRound();
+    watched = watchedSilence();
+    roundAt = now;
     boolean serves = serves();
     clients.cutOff(!serves);
-    if (clients.batches().silentNanos() > silentNanosMax) { // short sessions cannot wait longer
-      clients.closeExpiring(client -> client.timesOutBefore(2 * cutOffNanos));
+    // Short sessions cannot wait longer. They also age during a pause, so the log gets only one
+    // more
+    // round after it.
+    long silent = clients.batches().silentNanos();
+    if ((hasPaused ? watched : silent) > silentNanosMax) {
+      clients.closeExpiring(client -> client.timesOutBefore(2 * (cutOffNanos + silent - watched)));
     }
     if (serves) { // otherwise report them when the log answers again
       awaitsDeletions = false; // their batch may be lost
       List<Long> heard = clients.heard();
       // An idle server of a group appends an empty report, to notice when it is cut off.
-      if (!heard.isEmpty() || (process.processes() > 1 && clients.batches().size() == 0)) {
+      if (!heard.isEmpty() || (process.processes() > 1 && clients.batches().isIdle())) {
         clients.batches().addHeard(heard);
       }
       clients.reconfiguration().round(leads);
@@ -311,6 +340,7 @@ final class SessionTracker {
     long period = 1_000_000L * clients.settings().sweepMillis();
     long now = process.clock().now();
     if ((leads || amongLiars)
+        && clients.batches().clock().isKnown()
         && !awaitsDeletions
         && (!sweptTo.isEmpty() || now - sweptAt >= period)) {
       sweptAt = now;
@@ -325,7 +355,7 @@ final class SessionTracker {
 
   private void sweep() {
     ReplicatedState state = clients.state();
-    long time = amongLiars ? state.clock().agreed() : clients.batches().millis();
+    long time = amongLiars ? state.clock().agreed() : clients.batches().clock().forSweeps();
     int left = SWEPT_AT_ONCE;
     for (String path : state.expirable().tailSet(sweptTo, false)) {
       if (left-- == 0) {

@@ -14,7 +14,7 @@ import org.remora.memory.ValueReader;
  *
  * @param run a random number that the server generates when it starts; the server recognizes its
  *     own batches by this number
- * @param time the server's clock, in milliseconds since 1970
+ * @param time the time that the server gives to the changes, in milliseconds since 1970
  * @param commands the requests, in the order in which they take effect
  */
 public record Batch(long run, long time, List<Command> commands) {
@@ -40,6 +40,29 @@ public record Batch(long run, long time, List<Command> commands) {
               + newest);
     }
     return format;
+  }
+
+  /**
+   * This batch, with a reading of its server's clock if that is not its time. The reading travels
+   * as the expiry of session 0, which never exists. So every release applies it, without any
+   * effect.
+   */
+  public Batch withReading(long millis) {
+    if (millis == time) {
+      return this;
+    }
+    List<Command> all = new ArrayList<>(commands);
+    all.add(new Command.Expire(0, millis));
+    return new Batch(run, time, all);
+  }
+
+  /** The server's own clock when it sent this batch, in milliseconds since 1970. */
+  public long reading() {
+    return !commands.isEmpty()
+            && commands.get(commands.size() - 1) instanceof Command.Expire last
+            && last.session() == 0
+        ? last.heard()
+        : time;
   }
 
   /** Encodes the batch for {@link #decode}, with the format version first. */

@@ -238,6 +238,9 @@ public final class ReplicatedState implements StateMachine {
       return Value.EMPTY;
     }
     Batch batch = Batch.decode(whole);
+    if (observer != null) {
+      observer.begins(server, batch);
+    }
     step++;
     clock.read(sender, batch.time());
     RecordWriter answers = new RecordWriter(lies ? 0 : 32 * batch.commands().size());

@@ -7,9 +7,9 @@ import org.remora.log.Origin;
 import org.remora.memory.ValueReader;
 
 /**
- * The replicated clock, in milliseconds since 1970. Every batch carries a reading of its server's
- * clock. A trusted reading sets the time. Among liars, the replicas' readings give an agreed time,
- * and that limits the time of each batch.
+ * The replicated clock, in milliseconds since 1970. Every batch carries a reading of a clock. A
+ * trusted reading sets the time. Among liars, the replicas' readings give an agreed time, and that
+ * limits the time of each batch.
  */
 public final class ServiceClock {
   /** Among liars, the time of a change is at most this much after the agreed time. */
@@ -35,6 +35,11 @@ public final class ServiceClock {
   /** Among liars, a time that the clock of a correct replica has reached; 0 at first. */
   public long agreed() {
     return agreed;
+  }
+
+  /** The time of the last batch; 0 at first. */
+  public long stamp() {
+    return stamp;
   }
 
   /** The time by which TTL nodes expire. */

@@ -10,6 +10,13 @@ import org.remora.log.Origin;
  * must not throw.
  */
 public interface StateObserver {
+  /**
+   * A batch is about to take effect.
+   *
+   * @param server the number of its server; negative for a learner
+   */
+  default void begins(int server, Batch batch) {}
+
   /** A node has changed. */
   void changed(Change change);
 

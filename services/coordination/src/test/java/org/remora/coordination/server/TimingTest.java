@@ -83,16 +83,17 @@ class TimingTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aNodeHasTheTimeOfItsServersMachine(boolean byzantine) throws Exception {
+  void aNodeHasTheTimeOfItsServersMachineOnlyAmongLiars(boolean byzantine) throws Exception {
     try (Ensemble ensemble = start(3, byzantine)) {
+      ensemble.runFor(1_600);
       ensemble.machine(2).clockError(Duration.ofSeconds(5));
       WireClient client = ensemble.open(2);
-      long now = ensemble.machine(2).wallClock().toEpochMilli();
+      long now = ensemble.machine(byzantine ? 2 : 1).wallClock().toEpochMilli();
       client.create("/a", "", 0);
       ValueReader stat = client.read(Ops.EXISTS, "/a", false).record();
       stat.takeLong(); // czxid
       stat.takeLong(); // mzxid
-      assertThat(stat.takeLong()).isBetween(now, now + 100);
+      assertThat(stat.takeLong()).isBetween(byzantine ? now : now - 20, now + 100);
     }
   }
 
@@ -199,6 +200,73 @@ class TimingTest {
       ensemble.machine(3).pause(Duration.ofMillis(1_520));
       assertThat(client.next().error()).isZero();
       assertThat(ensemble.millis() - since).isBetween(2_050L, 2_500L);
+    }
+  }
+
+  private static void createBrief(Ensemble ensemble, int server) throws Exception {
+    RecordWriter brief = WireClient.creation("/" + server, "", 5, Access.OPEN).putLong(3_000);
+    assertThat(ensemble.open(server).call(Ops.CREATE_TTL, brief).error()).isZero();
+  }
+
+  private static void assertLifetime(Ensemble ensemble, String... paths) throws Exception {
+    WireClient reader = ensemble.open(3);
+    ensemble.runFor(2_000);
+    for (String path : paths) {
+      assertThat(reader.get(path)).as(path).isEmpty();
+    }
+    ensemble.runFor(1_400);
+    for (String path : paths) {
+      assertThat(reader.get(path)).as(path).isEqualTo(GONE);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, -600, false", "3, 40, false", "1, 600, false", "1, -600, false", "3, -600, true"})
+  void oneWrongClockChangesNoLifetime(int wrong, int seconds, boolean byzantine) throws Exception {
+    try (Ensemble ensemble = start(3, byzantine, QUICK.withTickMillis(400))) {
+      ensemble.runFor(400);
+      ensemble.machine(wrong).clockError(Duration.ofSeconds(seconds));
+      createBrief(ensemble, 1);
+      createBrief(ensemble, 3);
+
+      assertLifetime(ensemble, "/1", "/3");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {-600, 40, 600})
+  void aServerStartsWithAWrongClockAndThenLeads(int seconds) throws Exception {
+    try (Ensemble ensemble = start(3, false, QUICK.withTickMillis(400))) {
+      ensemble.runFor(400);
+      ensemble.machine(2).kill();
+      ensemble.machine(2).clockError(Duration.ofSeconds(seconds));
+      ensemble.restart(2);
+      ensemble.group.await("the start", () -> ensemble.server(2).obstacle().isEmpty());
+      createBrief(ensemble, 2);
+      createBrief(ensemble, 3);
+      ensemble.group.stop(1);
+
+      assertLifetime(ensemble, "/2", "/3");
+      assertThat(ensemble.group.leader().number()).isEqualTo(2);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, false", "3, false", "3, true"})
+  void aServerDoesNotTakeItsOwnPauseForASilentLog(int server, boolean byzantine) throws Exception {
+    try (Ensemble ensemble = start(3, byzantine)) {
+      WireClient client = ensemble.open(server).again(ensemble.socket(server), 30_000);
+      client.create("/first", "", 0);
+      ensemble.runFor(50);
+      client.ask(Ops.CREATE, WireClient.creation("/a", "", 0, Access.OPEN));
+      ensemble.cluster.runFor(Duration.ofNanos(300_000));
+      for (int number = 1; number <= 3; number++) {
+        ensemble.machine(number).pause(Duration.ofMillis(3_500));
+      }
+
+      assertThat(client.next().error()).isZero();
+      ensemble.runFor(1_000);
+      assertThat(client.get("/a")).isEmpty();
     }
   }
 }
