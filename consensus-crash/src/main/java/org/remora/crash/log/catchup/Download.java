@@ -49,6 +49,10 @@ final class Download {
     return sender;
   }
 
+  boolean isBacklogged() {
+    return receiver != null && receiver.isBacklogged();
+  }
+
   /** Asks a replica for more of its snapshot, or for a new one. */
   LogMessage.Fetch request(int of) {
     long next = core.decided() + 1;

@@ -117,6 +117,10 @@ final class SnapshotReceiver {
     return arrived;
   }
 
+  boolean isBacklogged() {
+    return state.isBacklogged();
+  }
+
   boolean isComplete() {
     return complete;
   }

@@ -349,6 +349,11 @@ final class Transfer {
   }
 
   private void ask() {
+    if (phase == Phase.SNAPSHOT && download.isBacklogged()) {
+      // More chunks would make the event loop wait for the disk.
+      after(core.settings().timing().pollNanosMax(), this::ask);
+      return;
+    }
     request(
         peer,
         phase == Phase.SNAPSHOT ? download.request(peer) : fetch(LogMessage.Fetch.NO_SNAPSHOT));
