@@ -567,7 +567,8 @@ public final class HeartbeatOmega implements Omega {
   }
 
   private void broke(int other) {
-    broken[other] = MOVES_AFTER_BREAK;
+    // A move that was read before the break, and is not judged yet, proves nothing.
+    broken[other] = MOVES_AFTER_BREAK + (moved[other] ? 1 : 0);
     if (!moved[other] && hasCrashed(other)) {
       scores[other] = 0;
       alive[other] = false;
