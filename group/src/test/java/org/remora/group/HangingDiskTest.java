@@ -119,6 +119,9 @@ final class HangingDiskTest {
       IntStream.rangeClosed(1, size)
           .forEach(n -> group.simulation().machine(n).forceTime(ofSeconds(2)));
 
+      assertThat(longestMillis(group, group.member(size), 3))
+          .as("while the timeouts adapt")
+          .isLessThan(60_000);
       assertThat(longestMillis(group, group.member(size), 5))
           .isLessThan(byzantine ? 60_000 : 10_000);
     }
