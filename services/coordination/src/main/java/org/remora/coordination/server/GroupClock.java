@@ -53,6 +53,10 @@ final class GroupClock {
   private final Map<Integer, Other> others = new TreeMap<>();
   private LongSupplier lastStamp = () -> 0;
   private long round;
+
+  /** The reading in the last batch of another server. */
+  private long lastReading;
+
   private boolean isKnown = true;
 
   /** Whether a batch of this run was applied. Earlier batches may be of any age. */
@@ -81,7 +85,7 @@ final class GroupClock {
 
   /** The time for a batch, given this server's clock. */
   long forChanges(long own) {
-    if (!isKnown && lastStamp.getAsLong() > 0) {
+    if (!isKnown) {
       return Math.min(own, lastStamp.getAsLong()); // A fast clock must not advance the time.
     }
     return log.toleratesLies() ? own : clocks(own)[(others.size() + 1) / 2];
@@ -114,10 +118,12 @@ final class GroupClock {
     long now = now();
     others.values().removeIf(other -> now - other.heardAt > HOUR);
     if (!isCurrent && !isKnown) {
-      isKnown = !differs(lastStamp.getAsLong() - wall.getAsLong(), EQUAL, 0);
+      long own = wall.getAsLong();
+      isKnown =
+          !differs(lastStamp.getAsLong() - own, EQUAL, 0) || !differs(lastReading - own, EQUAL, 0);
       if (isKnown) { // The last batch counts as a clock, until all servers have had time to report.
         Other last = new Other();
-        last.offset = wall.getAsLong() - now;
+        last.offset = own - now;
         last.heardAt = now;
         others.put(0, last);
       }
@@ -140,7 +146,11 @@ final class GroupClock {
    *     after that one, so this replica lags by no more
    */
   void read(int server, long reading, long age) {
-    if (!isCurrent || server < 1 || server == log.process() || age > FAR + round) {
+    if (server < 1 || server == log.process()) {
+      return;
+    }
+    lastReading = reading;
+    if (!isCurrent || age > FAR + round) {
       return;
     }
     long now = now();
