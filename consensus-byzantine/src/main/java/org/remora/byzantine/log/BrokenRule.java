@@ -570,6 +570,14 @@ public enum BrokenRule {
         public boolean limitsLearners() {
           return false;
         }
+      }),
+  /** A replica enters an epoch as soon as one memory has reached it. */
+  ENTER_WITH_ONE_MEMORY(
+      new ByzantineLogRules() {
+        @Override
+        public boolean entersWithAMajority() {
+          return false;
+        }
       });
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state

@@ -53,8 +53,8 @@ class LostDecisionsTest {
   }
 
   /**
-   * Only memory 1 has reached epoch 2 when processes 2 and 3 enter it. Leader 1 has not heard of
-   * that epoch, and then decides an entry at memories 2 and 3.
+   * The entry of leader 1 is only at memory 1 when memories 1 and 2 reach epoch 2. Processes 2 and
+   * 3 read memories 2 and 3. The leader has not heard of that epoch, and then decides at memory 3.
    */
   private static Applied earlyRead(ByzantineLogRules rules) {
     boolean[] slow = {true};
@@ -62,18 +62,35 @@ class LostDecisionsTest {
         new Delays.Script() {
           @Override
           public boolean delaysWish(int memory, long epoch) {
-            return slow[0] && epoch == 2 && memory != 1;
+            return slow[0] && epoch == 2 && memory == 3;
+          }
+
+          @Override
+          public boolean delaysWrite(int memory, long epoch, int register, Value value) {
+            return slow[0] && epoch == 1 && memory != 1 && !Scene.isMark(register);
+          }
+
+          @Override
+          public boolean delaysRead(int memory, long epoch, int first) {
+            return slow[0] && memory == 1;
           }
         };
     MessageInterceptor.Script talk =
         (from, to, message, send) ->
-            to == 1 && message.kind() == Kind.WISH && message.epoch() == 2 ? null : message;
+            (to == 1 && message.kind() == Kind.WISH && message.epoch() == 2)
+                    || (from == 1 && message.kind() == Kind.PROPOSE)
+                ? null
+                : message;
     Scene scene = new Scene(Scene.LOG, delays, talk, rules);
     scene.pass(20);
+    var first = scene.append(1, "first");
+    scene.pass(3);
     scene.replica(2).core.votes.leave();
     scene.replica(3).core.votes.leave();
     scene.pass(20);
-    await(scene, 1, "first");
+    scene.processes.get(0).releaseWrites(3);
+    scene.pass(3);
+    assertThat(first).isCompleted();
     slow[0] = false;
     scene.processes.forEach(process -> process.releaseWrites(0));
     await(scene, 2, "second");

@@ -150,6 +150,7 @@ class RandomRunsTest {
         "CERTIFY_PREFIXES",
         "MARK_WITHOUT_READING",
         "MARK_IN_ONE_REGISTER",
+        "ENTER_WITH_ONE_MEMORY",
         "LEARN_FROM_ONE",
         "REPORT_CERTIFIED",
         "LEARN_ANY_ENTRY",

@@ -25,7 +25,8 @@ import org.remora.memory.Value;
  * wish, and is sent to the memories. Each memory stores a current epoch number, and refuses
  * operations of other epochs. A memory raises its number to e once f + 1 processes have wished for
  * epoch e or a later one. At most f processes are Byzantine, so they cannot raise the number on
- * their own. This process stays in its current epoch until it sees a higher number at some memory.
+ * their own. A process joins the wish for an epoch that any memory has reached, and enters the
+ * epoch once a majority has.
  */
 public final class EpochVotes {
   private final Config config;
@@ -52,6 +53,9 @@ public final class EpochVotes {
   /** By memory, whether a timer is set to ask it again. */
   private final boolean[] again;
 
+  /** By memory, the highest epoch that it has reported. */
+  private final long[] epochs;
+
   /** By memory, the incarnations whose answers {@link #findEpoch} has used. */
   private final Map<Integer, Long> searched = new TreeMap<>();
 
@@ -66,7 +70,7 @@ public final class EpochVotes {
   /**
    * Votes of a process that has wished for nothing yet.
    *
-   * @param reached gets the epoch of each memory that answers
+   * @param reached gets the epoch of a majority of the memories, after each answer
    */
   public EpochVotes(Context context, LongConsumer reached) {
     config = context.config();
@@ -83,6 +87,7 @@ public final class EpochVotes {
     told = new long[config.processes() + 1];
     asked = new int[process.memories() + 1];
     again = new boolean[asked.length];
+    epochs = new long[asked.length];
   }
 
   /**
@@ -229,7 +234,7 @@ public final class EpochVotes {
             (outcome, epoch) -> {
               asked[number]--;
               if (outcome == Outcome.ACK) {
-                reached.accept(epoch);
+                answered(number, epoch);
               }
               boolean behind = outcome != Outcome.ACK || epoch < status.epoch();
               if (told[self] > wish) {
@@ -238,6 +243,17 @@ public final class EpochVotes {
                 askLater(number);
               }
             });
+  }
+
+  private void answered(int memory, long epoch) {
+    epochs[memory] = Math.max(epochs[memory], epoch);
+    long[] ascending = epochs.clone();
+    Arrays.sort(ascending);
+    // With a majority in the new epoch, the replicas in the old one are refused, and follow.
+    reached.accept(rules.entersWithAMajority() ? ascending[ascending.length - majority] : epoch);
+    if (epoch > told[self]) {
+      want(epoch); // That memory serves no earlier epoch, and a correct process has wished for it.
+    }
   }
 
   private void askLater(int number) {

@@ -576,4 +576,13 @@ public class ByzantineLogRules {
   public boolean limitsLearners() {
     return true;
   }
+
+  /**
+   * Whether a replica enters an epoch only when a majority of the memories has reached it. A liar
+   * can raise a single memory. If that one crashes, the replica would stay alone in its epoch for
+   * good.
+   */
+  public boolean entersWithAMajority() {
+    return true;
+  }
 }
