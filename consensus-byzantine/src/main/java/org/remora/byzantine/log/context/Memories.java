@@ -224,8 +224,11 @@ public final class Memories {
     MemoryClient client = client(memory);
     Seat seat = base.seat(memory);
     long answering = client.incarnation();
-    // Only an answer in this epoch shows that the client's incarnation is not an outdated one.
-    if (client.answeredIn() == status.epoch() && answering != seat.incarnation()) {
+    // Only an answer after the base's epoch shows that the client's incarnation is not outdated.
+    // It may be a few epochs old, because an epoch begins before a distant memory has answered.
+    long recent = Math.max(base.since() + 1, status.epoch() - sets.cycle());
+    if (client.answeredIn() >= Math.min(recent, status.epoch())
+        && answering != seat.incarnation()) {
       boolean first = seat.equals(Roster.FIRST.seat(memory)) && isFirst(client);
       return new Seat(answering, !first && rules.announcesMemories());
     }
