@@ -210,6 +210,11 @@ public final class Epoch {
     }
   }
 
+  /** Whether a read of the marks is under way. */
+  public boolean readsMarks() {
+    return change.isReading();
+  }
+
   /** Looks for decided entries in the marks, without the leader's help. */
   public void catchUp() {
     change.catchUp();

@@ -103,6 +103,10 @@ final class EpochChange {
     readMarks(marks -> found(marks.certificate(), marks.head()));
   }
 
+  boolean isReading() {
+    return reading;
+  }
+
   /** Cancels all reads. */
   void cancel() {
     marks.cancel();
@@ -158,7 +162,7 @@ final class EpochChange {
         sets.actives(head.epoch()),
         node -> {
           if (node != null) {
-            readRing(certificate, head, node);
+            new Tail(certificate, head, node).read();
           }
         });
   }
@@ -175,40 +179,66 @@ final class EpochChange {
         });
   }
 
-  private void readRing(Certificate certificate, LogHead certified, Node node) {
-    int leader = sets.leader(certified.epoch());
-    ring.read(
-        config.ringRegister(leader, 0),
-        config.ring(),
-        positions -> {
-          Node longest = node;
-          LogHead last = certified;
-          Value proof = Value.EMPTY;
-          // The leader has decided nothing alone beyond this limit, because its marks prove the
-          // checkpoint that allowed its entries, and the marks were read before. Without the limit,
-          // each Byzantine leader could make the history longer that the next one begins with.
-          long most =
-              rules.cutsTheTail()
-                  ? Math.min(certified.index() + config.ring(), checkpoints.limit())
-                  : certified.index() + config.ring();
-          while (last.index() < most) {
-            int position = (int) ((last.index() + 1) % config.ring());
-            RingEntry next = next(positions.get(position), last, leader);
-            if (next == null) {
-              break;
-            }
-            // If the certified entries were discarded here, the run leads through entries that are
-            // held.
-            if (longest.hash.equals(last.hash())) {
-              longest = history.extend(longest, next.entry());
-            }
-            last =
-                new LogHead(
-                    last.epoch(), last.index() + 1, History.hash(last.hash(), next.entry()));
-            proof = next.signature();
-          }
-          tell(certificate, last, proof);
-        });
+  /**
+   * Reads the entries after a certificate. They are usually few, so a large ring is read in growing
+   * pieces. The pieces may come from different majorities: each decided entry is at a majority, and
+   * stays there until this epoch or a later one has begun.
+   */
+  private final class Tail {
+    private final Certificate certificate;
+    private final LogHead certified;
+    private final int leader;
+    private Node longest;
+    private LogHead last;
+    private Value proof = Value.EMPTY;
+
+    Tail(Certificate certificate, LogHead certified, Node node) {
+      this.certificate = certificate;
+      this.certified = certified;
+      leader = sets.leader(certified.epoch());
+      longest = node;
+      last = certified;
+    }
+
+    void read() {
+      int first = config.hasLargeRing() ? position() : 0;
+      long wanted = config.hasLargeRing() ? 1 + last.index() - certified.index() : config.ring();
+      int count = (int) Math.min(wanted, config.ring() - first);
+      ring.read(config.ringRegister(leader, first), count, positions -> extend(first, positions));
+    }
+
+    private int position() {
+      return (int) ((last.index() + 1) % config.ring());
+    }
+
+    private void extend(int first, List<List<Value>> positions) {
+      // The leader has decided nothing alone beyond this limit, because its marks prove the
+      // checkpoint that allowed its entries, and the marks were read before. Without the limit,
+      // each Byzantine leader could make the history longer that the next one begins with.
+      long most =
+          rules.cutsTheTail()
+              ? Math.min(certified.index() + config.ring(), checkpoints.limit())
+              : certified.index() + config.ring();
+      while (last.index() < most) {
+        int place = position() - first;
+        if (place < 0 || place >= positions.size()) {
+          read();
+          return;
+        }
+        RingEntry next = next(positions.get(place), last, leader);
+        if (next == null) {
+          break;
+        }
+        // If the certified entries were discarded here, the run leads through entries that are
+        // held.
+        if (longest.hash.equals(last.hash())) {
+          longest = history.extend(longest, next.entry());
+        }
+        last = new LogHead(last.epoch(), last.index() + 1, History.hash(last.hash(), next.entry()));
+        proof = next.signature();
+      }
+      tell(certificate, last, proof);
+    }
   }
 
   /**

@@ -25,6 +25,8 @@ public record Config(
   /** Upper bound for the numbers of a request and a signature of its own. */
   public static final int REQUEST_BYTES = 128;
 
+  private static final int SMALL_RING_BYTES = 64 * 1024;
+
   /**
    * The most checkpoints that a correct process signs before one of them becomes stable: those at
    * regular intervals of entries and of bytes, and one at the end of the log.
@@ -78,9 +80,14 @@ public record Config(
     return Math.max(1, patienceNanos / 32);
   }
 
-  /** The time for which one process is asked for a state, as long as some answer in time. */
+  /** A quarter of the timeout. */
   public long turnNanos() {
     return Math.max(1, patienceNanos / 4);
+  }
+
+  /** Whether a full ring is so large that reading all of it would block a thin link. */
+  public boolean hasLargeRing() {
+    return (long) ring * entryBytes > SMALL_RING_BYTES;
   }
 
   /** Whether the region's name contains the identity of the log. */

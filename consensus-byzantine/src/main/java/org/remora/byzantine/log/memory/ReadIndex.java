@@ -13,6 +13,7 @@ import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
+import org.remora.memory.Clock;
 import org.remora.memory.Value;
 
 /**
@@ -48,10 +49,14 @@ import org.remora.memory.Value;
  * the previous read. So reads do not pile up at a memory that does not answer.
  */
 public final class ReadIndex {
-  /** The result if no certificate of the epoch was found. */
+  /** The result if no certificate of the epoch was found, or the links are too slow for a look. */
   public static final long NOTHING = -1;
 
+  /** Each piece of a large ring is so many times as long as the previous one. */
+  private static final int GROWTH = 4;
+
   private final Config config;
+  private final Clock clock;
   private final ByzantineLogRules rules;
   private final Proofs proofs;
   private final Status status;
@@ -65,6 +70,7 @@ public final class ReadIndex {
   /** For looks in the current epoch, which must not be 0. */
   public ReadIndex(Context context, History history) {
     config = context.config();
+    clock = context.clock();
     rules = context.rules();
     proofs = context.proofs();
     status = context.status();
@@ -93,6 +99,7 @@ public final class ReadIndex {
     private final LongConsumer found;
     private final boolean active;
     private final long changes = memories.changes();
+    private final long began = clock.now();
 
     /** The look must find out whether entries after this one are decided. */
     private final long known;
@@ -108,24 +115,28 @@ public final class ReadIndex {
 
     void begin() {
       if (rules.looksAtTheRingFirst()) {
-        readRing(false, this::certified);
+        readRing(known, 1, this::certified);
       } else {
-        certified(early -> readRing(false, then -> then.accept(early)));
+        certified(early -> readRing(known, 1, then -> then.accept(early)));
       }
     }
 
     /**
-     * Reads the ring, and then asks {@code certificates}. The leader decides in order. So if the
-     * entry after {@link #known} is neither written nor certified, the rest need not be read.
+     * Reads up to {@code wanted} entries after an index, and then asks {@code certificates}. The
+     * leader decides in order. So if the last of them is neither written nor certified, the rest
+     * need not be read.
      */
-    private void readRing(boolean whole, Consumer<LongConsumer> certificates) {
+    private void readRing(long after, int wanted, Consumer<LongConsumer> certificates) {
+      boolean whole = wanted > 1 && wanted >= config.ring();
+      int first = whole ? 0 : (int) ((after + 1) % config.ring());
+      int count = Math.min(wanted, config.ring() - first);
       ring.read(
-          config.ringRegister(leader, whole ? 0 : known + 1),
-          whole ? config.ring() : 1,
+          config.ringRegister(leader, first),
+          count,
           registers -> {
             long written = rules.looksAtTheRing() ? highest(registers) : 0;
-            if (!whole && written > known) {
-              readRing(true, certificates);
+            if (!whole && written - after >= count) {
+              readMore(written, wanted, certificates);
               return;
             }
             certificates.accept(
@@ -134,13 +145,23 @@ public final class ReadIndex {
                     ReadIndex.this.begin(found); // The ring was read by an outdated roster.
                   } else if (certified == NOTHING) {
                     found.accept(NOTHING);
-                  } else if (!whole && certified > known) {
-                    readRing(true, certificates);
+                  } else if (!whole && certified - after >= count) {
+                    readMore(certified, wanted, certificates);
                   } else {
-                    found.accept(Math.max(known, Math.max(written, certified)));
+                    found.accept(Math.max(after, Math.max(written, certified)));
                   }
                 });
           });
+    }
+
+    private void readMore(long after, int before, Consumer<LongConsumer> certificates) {
+      if (!config.hasLargeRing()) {
+        readRing(known, Integer.MAX_VALUE, certificates);
+      } else if (clock.now() - began > config.patienceNanos() / 2 || after == Long.MAX_VALUE) {
+        found.accept(NOTHING); // The read is ordered in the log, and more bytes would delay that.
+      } else {
+        readRing(after, GROWTH * before, certificates);
+      }
     }
 
     /** Finds an index that no certificate of this epoch at a majority of the memories exceeds. */
