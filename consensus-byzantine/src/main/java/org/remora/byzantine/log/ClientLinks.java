@@ -111,6 +111,11 @@ public final class ClientLinks implements ByzantineClient.Connections {
         }
 
         @Override
+        public long unreachableNanos(int to) {
+          return links.unreachableNanos(to);
+        }
+
+        @Override
         public void onReceive(Receiver receiver) {
           // A client can send on the replicas' channel, too. It must never count as one of them.
           links.onReceive(

@@ -1,6 +1,7 @@
 package org.remora.byzantine.log.client;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,9 @@ import org.remora.memory.Value;
  */
 public final class Exchanges {
   private static final int DOUBLINGS_MAX = 5;
+
+  /** A request waits one more timeout for so many bytes of unanswered requests. */
+  private static final int BYTES_PER_TIMEOUT = 8 * 1024;
 
   /** Signs and carries the requests of a session. */
   public interface Carrier {
@@ -57,6 +61,12 @@ public final class Exchanges {
   /** The calls of this turn, which are not signed yet. */
   private final List<Call> unsigned = new ArrayList<>();
 
+  /** By replica, from 0: how long its last answer took; {@link Long#MAX_VALUE} before the first. */
+  private final long[] took;
+
+  /** The bytes of the unanswered requests. */
+  private long openBytes;
+
   /**
    * The exchanges of a session.
    *
@@ -71,6 +81,8 @@ public final class Exchanges {
     this.commandBytes = commandBytes;
     all = (1 << (config.processes() + 1)) - 2;
     first = all;
+    took = new long[config.processes()];
+    Arrays.fill(took, Long.MAX_VALUE);
   }
 
   /** Sends the requests of the next so many nanoseconds to all replicas. */
@@ -135,6 +147,21 @@ public final class Exchanges {
         && (call.number == 0 || call.number == before.number + 1);
   }
 
+  /**
+   * The wait for answers after an attempt, from 0. It follows the f + 1 fastest replicas, so liars
+   * cannot stretch it beyond the time of a correct one.
+   */
+  private long waitNanos(int attempt) {
+    long timeout = config.patienceNanos();
+    long most = timeout << DOUBLINGS_MAX;
+    long[] ascending = took.clone();
+    Arrays.sort(ascending);
+    long measured = ascending[config.faults()];
+    long usual = measured == Long.MAX_VALUE ? 0 : Math.min(most, 2 * measured);
+    return Math.max(usual, timeout << Math.min(attempt, DOUBLINGS_MAX))
+        + timeout * Math.min(openBytes / BYTES_PER_TIMEOUT, 1 << DOUBLINGS_MAX);
+  }
+
   /** One signed request, with its timer. */
   final class Exchange {
     private final List<Call> calls;
@@ -173,6 +200,7 @@ public final class Exchanges {
 
     void begin() {
       open = calls.size();
+      openBytes += request.length();
       for (Call call : calls) {
         call.leave();
         call.exchange = this;
@@ -196,16 +224,23 @@ public final class Exchanges {
     private void ask(int replicas) {
       cancel();
       asked = all;
-      long pause = config.patienceNanos() << Math.min(attempts++, DOUBLINGS_MAX);
+      long pause = waitNanos(attempts++);
       timer = clock.after(pause, this::expired);
       send(replicas);
     }
 
     private void send(int replicas) {
+      long sent = clock.now();
       for (int replica = 1; replica <= config.processes() && open > 0; replica++) {
         int from = replica;
         if ((replicas & (1 << from)) != 0) {
-          carrier.ask(from, request, bytes -> received(from, bytes));
+          carrier.ask(
+              from,
+              request,
+              bytes -> {
+                took[from - 1] = clock.now() - sent;
+                received(from, bytes);
+              });
         }
       }
     }
@@ -276,6 +311,7 @@ public final class Exchanges {
     /** A call has been stopped, or has moved to another request. */
     void left() {
       if (--open == 0) {
+        openBytes -= request.length();
         cancel();
       }
     }

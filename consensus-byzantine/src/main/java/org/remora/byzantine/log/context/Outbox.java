@@ -35,11 +35,24 @@ final class Outbox {
   /** The time until which the receiver waits for all messages. */
   private long urgentUntil;
 
+  /** The bytes that {@link #admits} has counted since there was a connection. */
+  private long backlog;
+
   Outbox(Config config, Clock clock, Links links, int to) {
     this.config = config;
     this.clock = clock;
     this.links = links;
     this.to = to;
+  }
+
+  /**
+   * Whether a message that the receiver can do without should be sent. Few are queued while there
+   * is no connection: the receiver will fetch what it lacks, and would get it twice.
+   */
+  boolean admits(Value message) {
+    boolean hasRoom = backlog < BYTES_MAX;
+    backlog = links.unreachableNanos(to) > 0 ? backlog + message.length() : 0;
+    return hasRoom || backlog == 0;
   }
 
   /** Sends a message now, after the held ones. */

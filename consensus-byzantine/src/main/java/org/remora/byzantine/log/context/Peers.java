@@ -50,10 +50,28 @@ public final class Peers {
 
   /** Sends a message to all replicas, including this one. */
   public void broadcast(Message message) {
-    for (Outbox outbox : outboxes) {
-      outbox.flush();
+    Value encoded = message.encode();
+    int skipped = 0;
+    for (int to = 1; to < outboxes.length; to++) {
+      outboxes[to].flush();
+      skipped |= skips(to, message, encoded) ? 1 << to : 0;
     }
-    links.broadcast(message.encode());
+    if (skipped == 0) {
+      links.broadcast(encoded);
+      return;
+    }
+    for (int to = 1; to < outboxes.length; to++) {
+      if ((skipped & (1 << to)) == 0) {
+        links.send(to, encoded);
+      }
+    }
+  }
+
+  private boolean skips(int to, Message message, Value encoded) {
+    return switch (message.kind()) {
+      case PROPOSE, SIGNED, REQUEST -> to != self && !outboxes[to].admits(encoded);
+      default -> false;
+    };
   }
 
   /**
@@ -67,9 +85,12 @@ public final class Peers {
     }
     Value encoded = message.encode();
     for (int to = 1; to < outboxes.length; to++) {
-      if (to != self && urgent.contains(to)) {
+      if (to == self || skips(to, message, encoded)) {
+        continue;
+      }
+      if (urgent.contains(to)) {
         outboxes[to].send(encoded);
-      } else if (to != self) {
+      } else {
         outboxes[to].hold(message.kind(), encoded);
       }
     }

@@ -23,6 +23,12 @@ import org.remora.memory.Value;
  * CertificateWriter}). The entry is then decided without that write.
  */
 public final class RingWriter {
+  /**
+   * A memory gets no further write while the bytes of so many full entries are in flight to it. A
+   * slow or absent memory would otherwise receive a whole ring of entries that nobody needs.
+   */
+  private static final int ENTRIES_IN_FLIGHT = 10;
+
   private final Config config;
   private final ProcessContext process;
   private final ByzantineLogRules rules;
@@ -34,6 +40,9 @@ public final class RingWriter {
 
   /** By memory and position, whether a write is in flight. */
   private final boolean[][] busy;
+
+  /** By memory, the bytes in flight. */
+  private final long[] bytes;
 
   /** By memory, the entries that are still to be written there, by index. */
   private final List<TreeMap<Long, Value>> waiting = new ArrayList<>();
@@ -56,6 +65,7 @@ public final class RingWriter {
     this.writer = writer;
 
     busy = new boolean[process.memories() + 1][config.ring()];
+    bytes = new long[busy.length];
     for (int memory = 0; memory < busy.length; memory++) {
       waiting.add(new TreeMap<>());
     }
@@ -92,7 +102,7 @@ public final class RingWriter {
       return;
     }
     Iterator<Map.Entry<Long, Value>> entries = waiting.get(memory).entrySet().iterator();
-    while (entries.hasNext()) {
+    while (entries.hasNext() && bytes[memory] < (long) ENTRIES_IN_FLIGHT * config.entryBytes()) {
       Map.Entry<Long, Value> entry = entries.next();
       long index = entry.getKey();
       int position = (int) (index % config.ring());
@@ -106,6 +116,7 @@ public final class RingWriter {
   private void write(int memory, int position, long index, Value entry) {
     long written = epoch;
     busy[memory][position] = true;
+    bytes[memory] += entry.length();
     writer.write(
         memory,
         written,
@@ -113,6 +124,7 @@ public final class RingWriter {
         entry,
         done -> {
           busy[memory][position] = false;
+          bytes[memory] -= entry.length();
           if (written == status.epoch() && done) {
             boolean[] found = holders.get(index);
             if (found != null) {

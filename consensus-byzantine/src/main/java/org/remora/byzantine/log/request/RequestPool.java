@@ -53,6 +53,10 @@ import org.remora.memory.Value;
  */
 public final class RequestPool {
   private static final int SPREADS_APART_MAX = 16;
+  private static final int DOUBLINGS_MAX = 4;
+
+  /** So many bytes of requests can be repeated in each timeout without harm to a thin link. */
+  private static final int COPIED_BYTES = 2 * 1024;
 
   /** Watches the requests. */
   public interface Listener {
@@ -98,6 +102,12 @@ public final class RequestPool {
    * delay the messages that the epoch needs to begin.
    */
   private long window;
+
+  /**
+   * The same limit for requests that are spread or sent again. It shrinks whenever requests are
+   * late: their first copies may still be on the links, and the oldest one suffices for a vote.
+   */
+  private long copyWindow = COPIED_BYTES;
 
   /** The numbers of this process's unanswered requests. */
   private final TreeSet<Long> own = new TreeSet<>();
@@ -160,6 +170,14 @@ public final class RequestPool {
 
     /** How often it was due to be {@linkplain #spread spread} in this epoch. */
     int spreads;
+
+    /** Whether it has ever been sent, and how often to all processes. */
+    boolean hasLeft;
+
+    int broadcasts;
+
+    /** For a long request, the time until which its last broadcast may be under way. */
+    long travelsUntil = Long.MIN_VALUE;
 
     Waiting(
         Request request,
@@ -248,6 +266,7 @@ public final class RequestPool {
     Waiting waiting = known.remove(id);
     if (waiting != null) {
       held.remove(waiting.source, waiting.bytes);
+      copyWindow = Math.min(copyWindow + waiting.bytes, config.waitingBytes());
       if (waiting.sent) {
         sentBytes -= waiting.bytes;
         window = Math.min(window + waiting.bytes, config.waitingBytes() / 2);
@@ -381,13 +400,14 @@ public final class RequestPool {
     long now = clock.now();
     unsent.clear();
     sentBytes = 0;
+    copyWindow = COPIED_BYTES;
     window = config.entryBytes();
     for (Waiting waiting : known.values()) {
       waiting.since = now;
       waiting.appended = false;
       waiting.sent = false;
       waiting.spreads = 0;
-      if (waiting.answer != null && !status.leads()) {
+      if (waiting.answer != null && !status.leads() && now >= waiting.travelsUntil) {
         unsent.add(waiting);
       }
     }
@@ -399,10 +419,13 @@ public final class RequestPool {
    * because the cause may be overloaded links.
    */
   public void spread() {
+    copyWindow = COPIED_BYTES;
     for (Waiting waiting : known.values()) {
       waiting.spreads++;
       boolean isDue =
-          Integer.bitCount(waiting.spreads) == 1 || waiting.spreads % SPREADS_APART_MAX == 0;
+          waiting.travelsUntil > Long.MIN_VALUE
+              ? clock.now() >= waiting.travelsUntil
+              : Integer.bitCount(waiting.spreads) == 1 || waiting.spreads % SPREADS_APART_MAX == 0;
       if (isDue && waiting.sent) {
         waiting.sent = false;
         sentBytes -= waiting.bytes;
@@ -419,13 +442,19 @@ public final class RequestPool {
   private void send() {
     while (!unsent.isEmpty()) {
       Waiting waiting = unsent.iterator().next();
-      if (sentBytes > 0 && sentBytes + waiting.bytes > window) {
+      long most = waiting.hasLeft || waiting.spreads > 0 ? Math.min(window, copyWindow) : window;
+      if (sentBytes > 0 && sentBytes + waiting.bytes > most) {
         return;
       }
       unsent.remove(waiting);
       waiting.sent = true;
+      waiting.hasLeft = true;
       sentBytes += waiting.bytes;
       if (waiting.spreads > 0 && (waiting.answer != null || rules.spreadsAllRequests())) {
+        if (waiting.bytes > COPIED_BYTES) {
+          int doublings = Math.min(waiting.broadcasts++, DOUBLINGS_MAX);
+          waiting.travelsUntil = clock.now() + ((4 * config.patienceNanos()) << doublings);
+        }
         peers.broadcast(message(waiting));
       } else if (status.leader() != 0 && !status.leads()) {
         peers.send(status.leader(), message(waiting));
