@@ -318,6 +318,11 @@ public final class ByzantineClient {
             });
   }
 
+  /** The bytes of signed states that {@link #end} has fetched and checked so far. */
+  public long fetchedBytes() {
+    return fetcher == null ? 0 : fetcher.bytes;
+  }
+
   private void fetch(int replica, int part, Consumer<Value> answer) {
     Pending end = ending;
     if (part == 0 && end != null) {

@@ -77,12 +77,12 @@ public final class FinalState implements FinalParts {
   }
 
   /**
-   * Fetches the final state of a log from sources that may lie, stall or lack it. It asks them in
-   * turn until it has the state, or until the result is cancelled.
+   * Fetches the final state of a log from sources that may lie, stall or lack it. It asks them
+   * until it has the state, or until the result is cancelled.
    *
    * @param log the log that has ended
    * @param signer verifies signatures of that log's replicas. It signs nothing
-   * @param clock times the turns. Call this method on the clock's thread
+   * @param clock times the requests. Call this method on the clock's thread
    * @param sources by number, from 1 to n. Their futures may complete on any thread if the clock
    *     takes timers from any
    */

@@ -1,8 +1,10 @@
 package org.remora.byzantine.log;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.catchup.ChunkFetcher;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.Checkpoint;
@@ -13,12 +15,8 @@ import org.remora.memory.Value;
 /**
  * Fetches the final state of a log for the administrator, the client that may end the log. It asks
  * each replica first for the signatures of the state, and then for the missing chunks.
- *
- * <p>A turn lasts one timeout, however many chunks arrive in it. Otherwise a Byzantine replica
- * could keep the turn by sending each chunk just in time.
  */
 final class FinalStateFetcher extends ChunkFetcher {
-  private static final int DOUBLINGS_MAX = 5;
 
   /** Asks a replica for a part. */
   interface Questions {
@@ -41,10 +39,15 @@ final class FinalStateFetcher extends ChunkFetcher {
   /** Gets the final state. */
   final CompletableFuture<FinalState> found = new CompletableFuture<>();
 
-  /** The number of the current question. Answers to earlier ones are ignored. */
-  private long question;
+  /** The bytes of the chunks so far. */
+  long bytes;
 
-  /** The signatures of the target, the newest certified checkpoint that a replica has shown. */
+  /** The index of the newest fetched state that was not final. */
+  private long rejected = -1;
+
+  /** The newest certified state that a replica has shown, and its signatures. */
+  private @Nullable Checkpoint newest;
+
   private Value proof = Value.EMPTY;
 
   FinalStateFetcher(
@@ -54,7 +57,7 @@ final class FinalStateFetcher extends ChunkFetcher {
       ByzantineLogRules rules,
       Clock clock,
       Questions questions) {
-    super(clock, log.processes(), 0, rules.checksChunks());
+    super(log.config(), clock, 0, rules.checksChunks());
     this.log = log;
     this.name = name;
     this.proofs = proofs;
@@ -63,79 +66,71 @@ final class FinalStateFetcher extends ChunkFetcher {
   }
 
   void begin() {
-    next();
+    start();
   }
 
   /** Stops, if the state was not found yet. */
   void close() {
-    question++;
     end();
     found.completeExceptionally(new IllegalStateException("the client was closed"));
   }
 
   @Override
-  protected void beginTurn() {
-    if (found.isDone()) {
-      close(); // cancelled
-      return;
-    }
-    limitTurn(log.patienceNanos() << Math.min(silentTurns(), DOUBLINGS_MAX));
-    request(0, this::shown);
+  protected void choose(int replica) {
+    request(replica, 0, answer -> aim(replica, shown(answer)));
   }
 
   @Override
-  protected void ask() {
-    request(missing() + 1, this::check);
+  protected void ask(int replica, Checkpoint wanted, int chunk) {
+    request(replica, chunk + 1, answer -> check(replica, wanted.index(), chunk, answer));
   }
 
-  private void request(int part, Consumer<Value> receiver) {
-    long number = ++question;
-    questions.ask(
-        source(),
-        part,
-        answer -> {
-          if (number == question) {
-            receiver.accept(answer);
-          }
-        });
+  private void request(int replica, int part, Consumer<Value> receiver) {
+    if (found.isDone()) {
+      end(); // cancelled
+    } else {
+      questions.ask(replica, part, receiver);
+    }
   }
 
   /**
-   * Continues with the checkpoint that a replica has proven, unless it has an older state than the
-   * known one. All checkpoints after the end have the same state. A Byzantine replica may know one
-   * of them that no correct replica knows to be stable, so an older one of these is as good.
+   * The state to fetch from a replica that has sent this proof; null if it has an older state than
+   * the known one. All checkpoints after the end have the same state. A Byzantine replica may know
+   * one of them that no correct replica knows to be stable, so an older one of these is as good.
    */
-  private void shown(Value answer) {
+  private @Nullable Checkpoint shown(Value answer) {
     Checkpoint shown = proofs.stable(answer);
-    Checkpoint known = target();
-    boolean same = shown != null && known != null && shown.root().equals(known.root());
-    if (shown == null || (known != null && !same && shown.index() < known.index())) {
-      refused(false);
-      return;
+    if (shown == null || shown.index() <= rejected) {
+      return null;
     }
-    if (!same) {
-      discard();
+    if (newest == null || (shown.index() > newest.index() && !shown.root().equals(newest.root()))) {
+      newest = shown;
+      proof = answer;
     }
-    aimAt(shown);
-    proof = answer;
-    proceed();
+    return shown.root().equals(newest.root()) ? newest : null;
   }
 
   @Override
-  protected void refused(boolean lied) {
-    question++;
-    limitTurn(log.patienceNanos() / 8);
-  }
+  protected Sink open(Checkpoint checkpoint) {
+    Value signatures = proof;
+    List<Value> chunks = new ArrayList<>();
+    return new Sink() {
+      @Override
+      public void add(Value chunk) {
+        chunks.add(chunk);
+        bytes += chunk.length();
+      }
 
-  @Override
-  protected void fetched(Checkpoint checkpoint, List<Value> all) {
-    FinalState state = FinalState.of(log, name, proofs, proof, all, rules);
-    end();
-    if (state == null) {
-      refused(true); // A Byzantine replica has shown an earlier state.
-    } else {
-      question++;
-      found.complete(state);
-    }
+      @Override
+      public void complete() {
+        FinalState state = FinalState.of(log, name, proofs, signatures, chunks, rules);
+        if (state == null) {
+          rejected = Math.max(rejected, checkpoint.index()); // A liar has shown an earlier state.
+        } else {
+          end();
+          found.complete(state);
+        }
+      }
+    };
   }
 }

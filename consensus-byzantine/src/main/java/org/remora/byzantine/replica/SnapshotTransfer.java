@@ -1,6 +1,8 @@
 package org.remora.byzantine.replica;
 
+import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.catchup.ChunkFetcher;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.memory.Value;
@@ -9,61 +11,81 @@ import org.remora.memory.Value;
 final class SnapshotTransfer extends ChunkFetcher {
   private final Execution execution;
 
-  /** The number of the last question. A late answer to another one proves nothing. */
-  private long question;
+  /** By replica, the index of the snapshot that it was last asked for. */
+  private final long[] asked;
+
+  private @Nullable Checkpoint newest;
 
   SnapshotTransfer(Execution execution) {
-    super(execution.process.clock(), execution.log.processes(), execution.process.self(), true);
+    super(
+        execution.log.processes(),
+        execution.log.patienceNanos(),
+        execution.log.chunkBytes(),
+        execution.process.clock(),
+        execution.process.self(),
+        true);
     this.execution = execution;
+    asked = new long[execution.log.processes() + 1];
   }
 
   void begin(Value stable) {
-    if (target() == null) {
-      aimAt(Checkpoint.decode(stable));
-      next();
+    Checkpoint shown = Checkpoint.decode(stable);
+    if (shown != null && (newest == null || shown.index() > newest.index())) {
+      newest = shown;
     }
+    start();
   }
 
   @Override
-  protected boolean stalled() {
-    end();
-    execution.catchUp(); // The others answer with a newer snapshot.
-    return false;
+  protected void choose(int replica) {
+    if (newest != null && asked[replica] == newest.index()) {
+      execution.catchUp(); // It has refused that one. The others answer with a newer snapshot.
+    }
+    aim(replica, newest);
   }
 
   @Override
-  protected void beginTurn() {
-    limitTurn(execution.log.patienceNanos() / 4);
-    ask();
-  }
-
-  @Override
-  protected void ask() {
-    Checkpoint wanted = target();
-    if (wanted == null || wanted.index() <= execution.applied()) {
+  protected void ask(int replica, Checkpoint wanted, int chunk) {
+    if (wanted.index() <= execution.applied()) {
       end();
     } else {
-      execution.send(source(), new Packet(Execution.FETCH, ++question, missing(), wanted.encode()));
+      asked[replica] = wanted.index();
+      execution.send(
+          replica, new Packet(Execution.FETCH, question(replica, chunk), chunk, wanted.encode()));
     }
+  }
+
+  /** The number that an answer repeats. It tells a late chunk of another snapshot from a lie. */
+  private long question(int replica, int chunk) {
+    return (asked[replica] & Integer.MAX_VALUE) << Integer.SIZE | chunk;
   }
 
   void received(int from, Packet answer) {
-    if (target() != null && from == source() && answer.view() == question) {
-      check(answer.body());
+    int chunk = (int) answer.view();
+    if (answer.view() == question(from, chunk)) {
+      check(from, asked[from], chunk, answer.body());
     }
   }
 
   @Override
-  protected void refused(boolean lied) {
-    if (lied) {
-      execution.guilty(source());
-    }
-    next();
+  protected void lied(int replica) {
+    execution.guilty(replica);
   }
 
   @Override
-  protected void fetched(Checkpoint checkpoint, List<Value> all) {
-    end();
-    execution.install(checkpoint.encode(), all);
+  protected Sink open(Checkpoint checkpoint) {
+    List<Value> chunks = new ArrayList<>();
+    return new Sink() {
+      @Override
+      public void add(Value chunk) {
+        chunks.add(chunk);
+      }
+
+      @Override
+      public void complete() {
+        end();
+        execution.install(checkpoint.encode(), chunks);
+      }
+    };
   }
 }

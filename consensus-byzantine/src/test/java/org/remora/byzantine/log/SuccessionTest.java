@@ -315,6 +315,7 @@ class SuccessionTest {
     ClientScene scene = old(ByzantineLogRules.KEPT);
     List<Value> parts = end(scene).parts();
     Core liar = scene.replicas.get(0).core;
+    scene.run(() -> liar.checkpoints.stable() != null, EVENTS_MAX);
     Checkpoint last = Objects.requireNonNull(liar.checkpoints.stable());
     Checkpoint later = new Checkpoint(5, last.history(), last.chunks(), last.root());
     SortedMap<Integer, Value> signatures = new TreeMap<>();
@@ -437,12 +438,12 @@ class SuccessionTest {
               }
             });
     CompletableFuture<FinalState> state = administrator.end(NEXT, Value.EMPTY, Value.EMPTY);
-    scene.run(() -> unanswered.size() == 2, EVENTS_MAX);
+    scene.run(() -> unanswered.size() == 6, EVENTS_MAX);
     assertThat(state).isNotDone();
     administrator.close();
     assertThat(state).isCompletedExceptionally();
     scene.pass(1_000);
-    assertThat(unanswered).hasSize(2);
+    assertThat(unanswered).hasSize(6);
   }
 
   @Test

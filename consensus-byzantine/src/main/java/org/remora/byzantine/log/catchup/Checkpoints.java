@@ -47,6 +47,9 @@ import org.remora.memory.Value;
  * ({@link States}). Until then it applies entries only as far as that size cannot matter.
  */
 public final class Checkpoints {
+  /** A state is kept for a fetcher for at least so many timeouts after its last request. */
+  private static final int TIMEOUTS_OF_A_FETCH = 16;
+
   private final Config config;
   private final Clock clock;
   private final ByzantineLogRules rules;
@@ -105,6 +108,9 @@ public final class Checkpoints {
 
   private final long[] asked;
 
+  /** By process, the time between its last two requests for that state. */
+  private final long[] pace;
+
   /** The current interval in bytes, and the bytes of the entries since the last checkpoint. */
   private long interval;
 
@@ -151,6 +157,7 @@ public final class Checkpoints {
     lied = new boolean[signed.size()];
     fetched = new long[signed.size()];
     asked = new long[signed.size()];
+    pace = new long[signed.size()];
   }
 
   private record Signed(Checkpoint checkpoint, Value signature) {}
@@ -469,15 +476,21 @@ public final class Checkpoints {
 
   /** Discards the states up to an index that are older than the stable one, and not fetched. */
   private void discardOldStates(long last) {
-    long since = fetchedSince();
-    snapshots.discardBefore(Math.min(last + 1, index()), index -> isFetched(index, since));
+
+    snapshots.discardBefore(Math.min(last + 1, index()), this::isFetched);
   }
 
-  /** A state counts as being fetched if a chunk of it was asked for since this time. */
-  private long fetchedSince() {
-    // A replica that fetches a state asks the others in turns, and returns to this one after them.
-    long round = config.processes() * config.turnNanos();
-    return clock.now() - Math.max(config.patienceNanos(), round);
+  /** Whether a process still fetches a state. On a thin link its requests are far apart. */
+  private boolean fetches(int process) {
+    return clock.now() - asked[process]
+        <= TIMEOUTS_OF_A_FETCH * config.patienceNanos() + 4 * pace[process];
+  }
+
+  private void requested(int process, long index) {
+    pace[process] =
+        fetched[process] == index && fetches(process) ? clock.now() - asked[process] : 0;
+    fetched[process] = index;
+    asked[process] = clock.now();
   }
 
   /** The replica has stopped. Frees the room of its states. */
@@ -502,9 +515,9 @@ public final class Checkpoints {
     history.forget(node.index);
   }
 
-  private boolean isFetched(long index, long since) {
+  private boolean isFetched(long index) {
     for (int p = AnswerLimits.LEARNERS; p < fetched.length; p++) {
-      if (fetched[p] == index && asked[p] >= since) {
+      if (fetched[p] == index && fetches(p)) {
         return true;
       }
     }
@@ -555,9 +568,8 @@ public final class Checkpoints {
       return Value.EMPTY;
     }
     int all = AnswerLimits.LEARNERS;
-    if (fetched[all] == 0 || fetched[all] == index || asked[all] < fetchedSince()) {
-      fetched[all] = index;
-      asked[all] = clock.now();
+    if (fetched[all] == 0 || fetched[all] == index || !fetches(all)) {
+      requested(all, index);
     }
     return proven(snapshot, number);
   }
@@ -570,8 +582,7 @@ public final class Checkpoints {
     if (snapshot != null
         && snapshot.checkpoint.root().equals(wanted.hash())
         && number < snapshot.checkpoint.chunks()) {
-      fetched[from] = wanted.index();
-      asked[from] = clock.now();
+      requested(from, wanted.index());
       body = proven(snapshot, (int) number);
     } else {
       show(from);

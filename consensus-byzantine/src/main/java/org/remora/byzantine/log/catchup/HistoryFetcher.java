@@ -2,14 +2,18 @@ package org.remora.byzantine.log.catchup;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
-import java.util.TreeSet;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Peers;
@@ -30,8 +34,9 @@ import org.remora.memory.ValueWriter;
 /**
  * Fetches a history (a prefix of the log), identified by its hash, from processes that hold it.
  * Entries arrive in reverse order. The hash of a history covers its last entry and the hash of the
- * preceding history, so each entry can be checked on arrival. One process is asked at a time. After
- * a timeout or a wrong answer, the next process is asked for the remaining entries.
+ * preceding history, so each entry can be checked on arrival. One process is asked at a time, and
+ * all get equal shares of the time, so a liar cannot keep the turn with short answers. A second one
+ * is asked for the same entries only if they are overdue ({@link AnswerTimes}). Late answers count.
  *
  * <p>Entries can be added to the history only once they reach back to one that is held. Two rules
  * limit what waits until then. A process {@linkplain #follow follows} one certificate at a time.
@@ -42,18 +47,24 @@ public final class HistoryFetcher {
   /** The most bytes of entries in an answer. A single entry may be larger. */
   private static final int ANSWER_BYTES = 64 * 1024;
 
-  private static final int DOUBLINGS_MAX = 3;
+  private static final int DOUBLINGS_MAX = 5;
 
   private final Config config;
   private final Clock clock;
   private final Peers peers;
   private final int self;
   private final History history;
-  private final LongSupplier timeout;
+  private final OpenRequests<Value> requests;
   private final Supplier<@Nullable Checkpoint> stable;
   private final IntConsumer discarded;
   private final Runnable unavailable;
   private final List<Want> wants = new ArrayList<>();
+
+  /** The cancelled request that got furthest; null if there is none. Others take its entries. */
+  private @Nullable Want cancelled;
+
+  /** An entry, and the hash of the history before it. */
+  private record Link(Value parent, Value entry) {}
 
   /** Whether a request of {@link #follow} is open, and the call that waits for its end. */
   private boolean following;
@@ -80,18 +91,30 @@ public final class HistoryFetcher {
     peers = context.peers();
     self = context.self();
     this.history = history;
-    this.timeout = timeout;
+    requests = new OpenRequests<>(config.processes(), clock, timeout);
     this.stable = stable;
     this.discarded = discarded;
     this.unavailable = unavailable;
   }
 
-  /** Cancels all requests. */
+  /** Cancels all requests. A fetch may take many epochs, so its entries are kept. */
   public void clear() {
-    wants.forEach(Want::end);
+    for (Want want : wants) {
+      want.end();
+      if (cancelled == null || want.entries.size() >= cancelled.entries.size()) {
+        cancelled = want;
+      }
+    }
     wants.clear();
     following = false;
     followsNext = null;
+  }
+
+  /** More entries are decided. Frees those of a cancelled request, if they are among them. */
+  public void decided() {
+    if (cancelled != null && cancelled.head.index() <= history.decided().index) {
+      cancelled = null;
+    }
   }
 
   /** The number of open requests. */
@@ -169,7 +192,7 @@ public final class HistoryFetcher {
     Want want = new Want(head, after);
     wants.add(want);
     want.add(holders, held);
-    want.ask();
+    want.retry();
   }
 
   /**
@@ -185,6 +208,7 @@ public final class HistoryFetcher {
   public void retry() {
     for (Want want : List.copyOf(wants)) {
       if (wants.contains(want)) {
+        want.sources.values().forEach(each -> each.pausesUntil = 0);
         want.retry();
       }
     }
@@ -198,15 +222,24 @@ public final class HistoryFetcher {
     List<Node> nodes = new ArrayList<>();
     int bytes = 0;
     Node node = history.find(wanted.hash());
+    // A process that lacks discarded entries needs the state, which replaces those up to its index.
+    Checkpoint newest = stable.get();
+    Node replaced =
+        newest != null && wanted.index() < history.root().index
+            ? history.find(newest.history())
+            : null;
     while (node != null
         && node.parent() != null
         && node.index > wanted.index()
+        && !isWithin(node, replaced)
         && (nodes.isEmpty() || bytes + node.entry.length() <= ANSWER_BYTES)) {
       nodes.add(node);
       bytes += ValueWriter.sizeOf(node.parent().hash) + ValueWriter.sizeOf(node.entry);
       node = node.parent();
     }
-    if (node == null || (node.parent() == null && node.index > wanted.index())) {
+    if (node == null
+        || replaced != null
+        || (node.parent() == null && node.index > wanted.index())) {
       discarded.accept(from);
     }
     ValueWriter body = new ValueWriter(bytes);
@@ -222,13 +255,53 @@ public final class HistoryFetcher {
     return bytes;
   }
 
+  private static boolean isWithin(Node node, @Nullable Node prefix) {
+    return prefix != null && node.index <= prefix.index && prefix.continues(node);
+  }
+
   /** A process has sent entries. They count only if it was asked for them. */
   public void received(int from, Message answer) {
+    if (!requests.answered(from, answer.hash())) {
+      return;
+    }
+    if (cancelled != null && cancelled.missing.equals(answer.hash())) {
+      cancelled.take(answer.body());
+    }
     for (Want want : List.copyOf(wants)) {
-      if (wants.contains(want) && want.asked == from && want.missing.equals(answer.hash())) {
-        want.received(answer.body());
+      if (wants.contains(want) && want.missing.equals(answer.hash())) {
+        want.received(from, answer.body());
+      } else if (wants.contains(want)) {
+        want.retry(); // That process is free again.
       }
     }
+  }
+
+  /** The last entry of a history, if it has arrived for any request; else null. */
+  private @Nullable Link arrived(Value hash) {
+    Link link = cancelled == null ? null : cancelled.links.get(hash);
+    for (Want want : wants) {
+      link = link == null ? want.links.get(hash) : link;
+    }
+    return link;
+  }
+
+  /** The part of one process in a request. */
+  private static final class Turns {
+    /** Whether it should have the history, or has sent a part of it. */
+    boolean holds;
+
+    /** The history that it was last asked for, and when. */
+    Value asked = Value.EMPTY;
+
+    long askedAt;
+
+    /** The time for which the request has waited for it. */
+    long spent;
+
+    /** Its useless answers in a row, and the end of the pause after the last one. */
+    int refusals;
+
+    long pausesUntil;
   }
 
   /** A request for a history that is not held. */
@@ -238,7 +311,7 @@ public final class HistoryFetcher {
     /** The index before which no entries are fetched. */
     final long after;
 
-    private final TreeSet<Integer> holders = new TreeSet<>();
+    private final Map<Integer, Turns> sources = new TreeMap<>();
     private final List<Consumer<@Nullable Node>> waiting = new ArrayList<>();
 
     /** The entries that have arrived, in order. */
@@ -247,12 +320,13 @@ public final class HistoryFetcher {
     /** The hash of the history before those entries. */
     Value missing;
 
-    int asked;
+    /** The same entries, by the hash of the history that each completes. */
+    private final Map<Value, Link> links = new HashMap<>();
 
-    /** How often the time of a process has ended without an entry from it. */
-    private int silentTurns;
+    /** The time since which {@link #missing} is unchanged. */
+    private long since = clock.now();
 
-    /** How many turns have begun since the last entry arrived. */
+    /** How many requests were sent since the last entry arrived. */
     private int turns;
 
     /** The bytes of the arrived entries that a stable checkpoint covered when they arrived. */
@@ -264,40 +338,50 @@ public final class HistoryFetcher {
       this.head = head;
       this.after = after;
       missing = head.hash();
+      IntStream.rangeClosed(1, config.processes())
+          .filter(p -> p != self)
+          .forEach(p -> sources.put(p, new Turns()));
     }
 
     void add(ProcessSet more, Consumer<@Nullable Node> held) {
-      more.stream().filter(p -> p != self).forEach(holders::add);
+      sources.forEach((process, own) -> own.holds |= more.contains(process));
       waiting.add(held);
     }
 
-    /** Asks the next process, for a bounded time: it may answer as slowly as it can. */
-    void ask() {
+    /** Asks the free process that has had the least time, and waits until another one is free. */
+    private void ask() {
       end();
-      if (turns++ >= holders.size()) {
-        IntStream.rangeClosed(1, config.processes()).filter(p -> p != self).forEach(holders::add);
-      }
-      if (holders.isEmpty()) {
-        return;
-      }
-      Integer next = holders.higher(asked);
-      asked = next == null ? holders.first() : next;
-      // Each request causes a long answer. On overloaded links, requests at a fixed rate would pile
-      // up answers until none arrives in time.
-      int doublings = Math.min(DOUBLINGS_MAX, silentTurns / holders.size());
-      long turn = Math.max(1, timeout.getAsLong() / 8) << doublings;
-      int before = entries.size();
-      timer =
-          clock.after(
-              turn,
-              () -> {
-                silentTurns += entries.size() == before ? 1 : 0;
-                ask();
-              });
-      askOn();
+
+      candidates()
+          .filter(each -> waitNanos(each) == 0)
+          .min(Comparator.comparingLong(each -> each.getValue().spent))
+          .ifPresent(each -> send(each.getKey(), each.getValue()));
+
+      candidates()
+          .mapToLong(this::waitNanos)
+          .min()
+          .ifPresent(
+              nanos -> timer = clock.after(Math.max(nanos, config.pauseNanos()), this::retry));
     }
 
-    private void askOn() {
+    /** The holders; all processes once as many requests in a row have brought nothing. */
+    private Stream<Map.Entry<Integer, Turns>> candidates() {
+      boolean all = turns >= sources.values().stream().filter(each -> each.holds).count();
+      return sources.entrySet().stream().filter(each -> all || each.getValue().holds);
+    }
+
+    private long waitNanos(Map.Entry<Integer, Turns> holder) {
+      Turns own = holder.getValue();
+      long busy =
+          Math.max(own.pausesUntil - clock.now(), requests.leftNanos(holder.getKey(), own.asked));
+      return Math.max(busy, requests.waitNanos(holder.getKey(), missing, since));
+    }
+
+    private void send(int asked, Turns own) {
+      turns++;
+      own.asked = missing;
+      own.askedAt = clock.now();
+      requests.add(asked, missing);
       // Every relevant history contains the entries that are decided here, so normally only later
       // ones are missing. An abandoned history may contradict them. Then earlier entries are
       // missing, too.
@@ -327,45 +411,79 @@ public final class HistoryFetcher {
           || coveredBytes > 2 * Math.max(config.checkpointBytes(), stateBytes);
     }
 
-    void received(Value body) {
-      Checkpoint newest = stable.get();
-      int before = entries.size();
+    private boolean needsMore() {
+      return history.find(missing) == null && !isComplete() && !isTooOld();
+    }
+
+    /** Takes the valid entries of an answer. */
+    void take(Value body) {
       try {
         ValueReader reader = new ValueReader(body);
-        while (!reader.isAtEnd() && history.find(missing) == null) {
+        while (!reader.isAtEnd() && needsMore()) {
           Value parent = reader.takeValue();
           Value entry = reader.takeValue();
           // A correct process signs no longer entry.
           if (parent.length() != History.HASH_BYTES
               || entry.length() > config.entryBytes()
-              || isComplete()
-              || isTooOld()
               || !History.hash(parent, entry).equals(missing)) {
             break;
           }
-          coveredBytes += newest != null && left() <= newest.index() ? entry.length() : 0;
-          turns = 0;
           // Copies, because the values share the memory of the whole message.
-          entries.addFirst(Value.of(entry.toBytes()));
-          missing = Value.of(parent.toBytes());
+          prepend(new Link(Value.of(parent.toBytes()), Value.of(entry.toBytes())));
         }
       } catch (MalformedValueException garbage) {
         // The entries before the malformed part were checked and are valid.
       }
+    }
+
+    private void prepend(Link link) {
+      Checkpoint newest = stable.get();
+      coveredBytes += newest != null && left() <= newest.index() ? link.entry.length() : 0;
+      for (Turns each : sources.values()) {
+        each.spent += each.asked.equals(missing) ? clock.now() - each.askedAt : 0;
+      }
+      turns = 0;
+      since = clock.now();
+      links.put(missing, link);
+      entries.addFirst(link.entry);
+      missing = link.parent;
+    }
+
+    void received(int from, Value body) {
+      int before = entries.size();
+      take(body);
       if (isEnded()) {
         return;
       }
-      if (entries.size() > before && !isTooOld()) {
-        askOn();
-      } else {
-        end();
+      boolean helped = entries.size() > before;
+      Turns own = sources.get(from);
+      if (own != null) {
+        own.holds |= helped;
+        own.pausesUntil = helped ? 0 : clock.now() + (config.pauseNanos() << own.refusals);
+        own.refusals = helped ? 0 : Math.min(DOUBLINGS_MAX, own.refusals + 1);
+        own.spent += helped ? 0 : config.pauseNanos();
+      }
+      retry();
+      // A process may not have the newest entries yet. That alone is no reason to fetch a state.
+      Checkpoint newest = stable.get();
+      boolean covered = newest != null && left() <= newest.index();
+      if (!helped && (covered || (own != null && own.refusals == DOUBLINGS_MAX))) {
         unavailable.run();
-        timer = clock.after(config.pauseNanos(), this::ask);
       }
     }
 
     void retry() {
-      if (!isEnded()) {
+      for (Link link = arrived(missing); link != null && needsMore(); link = arrived(missing)) {
+        prepend(link);
+      }
+      if (isEnded()) {
+        return;
+      }
+      if (isTooOld()) {
+        end();
+        timer = clock.after(config.patienceNanos(), this::retry);
+        unavailable.run();
+      } else {
         ask();
       }
     }

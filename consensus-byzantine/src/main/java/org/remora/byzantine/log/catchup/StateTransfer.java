@@ -1,7 +1,5 @@
 package org.remora.byzantine.log.catchup;
 
-import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +8,6 @@ import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.Checkpoint;
-import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.format.Snapshot;
@@ -25,9 +22,9 @@ import org.remora.memory.Value;
  * checkpoint are not available. A replica with a disk collects the chunks in a temporary file.
  */
 public final class StateTransfer extends ChunkFetcher {
-  private static final int DOUBLINGS_MAX = 5;
+  /** After so many reads of the marks without a request for entries, the state is fetched. */
+  private static final int LOOKS_BEFORE_STATE = 4;
 
-  private final Config config;
   private final Status status;
   private final Peers peers;
   private final History history;
@@ -36,8 +33,10 @@ public final class StateTransfer extends ChunkFetcher {
   private final Supplier<Archive.Staging> room;
   private final Consumer<Snapshot> installer;
 
-  /** The chunks that have arrived; null before the first one. */
-  private Snapshot.@Nullable Builder chunks;
+  /** The decided index at the last call of {@link #behind}, and the idle calls in a row with it. */
+  private long stuckAt;
+
+  private int looks;
 
   /**
    * A transfer that is idle until {@link #begin}.
@@ -53,12 +52,7 @@ public final class StateTransfer extends ChunkFetcher {
       Supplier<@Nullable Checkpoint> stable,
       Supplier<Archive.Staging> room,
       Consumer<Snapshot> installer) {
-    super(
-        context.clock(),
-        context.config().processes(),
-        context.self(),
-        context.rules().checksChunks());
-    config = context.config();
+    super(context.config(), context.clock(), context.self(), context.rules().checksChunks());
     status = context.status();
     peers = context.peers();
     this.history = history;
@@ -74,99 +68,85 @@ public final class StateTransfer extends ChunkFetcher {
    */
   public void begin() {
     Checkpoint newest = stable.get();
-    if (target() == null
-        && newest != null
-        && newest.index() > history.decided().index
-        && config.processes() > 1) {
-      aimAt(newest);
-      next();
+    if (newest != null && newest.index() > history.decided().index) {
+      start();
     }
   }
 
-  @Override
-  protected boolean stalled() {
+  /**
+   * This process has missed decisions for another half timeout. Their entries may be far smaller
+   * than the state, so the transfer begins only if none are requested for a while.
+   */
+  public void behind(boolean fetchesEntries) {
+    looks = fetchesEntries || stuckAt != history.decided().index ? 0 : looks + 1;
+    stuckAt = history.decided().index;
+    if (looks >= LOOKS_BEFORE_STATE) {
+      begin();
+    }
+  }
+
+  /** Decides the entries up to the stable checkpoint, if they have arrived after its proof. */
+  public void useEntries() {
     Checkpoint newest = stable.get();
-    if (newest != null && !newest.equals(target())) {
-      aimAt(newest);
-      discard();
-      dropChunks();
-    }
-    return true;
-  }
-
-  @Override
-  protected void beginTurn() {
-    // If nobody answers in time, the links may be overloaded, and more requests make that worse.
-    int doublings = Math.min(DOUBLINGS_MAX, silentTurns() / (config.processes() - 1));
-    limitTurn(config.turnNanos() << doublings);
-    ask();
-  }
-
-  @Override
-  protected void ask() {
-    Checkpoint wanted = target();
-    if (wanted == null || status.isStopped() || hasEntries(wanted)) {
+    if (newest != null && hasEntries(newest)) {
       end();
-      dropChunks();
+    }
+  }
+
+  @Override
+  protected void choose(int replica) {
+    aim(replica, stable.get());
+  }
+
+  @Override
+  protected void ask(int replica, Checkpoint wanted, int chunk) {
+    if (status.isStopped() || hasEntries(wanted)) {
+      end();
     } else {
       peers.send(
-          source(),
-          new Message(
-              Kind.FETCH, missing(), wanted.index(), wanted.root(), Value.EMPTY, Value.EMPTY));
+          replica,
+          new Message(Kind.FETCH, chunk, wanted.index(), wanted.root(), Value.EMPTY, Value.EMPTY));
     }
   }
 
-  /** A process has sent a chunk. It counts only if it answers the last request. */
+  /** A process has sent a chunk. It counts only if that process was asked for it. */
   public void received(int from, Message answer) {
-    Checkpoint wanted = target();
-    if (wanted != null
-        && from == source()
-        && answer.epoch() == missing()
-        && answer.hash().equals(wanted.root())) {
-      check(answer.body());
-    }
+    check(from, answer.index(), answer.epoch(), answer.body());
   }
 
   @Override
-  protected void refused(boolean lied) {
-    if (lied) {
-      peers.guilty(source(), Finding.Guilt.FALSE_STEP);
-      next();
-    } else {
-      pause(config.pauseNanos());
-    }
+  protected void lied(int replica) {
+    peers.guilty(replica, Finding.Guilt.FALSE_STEP);
   }
 
   @Override
-  protected Value arrived(Value chunk) {
-    if (chunks == null) {
-      chunks = new Snapshot.Builder(room.get());
-    }
-    try {
-      chunks.add(chunk);
-    } catch (Snapshot.NoRoomException full) {
-      status.stop(full);
-    }
-    return Value.EMPTY;
-  }
+  protected Sink open(Checkpoint checkpoint) {
+    Snapshot.Builder chunks = new Snapshot.Builder(room.get());
+    return new Sink() {
+      @Override
+      public void add(Value chunk) {
+        try {
+          chunks.add(chunk);
+        } catch (Snapshot.NoRoomException full) {
+          status.stop(full);
+        }
+      }
 
-  @Override
-  protected void fetched(Checkpoint checkpoint, List<Value> all) {
-    end();
-    if (status.isStopped() || hasEntries(checkpoint)) {
-      dropChunks();
-      return;
-    }
-    Snapshot.Builder complete = Objects.requireNonNull(chunks);
-    chunks = null;
-    installer.accept(complete.build(checkpoint.index(), checkpoint.history()));
-  }
+      @Override
+      public void complete() {
+        end();
+        if (status.isStopped() || hasEntries(checkpoint)) {
+          abandon();
+        } else {
+          installer.accept(chunks.build(checkpoint.index(), checkpoint.history()));
+        }
+      }
 
-  private void dropChunks() {
-    if (chunks != null) {
-      chunks.close();
-      chunks = null;
-    }
+      @Override
+      public void abandon() {
+        chunks.close();
+      }
+    };
   }
 
   /**

@@ -317,8 +317,11 @@ public final class Core {
 
     @Override
     public void behind() {
+      transfer.useEntries();
+      if (!epoch.readsMarks()) {
+        transfer.behind(fetcher.size() > 0);
+      }
       epoch.catchUp();
-      transfer.begin();
     }
   }
 
@@ -471,7 +474,10 @@ public final class Core {
     }
   }
 
-  /** Enters an epoch that some memory has reached, if it is higher than the current one. */
+  /**
+   * Enters an epoch that a majority of the memories has reached, if it is higher than the current
+   * one.
+   */
   private void enter(long number) {
     if (number <= status.epoch() || status.isStopped()) {
       return;
@@ -501,6 +507,7 @@ public final class Core {
     }
     handle(from, message);
     arrived[from]++;
+
     observer.run();
   }
 
@@ -582,6 +589,7 @@ public final class Core {
       afterEntry.run();
     }
     checkpoints.forget();
+    fetcher.decided();
     reads.decided();
     feed.decided();
     epoch.decided();
@@ -614,6 +622,7 @@ public final class Core {
     tellDecided(history.decided());
     requests.restored();
     fetcher.retry();
+    transfer.useEntries();
     epoch.proposals.retry();
     commits.count();
     reads.decided();

@@ -15,7 +15,7 @@ import org.remora.memory.ValueWriter;
  * @param ticket a {@link Request} with the number 0 and the command {@link #admission}. The learner
  *     signs it once for each replica, so a poll costs no signature
  * @param index the last entry that the learner does not need; for a chunk, that of the checkpoint
- * @param chunk the number of the chunk; otherwise 0
+ * @param chunk the number of the chunk; otherwise the most bytes of entries, or 0 for the default
  */
 public record Poll(Value ticket, Kind kind, long index, int chunk) {
   private static final Value MARK = Value.of(new byte[Integer.BYTES]);

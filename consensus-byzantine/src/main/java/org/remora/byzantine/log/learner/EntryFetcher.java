@@ -3,8 +3,10 @@ package org.remora.byzantine.log.learner;
 import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.catchup.OpenRequests;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Poll;
+import org.remora.byzantine.log.format.Report;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
@@ -12,10 +14,10 @@ import org.remora.memory.Value;
 /**
  * Fetches decided entries that were too long for the reports. It asks one of the replicas that have
  * reported the decision: the one that was fastest. A replica that is slow, silent or wrong is thus
- * not asked again until its penalty has faded.
+ * not asked again until its penalty has faded. A second replica is asked for the same entries only
+ * if they are overdue.
  */
 final class EntryFetcher {
-  private static final int DOUBLINGS_MAX = 5;
 
   /** Gets the answer of a replica to a poll for the entries after an index. */
   interface Receiver {
@@ -29,14 +31,28 @@ final class EntryFetcher {
   private final Reports reports;
   private final Receiver receiver;
 
-  /** By replica, the nanoseconds of its last fetch, or its penalty. */
+  /** By replica, the nanoseconds for each entry of its last fetch, or its penalty. */
   private final long[] costs;
 
-  /** Ends the current fetch, or the pause after a useless one; null if there is neither. */
-  private Clock.@Nullable Timer timer;
+  /** By replica, the index of its last fetch, and the end of the pause after a useless one. */
+  private final long[] asked;
 
-  private long fetches;
-  private int failures;
+  private final long[] pausesUntil;
+  private final OpenRequests<Long> requests;
+
+  /** The index of the current fetch and its beginning; −1 if there is none. */
+  private long after = -1;
+
+  private long since;
+
+  /** The bytes to ask for, in quarters of the most. Answers should take less than a timeout. */
+  private int quarters = 1;
+
+  private Clock.@Nullable Timer timer;
+  private boolean closed;
+
+  /** Whether an answer is being applied. The next fetch waits for its measurement. */
+  private boolean receiving;
 
   EntryFetcher(
       Config config,
@@ -52,58 +68,74 @@ final class EntryFetcher {
     this.reports = reports;
     this.receiver = receiver;
     costs = new long[config.processes() + 1];
+    asked = new long[costs.length];
+    pausesUntil = new long[costs.length];
+    requests = new OpenRequests<>(config.processes(), clock, config::patienceNanos);
   }
 
-  /** Begins a fetch if none is under way, and the next entry is decided. */
+  /** Asks for the next entries if they are decided, and not under way. */
   void fetch() {
-    Value hash = timer == null ? reports.decided() : null;
+    cancel();
+    Value hash = closed || receiving ? null : reports.decided();
     if (hash == null) {
       return;
     }
+    timer = clock.after(config.pauseNanos(), this::fetch);
+    if (after < 0) {
+      after = reports.index();
+      since = clock.now();
+    }
     int source = 0;
     for (int p = 1; p < costs.length; p++) {
-      boolean isBetter = source == 0 || (costs[p] < costs[source] && rules.leavesSlowSources());
-      source = isBetter && Objects.equals(hash, reports.next(p)) ? p : source;
+      if (Objects.equals(hash, reports.next(p))) {
+        source = isFree(p) && (source == 0 || costs[p] < costs[source]) ? p : source;
+        if (!rules.leavesSlowSources()) {
+          break;
+        }
+      }
     }
-    long number = ++fetches;
-    long after = reports.index();
-    long since = clock.now();
-    int asked = source;
-    waitFor(config.turnNanos() << Math.min(failures, DOUBLINGS_MAX), () -> failed(asked));
+    if (source > 0) {
+      ask(source);
+    }
+  }
+
+  private boolean isFree(int replica) {
+    return clock.now() >= pausesUntil[replica]
+        && !sources.isBusy(replica)
+        && requests.leftNanos(replica, asked[replica]) == 0
+        && requests.waitNanos(replica, after, since) == 0;
+  }
+
+  private void ask(int source) {
+    long index = reports.index();
+    long sent = clock.now();
+    since = index == after ? since : sent;
+    after = index;
+    asked[source] = index;
+    costs[source] = Arrays.stream(costs).max().orElseThrow() + config.turnNanos();
+    requests.add(source, index);
+    int bytes = Report.room(config, Poll.Kind.ENTRIES) / 4 * quarters;
     sources.ask(
         source,
         Poll.Kind.ENTRIES,
-        after,
-        0,
+        index,
+        bytes,
         (answer, replica) -> {
-          receiver.received(replica, after, answer); // A late answer is as good.
-          if (number == fetches) {
-            answered(replica, reports.index() > after, clock.now() - since);
+          long before = reports.index();
+          receiving = true;
+          receiver.received(replica, index, answer); // A late answer is as good.
+          receiving = false;
+          requests.answered(replica, index);
+          if (reports.index() > before) {
+            costs[replica] = (clock.now() - sent) / (reports.index() - before);
+            after = -1;
+            boolean quick = clock.now() - sent < config.patienceNanos();
+            quarters = Math.max(1, Math.min(4, quarters + (quick ? 1 : -1)));
+          } else {
+            pausesUntil[replica] = clock.now() + config.turnNanos();
           }
+          fetch();
         });
-  }
-
-  private void answered(int replica, boolean helped, long nanos) {
-    if (helped) {
-      costs[replica] = nanos;
-      failures = 0;
-      cancel();
-      fetch();
-    } else {
-      waitFor(config.pauseNanos(), () -> failed(replica));
-    }
-  }
-
-  private void failed(int replica) {
-    failures++;
-    costs[replica] = Arrays.stream(costs).max().orElseThrow() + config.turnNanos();
-    timer = null;
-    fetch();
-  }
-
-  private void waitFor(long nanos, Runnable expiry) {
-    cancel();
-    timer = clock.after(nanos, expiry);
   }
 
   /** Lets old measurements fade. Called once in each timeout. */
@@ -113,7 +145,7 @@ final class EntryFetcher {
 
   /** Stops, and ignores the answer to the current fetch. */
   void close() {
-    fetches++;
+    closed = true;
     cancel();
   }
 

@@ -67,9 +67,7 @@ public final class Learner {
   private final StateFetcher states;
   private final Runnable observer;
 
-  /** By replica, the number of its newest poll for decisions, and the end of its last report. */
-  private final long[] polls;
-
+  /** By replica, the end of its reports. */
   private final long[] reported;
 
   /** The replicas that are asked again as soon as there is room for their reports. */
@@ -124,8 +122,7 @@ public final class Learner {
     reports = new Reports(config, rules, sources, proofs.identity());
     entries = new EntryFetcher(config, clock, rules, sources, reports, this::received);
     states = new StateFetcher(config, clock, rules, proofs, sources, reports, this::install);
-    polls = new long[config.processes() + 1];
-    reported = new long[polls.length];
+    reported = new long[config.processes() + 1];
   }
 
   private final class Session implements Exchanges.Carrier {
@@ -191,7 +188,16 @@ public final class Learner {
     ticked = reports.index();
     lagged = replicas().anyMatch(p -> reports.next(p) != null && !sources.hasLied(p));
     entries.fade();
-    pollAll();
+    replicas().filter(p -> !sources.isBusy(p)).forEach(this::pollAgain);
+  }
+
+  private void pollAgain(int replica) {
+    if (ready.get(replica)) {
+      // There is no room for a report. This poll gets none, and shows that the replica answers.
+      sources.ask(replica, Poll.Kind.DECISIONS, Long.MAX_VALUE, 0, (answer, from) -> {});
+    } else {
+      poll(replica);
+    }
   }
 
   private IntStream replicas() {
@@ -206,7 +212,7 @@ public final class Learner {
   }
 
   private void poll(int replica) {
-    long number = ++polls[replica];
+
     // No replica has the entries after −1, so it answers with its stable checkpoint.
     long after = hasState ? Math.max(reported[replica], reports.index()) : -1;
     ready.clear(replica);
@@ -218,7 +224,7 @@ public final class Learner {
         (answer, from) -> {
           int count = received(replica, after, answer);
           // A replica without news is asked again at the next tick, so a liar causes no busy loop.
-          if (count > 0 && number == polls[replica]) {
+          if (count > 0 && after + count > reported[replica]) {
             reported[replica] = after + count;
             ready.set(replica);
             pollReady();

@@ -7,6 +7,7 @@ import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.catchup.AnswerTimes;
 import org.remora.byzantine.log.client.Exchanges;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Poll;
@@ -30,10 +31,18 @@ final class Sources {
   private final Consumer<Reply> rejected;
   private final Runnable returned;
   private final long started;
+  private final AnswerTimes times;
 
   // By replica.
   private final Value[] tickets;
   private final long[] heard;
+
+  /**
+   * By replica, the time of its last poll for decisions, and their number since its last answer.
+   */
+  private final long[] asked;
+
+  private final int[] unanswered;
   private final @Nullable Reply[] rejections;
   private final BitSet liars = new BitSet();
 
@@ -59,6 +68,9 @@ final class Sources {
     this.rejected = rejected;
     this.returned = returned;
     started = clock.now();
+    times = new AnswerTimes(config.processes(), config::patienceNanos);
+    asked = new long[config.processes() + 1];
+    unanswered = new int[asked.length];
     tickets = new Value[config.processes() + 1];
     Arrays.setAll(tickets, p -> p == 0 ? Value.EMPTY : carrier.sign(0, Poll.admission(p)));
     heard = new long[tickets.length];
@@ -70,15 +82,39 @@ final class Sources {
   void ask(int replica, Poll.Kind kind, long index, int chunk, ObjIntConsumer<Value> result) {
     if (!closed) {
       Value poll = new Poll(tickets[replica], kind, index, chunk).encode();
-      carrier.ask(replica, poll, answer -> received(replica, Reply.decode(answer), result));
+      long sent = clock.now();
+      boolean fetches = kind != Poll.Kind.DECISIONS;
+      if (!fetches) {
+        asked[replica] = sent;
+        unanswered[replica]++;
+      }
+      carrier.ask(
+          replica,
+          poll,
+          answer -> {
+            if (fetches) {
+              times.answered(replica, clock.now() - sent);
+            } else {
+              unanswered[replica] = 0;
+            }
+            received(replica, Reply.decode(answer), result);
+          });
     }
+  }
+
+  /**
+   * Whether a report of a replica may be under way. A replica keeps only one poll for decisions, so
+   * it has answered one of two, unless they were lost.
+   */
+  boolean isBusy(int replica) {
+    return unanswered[replica] >= 2 && clock.now() - asked[replica] < times.lostNanos(replica);
   }
 
   private void received(int replica, @Nullable Reply reply, ObjIntConsumer<Value> result) {
     if (closed) {
       return;
     }
-    if (Math.max(heard[replica], started) < silentBefore()) {
+    if (Math.max(heard[replica], started) < silentBefore(replica)) {
       returned.run();
     }
     heard[replica] = clock.now();
@@ -112,13 +148,17 @@ final class Sources {
   }
 
   List<Integer> silent() {
-    long since = silentBefore();
-    return IntStream.range(1, heard.length).filter(p -> heard[p] < since).boxed().toList();
+
+    return IntStream.range(1, heard.length)
+        .filter(p -> heard[p] < silentBefore(p))
+        .boxed()
+        .toList();
   }
 
   /** A replica counts as silent if its last answer came before this time. */
-  private long silentBefore() {
-    return clock.now() - TIMEOUTS_OF_SILENCE * config.patienceNanos();
+  private long silentBefore(int replica) {
+    return clock.now()
+        - Math.max(TIMEOUTS_OF_SILENCE * config.patienceNanos(), times.lostNanos(replica));
   }
 
   /** Sends no more polls, and ignores all answers. */

@@ -1,5 +1,6 @@
 package org.remora.byzantine.log.learner;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,6 @@ import org.remora.memory.Value;
  * − f signers is correct, and has decided its history.
  */
 final class StateFetcher extends ChunkFetcher {
-  private static final int DOUBLINGS_MAX = 5;
 
   private final Config config;
   private final ByzantineLogRules rules;
@@ -31,9 +31,6 @@ final class StateFetcher extends ChunkFetcher {
   /** The newest checkpoint that a replica has proven; null if there is none. */
   private @Nullable Checkpoint stable;
 
-  /** The number of the current poll. Answers to earlier ones are ignored. */
-  private long polls;
-
   StateFetcher(
       Config config,
       Clock clock,
@@ -42,7 +39,7 @@ final class StateFetcher extends ChunkFetcher {
       Sources sources,
       Reports reports,
       Consumer<Snapshot> installer) {
-    super(clock, config.processes(), 0, rules.checksChunks());
+    super(config, clock, 0, rules.checksChunks());
     this.config = config;
     this.rules = rules;
     this.proofs = proofs;
@@ -72,62 +69,51 @@ final class StateFetcher extends ChunkFetcher {
 
   /** Starts a transfer, unless one is under way or would not help. */
   void begin() {
-    if (target() == null && isAhead()) {
-      aimAt(stable);
-      next();
+    if (isAhead()) {
+      start();
     }
   }
 
   @Override
-  protected boolean stalled() {
-    if (stable != null && !stable.equals(target())) {
-      aimAt(stable);
-      discard();
-    }
-    return true;
+  protected void choose(int replica) {
+    aim(replica, stable);
   }
 
   @Override
-  protected void beginTurn() {
-    limitTurn(config.turnNanos() << Math.min(DOUBLINGS_MAX, silentTurns() / config.processes()));
-    ask();
-  }
-
-  @Override
-  protected void ask() {
-    Checkpoint wanted = target();
-    long number = ++polls;
-    if (wanted == null || wanted.index() <= reports.index()) {
+  protected void ask(int replica, Checkpoint wanted, int chunk) {
+    if (wanted.index() <= reports.index()) {
       end(); // The entries have arrived after all.
       return;
     }
     sources.ask(
-        source(),
+        replica,
         Poll.Kind.CHUNK,
         wanted.index(),
-        missing(),
-        (answer, replica) -> {
-          if (number == polls) {
-            check(answer);
-          }
-        });
+        chunk,
+        (answer, from) -> check(from, wanted.index(), chunk, answer));
   }
 
   @Override
-  protected void refused(boolean lied) {
-    polls++;
-    if (lied) {
-      sources.accuse(source(), "a false part of a state");
-    }
-    pause(config.pauseNanos());
+  protected void lied(int replica) {
+    sources.accuse(replica, "a false part of a state");
   }
 
   @Override
-  protected void fetched(Checkpoint checkpoint, List<Value> all) {
-    polls++;
-    end();
-    if (checkpoint.index() > reports.index()) {
-      installer.accept(Snapshot.of(checkpoint, all));
-    }
+  protected Sink open(Checkpoint checkpoint) {
+    List<Value> chunks = new ArrayList<>();
+    return new Sink() {
+      @Override
+      public void add(Value chunk) {
+        chunks.add(chunk);
+      }
+
+      @Override
+      public void complete() {
+        end();
+        if (checkpoint.index() > reports.index()) {
+          installer.accept(Snapshot.of(checkpoint, chunks));
+        }
+      }
+    };
   }
 }

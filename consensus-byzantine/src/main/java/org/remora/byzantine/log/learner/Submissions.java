@@ -34,6 +34,8 @@ public final class Submissions {
   /** For so many timeouts after a late report, requests go to all replicas. */
   private static final int TIMEOUTS_OF_DISTRUST = 16;
 
+  private static final int DOUBLINGS_MAX = 6;
+
   /** Takes a place in the log, and changes no state machine. Its result is ignored. */
   private static final Operation BARRIER = new Operation(Operation.Kind.QUESTION, Value.EMPTY);
 
@@ -68,6 +70,9 @@ public final class Submissions {
     final Operation operation;
     final CompletableFuture<Value> result;
     @Nullable Call call;
+
+    /** How often the pause before it is sent again has doubled. */
+    int doublings;
 
     /** Ends the wait for room, or later the wait for the reports. */
     Clock.@Nullable Timer timer;
@@ -234,8 +239,10 @@ public final class Submissions {
   }
 
   private void resendLater(long number, Submission submission) {
-    submission.timer =
-        clock.after(config.turnNanos(), () -> exchanges.resubmit(call(number, submission)));
+    // A learner that is behind applies the request much later, and needs its link meanwhile.
+    long pause = config.turnNanos() << submission.doublings;
+    submission.doublings = Math.min(submission.doublings + 1, DOUBLINGS_MAX);
+    submission.timer = clock.after(pause, () -> exchanges.resubmit(call(number, submission)));
   }
 
   /**

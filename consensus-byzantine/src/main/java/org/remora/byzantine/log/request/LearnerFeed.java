@@ -280,10 +280,13 @@ public final class LearnerFeed {
     List<Value> hashes = new ArrayList<>();
     List<Value> entries = new ArrayList<>();
     long room = Report.room(config, poll.kind());
+    room = poll.chunk() > 0 ? Math.min(room, poll.chunk()) : room;
     for (Node node : end.since(end.upTo(poll.index()))) {
       room -= node.entry.length();
       if (room >= 0 || (hashes.isEmpty() && poll.kind() == Poll.Kind.ENTRIES)) {
         entries.add(node.entry);
+      } else if (poll.kind() == Poll.Kind.ENTRIES) {
+        break; // The polls for decisions get the further hashes.
       }
       hashes.add(node.hash);
     }
