@@ -137,10 +137,13 @@ public final class Access {
 
   /** One HTTP client per replica. With TLS, it accepts the certificate of this replica only. */
   public List<HttpClient> connections(int replicas) {
+    return connections(replicas, Duration.ofSeconds(contexts == null ? 1 : 3));
+  }
+
+  /** As {@link #connections(int)}, with this time for a connection and its handshake. */
+  public List<HttpClient> connections(int replicas, Duration connectTimeout) {
     HttpClient.Builder builder =
-        HttpClient.newBuilder()
-            .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(Duration.ofSeconds(contexts == null ? 1 : 3));
+        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
     if (contexts == null) {
       return Collections.nCopies(replicas, builder.build());
     }

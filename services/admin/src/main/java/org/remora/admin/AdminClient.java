@@ -12,6 +12,7 @@ import java.net.http.HttpConnectTimeoutException;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandler;
 import java.net.http.HttpResponse.BodyHandlers;
 import java.net.http.HttpTimeoutException;
 import java.nio.channels.FileChannel;
@@ -36,6 +37,8 @@ import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.http.BoundedBody;
+import org.remora.admin.http.Upload;
 
 /**
  * A client of the admin ports of a group, for any service. It sends a request to one replica, and
@@ -62,7 +65,8 @@ public final class AdminClient {
 
   /**
    * The time-out for one replica. A working replica answers within about 2 seconds, so after this
-   * time another one is asked.
+   * time another one is asked. It doubles for a request whenever all replicas have failed, and one
+   * has timed out.
    */
   private static final Duration ANSWER_MAX = Duration.ofSeconds(4);
 
@@ -71,6 +75,9 @@ public final class AdminClient {
   private final Access access;
   private final boolean mayLie;
   private final List<HttpClient> http;
+
+  /** Connections without a short time-out; null until a request has needed them. */
+  private @Nullable List<HttpClient> distant;
 
   /** The replica that is asked first: the last one that answered. */
   private volatile int at;
@@ -313,7 +320,7 @@ public final class AdminClient {
         try {
           HttpRequest request = request(replica, "GET", "/backup", NO_BODY).build();
           if (attempts.accepts(
-              Answer.of(replica, download.run(http.get(replica - 1), request, patience)))) {
+              Answer.of(replica, download.run(attempts.connection(), request, patience)))) {
             return;
           }
         } catch (IOException e) {
@@ -396,15 +403,10 @@ public final class AdminClient {
       throws AdminException, InterruptedException {
     for (Attempts attempts = new Attempts(expected); ; attempts.next()) {
       int replica = attempts.replica;
-      long left = Math.max(1, attempts.end - System.nanoTime());
       try {
-        HttpRequest.Builder request =
-            request(replica, method, path, body)
-                .timeout(Duration.ofNanos(Math.min(left, ANSWER_MAX.toNanos())));
+        HttpRequest.Builder request = request(replica, method, path, body);
         headers.forEach(request::header);
-        Answer answer =
-            Answer.of(
-                replica, http.get(replica - 1).send(request.build(), BodyHandlers.ofByteArray()));
+        Answer answer = Answer.of(replica, attempts.send(request, body.length));
         if (attempts.accepts(answer)) {
           return answer;
         }
@@ -412,6 +414,13 @@ public final class AdminClient {
         attempts.failed(e);
       }
     }
+  }
+
+  private synchronized List<HttpClient> distant() {
+    if (distant == null) {
+      distant = access.connections(replicas.size(), patience);
+    }
+    return distant;
   }
 
   private void requireTrust() {
@@ -428,6 +437,9 @@ public final class AdminClient {
     private int replica = at;
     private long end = System.nanoTime() + patience.toNanos();
     private String why = "";
+    private Duration limit = ANSWER_MAX;
+    private int failures;
+    private boolean hasTimedOut;
 
     /** Whether {@link #why} is about credentials. A replica that is down must not hide that. */
     private boolean isAboutCredentials;
@@ -437,11 +449,29 @@ public final class AdminClient {
       this.expected = expected;
     }
 
+    HttpClient connection() {
+      return (limit.equals(ANSWER_MAX) ? http : distant()).get(replica - 1);
+    }
+
+    HttpResponse<byte[]> send(HttpRequest.Builder request, int bytes)
+        throws IOException, InterruptedException {
+      Duration left = Duration.ofNanos(Math.max(1, end - System.nanoTime()));
+      BodyHandler<byte[]> body = head -> new BoundedBody(Integer.MAX_VALUE, limit);
+      HttpClient client = connection();
+      if (bytes < Upload.BYTES_MIN) {
+        return client.send(request.timeout(left.compareTo(limit) < 0 ? left : limit).build(), body);
+      }
+      HttpRequest probe = request(replica, "GET", "/", NO_BODY).build();
+      return Upload.await(
+          client.sendAsync(request.timeout(left).build(), body), client, probe, limit);
+    }
+
     boolean accepts(Answer answer) throws AdminException {
       if (expected.test(answer.code)) {
         at = replica;
         return true;
       }
+      failures = 0; // The link is fast enough.
       isAboutCredentials = answer.code == 401;
       unauthorized.set(replica, isAboutCredentials);
       if (isAboutCredentials ? unauthorized.cardinality() == replicas.size() : answer.code != 503) {
@@ -452,6 +482,12 @@ public final class AdminClient {
     }
 
     void failed(IOException failure) {
+      hasTimedOut |= failure instanceof HttpTimeoutException;
+      if (++failures >= replicas.size() && hasTimedOut) {
+        limit = limit.multipliedBy(limit.compareTo(patience) < 0 ? 2 : 1);
+        failures = 0;
+        hasTimedOut = false;
+      }
       boolean tls = cause(failure, SSLException.class) != null;
       if (tls || !isAboutCredentials) {
         isAboutCredentials = tls;
@@ -490,7 +526,7 @@ public final class AdminClient {
   public static CompletableFuture<HttpResponse<byte[]>> exchange(
       HttpClient http, HttpRequest request, int bytesMax, Duration timeout) {
     CompletableFuture<HttpResponse<byte[]>> sent =
-        http.sendAsync(request, head -> new BoundedBody(bytesMax));
+        http.sendAsync(request, head -> new BoundedBody(bytesMax, timeout));
     CompletableFuture<HttpResponse<byte[]>> answer = new CompletableFuture<>();
     // The time-out of a request would cover only the head of the answer.
     var unused =

@@ -11,7 +11,10 @@ import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
@@ -28,6 +31,7 @@ import java.util.function.Function;
 import java.util.function.ObjIntConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.http.BoundedBody;
 import org.remora.admin.signed.Follower;
 import org.remora.admin.signed.SignedRoutes;
 import org.remora.admin.signed.ThreadClock;
@@ -50,7 +54,10 @@ import org.remora.memory.Value;
  */
 @SuppressWarnings("exports") // its users require the Byzantine log
 public final class SignedClient implements AutoCloseable {
-  /** The time that one replica gets for one answer. */
+  /**
+   * The time that one replica gets to begin an answer, or to make progress with it. A long request
+   * adds a second for each kB.
+   */
   public static final Duration ANSWER_MAX = Duration.ofSeconds(4);
 
   /** The bits below the time in the number of a session, for clients that start together. */
@@ -80,6 +87,12 @@ public final class SignedClient implements AutoCloseable {
 
   /** For each replica, the exchanges that have not ended. */
   private final List<Set<CompletableFuture<?>>> exchanges = new ArrayList<>();
+
+  /**
+   * By replica, the requests that are under way, each with the step after its failure. Keys are
+   * compared by identity, because an equal question is another read. Used on {@link #thread}.
+   */
+  private final Map<Integer, IdentityHashMap<Value, Runnable>> underWay = new HashMap<>();
 
   private ByzantineClient client;
 
@@ -140,7 +153,7 @@ public final class SignedClient implements AutoCloseable {
     this.patience = patience;
     this.security = security;
     answerBytesMax = Math.max(log.entryBytes(), log.chunkBytes() + CHUNK_HEADER_BYTES_MAX);
-    http = security.connections(replicas.size());
+    http = security.connections(replicas.size(), ANSWER_MAX);
     first = log;
     commandBytes = log.clientBytes() - signer.key().length(); // a request may carry the key
     replicas.forEach(replica -> exchanges.add(ConcurrentHashMap.newKeySet()));
@@ -228,13 +241,25 @@ public final class SignedClient implements AutoCloseable {
    *
    * @param group names the keys of the successor, as {@link Signer#group}
    * @param note tells other clients where to find the successor
-   * @throws AdminException if that takes longer than the time-out of a request, or {@link
+   * @throws AdminException if that makes no progress within the time-out of a request, or {@link
    *     ByzantineClient#end} refuses
    */
   public FinalState handOver(ByzantineLog next, Value group, String note)
       throws AdminException, InterruptedException {
-    handsOver = true;
-    return await(() -> client.end(next, group, Value.of(note)));
+    CompletableFuture<FinalState> state = beginHandOver(next, group, note);
+    for (long before = 0; ; ) {
+      try {
+        return state.get(patience.toNanos(), TimeUnit.NANOSECONDS);
+      } catch (ExecutionException failed) {
+        throw noAnswer(failed);
+      } catch (TimeoutException late) {
+        long fetched = await(() -> CompletableFuture.completedFuture(client.fetchedBytes()));
+        if (fetched == before) {
+          throw noAnswer(late);
+        }
+        before = fetched;
+      }
+    }
   }
 
   /**
@@ -314,7 +339,15 @@ public final class SignedClient implements AutoCloseable {
     return all;
   }
 
+  /** A request that is still under way is repeated only if that exchange fails. */
   private void ask(int replica, Value request, Consumer<Value> answer) {
+    IdentityHashMap<Value, Runnable> open =
+        underWay.computeIfAbsent(replica, p -> new IdentityHashMap<>());
+    if (open.containsKey(request)) {
+      open.put(request, () -> ask(replica, request, answer));
+      return;
+    }
+    open.put(request, () -> {});
     var unused =
         exchange(
                 replica,
@@ -322,19 +355,24 @@ public final class SignedClient implements AutoCloseable {
                 HttpRequest.newBuilder()
                     .header(SignedRoutes.LOG_HEADER, Integer.toString(logNumber))
                     .POST(BodyPublishers.ofByteArray(request.toBytes())))
-            .thenAcceptAsync(answer, thread)
-            .exceptionally(
-                failure -> {
-                  String authority = AdminClient.authority(replicas.get(replica - 1));
-                  why =
-                      "replica "
-                          + replica
-                          + " at "
-                          + authority
-                          + ": "
-                          + AdminClient.reason(failure);
-                  return null;
-                });
+            .whenCompleteAsync(
+                (body, failure) -> {
+                  Runnable repeat = Objects.requireNonNull(open.remove(request));
+                  if (failure == null) {
+                    answer.accept(body);
+                  } else {
+                    String authority = AdminClient.authority(replicas.get(replica - 1));
+                    why =
+                        "replica "
+                            + replica
+                            + " at "
+                            + authority
+                            + ": "
+                            + AdminClient.reason(failure);
+                    repeat.run();
+                  }
+                },
+                thread);
   }
 
   /**
@@ -355,7 +393,7 @@ public final class SignedClient implements AutoCloseable {
           new IOException("it has not answered " + EXCHANGES_MAX + " requests"));
     }
     CompletableFuture<HttpResponse<byte[]>> answer =
-        AdminClient.exchange(http.get(replica - 1), request.build(), answerBytesMax, ANSWER_MAX);
+        BoundedBody.exchange(http.get(replica - 1), request, answerBytesMax, ANSWER_MAX);
     open.add(answer);
     return answer.whenComplete((whole, failure) -> open.remove(answer)).thenApply(this::body);
   }

@@ -20,6 +20,7 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.Access;
 import org.remora.admin.AdminClient;
+import org.remora.admin.http.BoundedBody;
 import org.remora.byzantine.log.ByzantineLearner;
 import org.remora.byzantine.log.FinalParts;
 import org.remora.byzantine.log.FinalState;
@@ -48,6 +49,11 @@ import org.remora.memory.Value;
 public final class Follower {
   private static final Duration ANSWER_MAX = Duration.ofSeconds(2);
 
+  /**
+   * The time for a part of a state to begin, or to make progress. Other sources go on meanwhile.
+   */
+  private static final Duration PART_SILENCE = Duration.ofSeconds(5);
+
   /** The most that the signatures and a path add to a chunk. */
   private static final int PROOF_BYTES_MAX = 16 * 1024;
 
@@ -68,7 +74,7 @@ public final class Follower {
     label = Successions.label(this.group);
     ports(this.group); // a missing address is an error now
     access = Access.ofClient(group);
-    http = access.connections(group.replicas().size());
+    http = access.connections(group.replicas().size(), PART_SILENCE);
   }
 
   /**
@@ -317,12 +323,14 @@ public final class Follower {
     if (!claim.isEmpty()) {
       request.header(SignedRoutes.REPLICA_HEADER, claim);
     }
-    return AdminClient.exchange(
-            http.get(replica - 1),
-            request.build(),
-            keys.log().chunkBytes() + PROOF_BYTES_MAX,
-            ANSWER_MAX)
-        .thenApply(answer -> answer.statusCode() == 200 ? Value.of(answer.body()) : Value.EMPTY);
+    HttpClient client = http.get(replica - 1);
+    int bytesMax = keys.log().chunkBytes() + PROOF_BYTES_MAX;
+    var exchange =
+        claim.isEmpty()
+            ? AdminClient.exchange(client, request.build(), bytesMax, ANSWER_MAX)
+            : BoundedBody.exchange(client, request, bytesMax, PART_SILENCE);
+    return exchange.thenApply(
+        answer -> answer.statusCode() == 200 ? Value.of(answer.body()) : Value.EMPTY);
   }
 
   /** A replica that is down, slow or lying is one that has nothing to say. */
