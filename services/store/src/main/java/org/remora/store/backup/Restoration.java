@@ -173,10 +173,15 @@ public final class Restoration {
     try (StateFile.Parts parts = backup.file().parts()) {
       Value original = parts.next();
       Queue<Sent> sent = new ArrayDeque<>();
+      // On a thin link a full window would make every command time out.
+      int most = 1;
       while (parts.hasNext()) {
         for (Value content : pieces(parts.next(), roomIn(backup))) {
-          if (sent.size() >= window) {
-            await(sent.remove());
+          while (sent.size() >= most) {
+            Sent oldest = sent.remove();
+            await(oldest);
+            boolean prompt = System.nanoTime() - oldest.since < WAIT_NANOS;
+            most = Math.max(1, Math.min(window, prompt ? most + 1 : most - 1));
           }
           sent.add(new Sent(log, new RestoreCommand(series, backup.id(), false, content)));
         }
@@ -243,6 +248,7 @@ public final class Restoration {
   private static final class Sent {
     private final Function<Value, CompletableFuture<Value>> log;
     private final Value command;
+    private final long since = System.nanoTime();
     private CompletableFuture<Value> answer;
 
     Sent(Function<Value, CompletableFuture<Value>> log, RestoreCommand piece) {
