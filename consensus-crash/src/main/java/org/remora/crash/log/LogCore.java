@@ -15,6 +15,7 @@ import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.context.Memories;
 import org.remora.crash.log.context.Messenger;
+import org.remora.crash.log.context.RingPadding;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.Layout;
 import org.remora.crash.log.format.LogMessage;
@@ -70,6 +71,7 @@ final class LogCore
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
 
   private final ProcessContext process;
+  private final RingPadding padding = new RingPadding();
   private final LogRules rules;
   private final ReplicaListener listener;
   private final LogRegion region;
@@ -235,6 +237,11 @@ final class LogCore
   @Override
   public LogSettings settings() {
     return region.settings();
+  }
+
+  @Override
+  public RingPadding padding() {
+    return padding;
   }
 
   @Override

@@ -273,6 +273,20 @@ public final class Replica
         .thenApply(ReplicaStatus::leader);
   }
 
+  /**
+   * Keeps the entries in the ring at about this many bytes while this replica leads, to save heap
+   * here and in the memories. The leader then follows large entries with empty ones. The bound is
+   * at least a thirty-second of a full ring; by default there is none.
+   *
+   * @throws IllegalArgumentException if the number is not positive
+   */
+  public void limitRingBytes(long bytes) {
+    if (bytes < 1) {
+      throw new IllegalArgumentException("the ring's bytes must be positive, not " + bytes);
+    }
+    core.padding().limit(bytes);
+  }
+
   @Override
   public CompletableFuture<Configuration> members() {
     return ask(members -> members.complete(core.configuration()));

@@ -5,6 +5,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.LogRules;
+import org.remora.crash.log.context.RingPadding;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.Layout;
 import org.remora.crash.log.format.LogMessage;
@@ -28,6 +29,7 @@ public class FakeReplica implements LogContext {
   public final List<Sent> sent = new ArrayList<>();
   public long decided;
   private final LogSettings settings = LogWorld.quiet(8, 2);
+  private final RingPadding padding = new RingPadding();
   private final Layout layout = new Layout(settings, 3);
 
   public FakeReplica() {
@@ -60,6 +62,11 @@ public class FakeReplica implements LogContext {
   @Override
   public LogSettings settings() {
     return settings;
+  }
+
+  @Override
+  public RingPadding padding() {
+    return padding;
   }
 
   @Override

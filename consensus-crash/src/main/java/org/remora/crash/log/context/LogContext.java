@@ -31,6 +31,9 @@ public interface LogContext {
   /** The region of the entries after {@link #decided}. */
   Layout layout();
 
+  /** The bound on the bytes in the ring. It outlasts terms. */
+  RingPadding padding();
+
   /** All entries up to this index are decided, and applied. */
   long decided();
 

@@ -532,6 +532,8 @@ public final class LeaderTerm {
         propose(
             Entry.encode(next, proposal, core.decided(), batch == null ? Value.EMPTY : batch),
             null);
+      } else if (core.padding().isDue() && change == 0 && ring.mayWrite(next)) {
+        propose(List.of());
       } else if (queue.isEmpty() || change != 0 || isTooFew() || !ring.mayWrite(next)) {
         break;
       } else if (queue.isFirstAlone()) {
@@ -573,6 +575,7 @@ public final class LeaderTerm {
   private void propose(Value entry, @Nullable List<Command> commands) {
     int at = layout.position(next);
     entries[at] = entry;
+    core.padding().proposed(entry, layout, core.settings().entryBytes());
     acks[at] = 0;
     made[at] = commands;
     adopted.remove(next);
