@@ -69,8 +69,10 @@ public final class LearnerStarter {
     held.add(guest);
     held.watch(() -> guest.failure().map(Throwable::toString));
     try {
+      StateLimit.amongLiars(machine, group.replicas().size());
       Log log = byzantine.learn(client, guest, machine, held::watch);
-      return new Member(group, guest, log, null, held);
+      return LimitKeeper.start(
+          new Member(group, guest, log, null, held, machine), Runtime.getRuntime().maxMemory());
     } catch (RuntimeException e) {
       held.close(true);
       throw e;

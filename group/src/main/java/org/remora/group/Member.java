@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.ReplicaMetrics;
+import org.remora.crash.log.StateMachine;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.memory.Node;
@@ -31,12 +32,20 @@ public class Member implements AutoCloseable {
   private final Log log;
   private final @Nullable ReplicaMetrics metrics;
   private final AtomicBoolean aborted;
+  private final @Nullable StateLimit stateLimit;
 
   /** Parts that are added later are closed before the log. */
   final Resources resources;
 
-  Member(Group group, Node node, Log log, @Nullable ReplicaMetrics metrics, Resources resources) {
+  Member(
+      Group group,
+      Node node,
+      Log log,
+      @Nullable ReplicaMetrics metrics,
+      Resources resources,
+      StateMachine machine) {
     this.group = group;
+    stateLimit = machine instanceof StateLimit.Machine limited ? limited.stateLimit() : null;
     this.node = node;
     this.log = log;
     this.metrics = metrics;
@@ -53,11 +62,17 @@ public class Member implements AutoCloseable {
     metrics = same.metrics;
     resources = same.resources;
     aborted = same.aborted;
+    stateLimit = same.stateLimit;
   }
 
   /** The number of this member's replica, from 1. */
   public final int number() {
     return log.process();
+  }
+
+  /** The size and the limit of the state; empty unless it is a {@link StateLimit.Machine}. */
+  public final Optional<StateLimit> stateLimit() {
+    return Optional.ofNullable(stateLimit);
   }
 
   /** The group. */

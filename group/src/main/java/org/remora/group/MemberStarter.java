@@ -47,6 +47,7 @@ public final class MemberStarter {
   private boolean restores;
   private @Nullable ReplicaListener listener;
   private long heartbeatNanos;
+  private long heapBytes = Runtime.getRuntime().maxMemory();
   private @Nullable Function<Group, ByzantineGroup.Joiner> liar;
 
   MemberStarter(GroupFile group, int number) {
@@ -66,6 +67,7 @@ public final class MemberStarter {
     next.listener = listener;
     next.heartbeatNanos = heartbeatNanos;
     next.liar = liar;
+    next.heapBytes = heapBytes;
     return next;
   }
 
@@ -135,6 +137,20 @@ public final class MemberStarter {
     return this;
   }
 
+  /**
+   * The part of the JVM's heap that this member may use, for its {@link StateLimit}; by default
+   * all.
+   *
+   * @throws IllegalArgumentException if the number is not positive
+   */
+  public MemberStarter heapBytes(long bytes) {
+    if (bytes < 1) {
+      throw new IllegalArgumentException("the heap's bytes must be positive, not " + bytes);
+    }
+    heapBytes = bytes;
+    return this;
+  }
+
   /** The period of the crash log's heartbeats, unless the group sets one. Give all the same. */
   public MemberStarter defaultHeartbeat(Duration period) {
     heartbeatNanos = period.toNanos();
@@ -154,7 +170,11 @@ public final class MemberStarter {
     if (!group.toleratesLies()) {
       throw new GroupException(group + " has no section 'byzantine', so no replica may lie");
     }
-    liar = in -> ByzantineGroup.of(in).joiner(behaviour, () -> twin.apply(in));
+    liar =
+        in ->
+            ByzantineGroup.of(in)
+                .joiner(
+                    behaviour, () -> StateLimit.amongLiars(twin.apply(in), in.replicas().size()));
     return this;
   }
 
@@ -190,6 +210,7 @@ public final class MemberStarter {
     try {
       Member member =
           byzantine == null ? startCrash(machine, held) : startByzantine(byzantine, machine, held);
+      LimitKeeper.start(member, heapBytes);
       started = true;
       return member;
     } finally {
@@ -238,7 +259,7 @@ public final class MemberStarter {
     if (metrics != null) {
       metrics.observe(replica, ReplicaMetrics.PERIOD_NANOS);
     }
-    return new Member(group, node, replica, metrics, held);
+    return new Member(group, node, replica, metrics, held, machine);
   }
 
   private Member startByzantine(ByzantineGroup byzantine, StateMachine machine, Resources held)
@@ -264,6 +285,7 @@ public final class MemberStarter {
     startMemory(held, archive);
     Node node = held.add(Starts.process(group, self, signer, false, null, archive));
     held.watch(() -> node.failure().map(Throwable::toString));
+    StateLimit.amongLiars(machine, group.replicas().size());
     Log log = joiner.join(node, machine, archive, held::watch);
     SocketGuest.Port learners =
         Starts.learnerPort(group, node, log.feature(SignedRequests.class).orElseThrow()::answer);
@@ -272,7 +294,7 @@ public final class MemberStarter {
       held.watch(() -> learners.failure().map(why -> "the port for learners: " + why));
     }
     FaultLogger.start(node, log.feature(FaultStatus.class).orElseThrow());
-    return new Member(group, node, log, null, held);
+    return new Member(group, node, log, null, held, machine);
   }
 
   private Archive openStore(Resources held) throws IOException {

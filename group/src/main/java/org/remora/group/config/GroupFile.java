@@ -31,6 +31,7 @@ public final class GroupFile implements Group {
           "id",
           "service",
           "directory",
+          "state-limit",
           "key-file",
           "tls",
           "transport",
@@ -77,6 +78,7 @@ public final class GroupFile implements Group {
   private final int id;
   private final Configuration members;
   private final LogSection log;
+  private final LimitSetting stateLimit;
   private final RdmaSection rdma;
   private final Stores stores;
   private final Bindings bindings;
@@ -139,6 +141,8 @@ public final class GroupFile implements Group {
     members = new Configuration(0, set(firstReplicas), set(firstMemories));
     log = LogSection.of(top, transport, memories.size(), begun < replicas.size() ? begun : 0);
     rdma = RdmaSection.of(top);
+    stateLimit =
+        top.has("state-limit") ? top.value("state-limit", LimitSetting::parse) : LimitSetting.OFF;
     stores =
         new Stores(
             top,
@@ -483,6 +487,11 @@ public final class GroupFile implements Group {
   @Override
   public LogSettings settings() {
     return log.settings();
+  }
+
+  /** The setting {@code state-limit}; off by default. */
+  public LimitSetting stateLimit() {
+    return stateLimit;
   }
 
   /** The settings of the failure detector. */

@@ -39,6 +39,8 @@ public final class Starts {
   /** The bytes that wait for a stopped Byzantine replica. It later fetches what was dropped. */
   private static final int BYZANTINE_LINK_BYTES_MAX = 4 << 20;
 
+  private static final long LINK_BYTES_MAX = 64L << 20;
+
   private Starts() {}
 
   /**
@@ -188,6 +190,9 @@ public final class Starts {
           .signer(signer)
           .messageBytesMax(BYZANTINE_MESSAGE_BYTES_MAX)
           .linkBytesMax(BYZANTINE_LINK_BYTES_MAX);
+    } else if (file.stateLimit().isOn()) {
+      // The messages to a stopped replica pile up, and must not fill a small heap.
+      settings.linkBytesMax(Math.min(LINK_BYTES_MAX, Runtime.getRuntime().maxMemory() / 8));
     }
     return settings.start();
   }

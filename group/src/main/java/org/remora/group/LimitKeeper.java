@@ -1,0 +1,179 @@
+package org.remora.group;
+
+import java.util.Locale;
+import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import org.remora.crash.log.Replica;
+import org.remora.group.StateLimit.Vote;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.LimitSetting;
+import org.remora.log.Origin;
+import org.remora.memory.ProcessSet;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a replica's vote on the {@link StateLimit} up to date, and warns of a large state. It sends
+ * nothing while the votes are right. Runs on the event loop.
+ */
+final class LimitKeeper {
+  private static final Logger LOG = LoggerFactory.getLogger(Member.class);
+  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long REFUSAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+  /** The heap for the program, the cache of entries, and waiting requests. */
+  private static final long RESERVED_BYTES = 48 << 20;
+
+  /**
+   * The other heap has one share each for the state, for the older versions that a snapshot and a
+   * transfer hold, and for the entries decided during a transfer. Two are for the ring and garbage.
+   */
+  private static final int SHARES = 6;
+
+  /** The ring's part of the smallest heap. A leader with its memory needs up to four times that. */
+  private static final int RING_DIVISOR = 16;
+
+  /** A small heap and a lie look alike, so either can lower a limit by this factor at most. */
+  private static final int FLOOR_DIVISOR = 4;
+
+  private static final double WARNS_FROM = 0.8;
+  private static final double WARNS_UNTIL = 0.7;
+
+  private final Member member;
+  private final StateLimit limit;
+  private final long heap;
+
+  /** The largest state that this heap holds safely. */
+  private final long room;
+
+  private final Vote wanted;
+  private boolean isVoting;
+  private boolean hasWarned;
+  private long refusedAt = Long.MIN_VALUE / 2;
+  private OptionalLong logged = OptionalLong.empty();
+
+  private LimitKeeper(Member member, StateLimit limit, LimitSetting setting, long heap) {
+    this.member = member;
+    this.limit = limit;
+    this.heap = heap;
+    room = Math.max(LimitSetting.BYTES_MIN, (heap - RESERVED_BYTES) / SHARES);
+    if (!setting.isOn()) {
+      wanted = Vote.ABSENT;
+    } else if (setting.bytes() > 0) {
+      wanted = new Vote(setting.bytes(), setting.bytes(), heap);
+    } else {
+      wanted = new Vote(room, room / FLOOR_DIVISOR, heap);
+    }
+  }
+
+  /** Begins the checks for a new replica or learner, and returns it. They end with the member. */
+  static Member start(Member member, long heap) {
+    LimitSetting setting = GroupFile.of(member.group()).stateLimit();
+    StateLimit limit = member.stateLimit().orElse(null);
+    if (limit != null) {
+      member.node().execute(new LimitKeeper(member, limit, setting, heap)::check);
+    } else if (setting.isOn()) {
+      LOG.warn("replica {} ignores 'state-limit': its state machine has no limit", member.number());
+    }
+    return member;
+  }
+
+  private void check() {
+    if (member.resources.isClosing()) {
+      return;
+    }
+    if (member.log() instanceof Replica replica) {
+      limitRing(replica);
+      if (!wanted.equals(Vote.ABSENT) || !limit.votes().isEmpty()) {
+        // The future fails only if the replica has stopped.
+        var unused = replica.members().thenAccept(now -> voteAmong(now.replicas()));
+      }
+    } else if (member.log().origin().kind() == Origin.Kind.REPLICA) {
+      vote(member.number(), wanted);
+    }
+    report();
+    member.node().clock().after(PERIOD_NANOS, this::check);
+  }
+
+  /** Refused commands pass through the ring too, so the limit alone would not protect the heaps. */
+  private void limitRing(Replica replica) {
+    long smallest = wanted.equals(Vote.ABSENT) ? Long.MAX_VALUE : heap;
+    for (Vote vote : limit.votes().values()) {
+      smallest = Math.min(smallest, vote.heap());
+    }
+    replica.limitRingBytes(Math.max(1, smallest / RING_DIVISOR));
+  }
+
+  /** Also withdraws the votes of removed replicas. One that is added again votes again. */
+  private void voteAmong(ProcessSet members) {
+    if (members.contains(member.number())) {
+      vote(member.number(), wanted);
+      limit.votes().keySet().stream()
+          .filter(voter -> !members.contains(voter))
+          .findFirst()
+          .ifPresent(removed -> vote(removed, Vote.ABSENT));
+    }
+  }
+
+  private void vote(int replica, Vote vote) {
+    if (isVoting || limit.votes().getOrDefault(replica, Vote.ABSENT).equals(vote)) {
+      return;
+    }
+    isVoting = true;
+    var unused =
+        member
+            .log()
+            .append(vote.command(replica), PERIOD_NANOS)
+            .whenComplete(
+                (result, failure) -> {
+                  isVoting = false;
+                  if (failure != null) {
+                    LOG.debug(
+                        "replica {} will repeat its vote on the limit", member.number(), failure);
+                  }
+                });
+  }
+
+  private void report() {
+    int self = member.number();
+    OptionalLong bytes = limit.bytes();
+    if (!bytes.equals(logged)) {
+      logged = bytes;
+      LOG.info(
+          "replica {}: the limit of the state is {}",
+          self,
+          bytes.isPresent() ? mib(bytes.getAsLong()) : "off");
+    }
+    long most = Math.min(room, bytes.orElse(room));
+    boolean isLarge = limit.size() >= most * (hasWarned ? WARNS_UNTIL : WARNS_FROM);
+    if (isLarge && !hasWarned) {
+      if (bytes.equals(OptionalLong.of(most))) {
+        LOG.warn(
+            "replica {}: the state is nearly full, with {} of {}. Delete data, or raise the members' heaps or 'state-limit'",
+            self,
+            mib(limit.size()),
+            mib(most));
+      } else {
+        LOG.warn(
+            "replica {}: the state may outgrow the heap. It has {}, and a heap of {} is safe for {}. Raise the heap, or set a 'state-limit' that fits",
+            self,
+            mib(limit.size()),
+            mib(heap),
+            mib(room));
+      }
+    }
+    hasWarned = isLarge;
+    long now = member.node().clock().now();
+    if (limit.takeRefused() && now - refusedAt >= REFUSAL_NANOS) {
+      refusedAt = now;
+      LOG.warn(
+          "replica {}: the state is full, with {}, and changes that would enlarge it were refused",
+          self,
+          mib(limit.size()));
+    }
+  }
+
+  private static String mib(long bytes) {
+    return String.format(Locale.ROOT, "%.1f MiB", bytes / (double) (1 << 20));
+  }
+}
