@@ -1,10 +1,12 @@
 package org.remora.admin;
 
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,6 +18,7 @@ import org.remora.admin.signed.SignedRoutes;
 import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.DetailedStatus;
 import org.remora.group.Member;
+import org.remora.group.StateLimit;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
@@ -68,6 +71,7 @@ public final class AdminServer implements AutoCloseable {
     Builder builder = new Builder(member.log(), Access.ofReplica(member.group(), member.number()));
     member.group().boundAdmin(member.number()).ifPresent(builder::listen);
     member.metrics().ifPresent(builder::metrics);
+    member.stateLimit().ifPresent(builder::stateLimit);
     if (member.log().toleratesLies() && SignedRoutes.areServedIn(member.group())) {
       SignedRoutes.of(member, builder.access).forEach(builder::route);
     }
@@ -108,6 +112,7 @@ public final class AdminServer implements AutoCloseable {
         () -> CompletableFuture.completedFuture("");
     private Supplier<Optional<String>> waitsFor = Optional::empty;
     private @Nullable Value question;
+    private @Nullable StateLimit stateLimit;
     private @Nullable Function<Value, Optional<String>> stateWaitsFor;
     private Function<Value, Map<String, Object>> fields = answer -> Map.of();
 
@@ -134,6 +139,31 @@ public final class AdminServer implements AutoCloseable {
     public Builder access(Access other) {
       access = other;
       return this;
+    }
+
+    /** Adds the size and the limit of the state to {@code /status} and {@code /metrics}. */
+    void stateLimit(StateLimit state) {
+      stateLimit = state;
+      metrics(
+          registry -> {
+            Gauge.builder("remora.state.bytes", state::size)
+                .description("The estimated heap that the replicated state takes")
+                .register(registry);
+            Gauge.builder(
+                    "remora.state.limit.bytes",
+                    () -> state.bytes().stream().asDoubleStream().findAny().orElse(Double.NaN))
+                .description("The size beyond which the state refuses to grow; NaN without a limit")
+                .register(registry);
+          });
+    }
+
+    private Map<String, Object> withSize(Map<String, Object> ofService) {
+      Map<String, Object> all = new LinkedHashMap<>(ofService);
+      if (stateLimit != null) {
+        all.put("stateBytes", stateLimit.size());
+        stateLimit.bytes().ifPresent(bytes -> all.put("stateLimitBytes", bytes));
+      }
+      return all;
     }
 
     /** Adds meters to {@code /metrics}. */
@@ -262,11 +292,13 @@ public final class AdminServer implements AutoCloseable {
     private CompletableFuture<String> commonStatus() {
       return question == null
           ? log.summary()
-              .thenApply(now -> StatusJson.of(now, Health.of(now, waitsFor.get()), Map.of()))
+              .thenApply(
+                  now -> StatusJson.of(now, Health.of(now, waitsFor.get()), withSize(Map.of())))
           : log.summary()
               .thenCombine(
                   log.readStale(question),
-                  (now, answer) -> StatusJson.of(now, health(now, answer), fields.apply(answer)));
+                  (now, answer) ->
+                      StatusJson.of(now, health(now, answer), withSize(fields.apply(answer))));
     }
 
     private CompletableFuture<String> faultStatus(FaultStatus faults) {
@@ -274,11 +306,14 @@ public final class AdminServer implements AutoCloseable {
           ? faults
               .report()
               .thenApply(
-                  now -> StatusJson.of(now, Health.of(now.summary(), waitsFor.get()), Map.of()))
+                  now ->
+                      StatusJson.of(
+                          now, Health.of(now.summary(), waitsFor.get()), withSize(Map.of())))
           : faults.report(
               question,
               (now, answer) ->
-                  StatusJson.of(now, health(now.summary(), answer), fields.apply(answer)));
+                  StatusJson.of(
+                      now, health(now.summary(), answer), withSize(fields.apply(answer))));
     }
 
     /** The status and the service's fields are of one moment, so that replicas can be compared. */
@@ -291,11 +326,14 @@ public final class AdminServer implements AutoCloseable {
                   .thenApply(
                       now ->
                           all ->
-                              StatusJson.of(now, stored, Health.of(all, waitsFor.get()), Map.of()))
+                              StatusJson.of(
+                                  now, stored, Health.of(all, waitsFor.get()), withSize(Map.of())))
               : detailed.status(
                   asked,
                   (now, answer) ->
-                      all -> StatusJson.of(now, stored, health(all, answer), fields.apply(answer)));
+                      all ->
+                          StatusJson.of(
+                              now, stored, health(all, answer), withSize(fields.apply(answer))));
       return json.thenCompose(with -> log.summary().thenApply(with));
     }
   }

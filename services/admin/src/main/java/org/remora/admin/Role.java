@@ -271,7 +271,9 @@ abstract class Role {
     AdminServer.Builder port(Member member) {
       byte[] key = new byte[32];
       new SecureRandom().nextBytes(key);
-      return new AdminServer.Builder(member.log(), Access.ofKey(key));
+      AdminServer.Builder port = new AdminServer.Builder(member.log(), Access.ofKey(key));
+      member.stateLimit().ifPresent(port::stateLimit);
+      return port;
     }
 
     @Override
