@@ -102,7 +102,9 @@ final class LocalGroup implements AutoCloseable {
       hosts.add(ServiceHost.start(file, memory, newest -> newest.startMemory(memory)));
     }
     for (int number = 1; number <= file.replicas().size(); number++) {
-      MemberStarter starter = file.member(number).withMemory(false);
+      // All replicas share this JVM, and a learner may join them.
+      long heap = Runtime.getRuntime().maxMemory() / (file.replicas().size() + 1);
+      MemberStarter starter = file.member(number).withMemory(false).heapBytes(heap);
       if (isStore()) {
         hosts.add(ServiceHost.start(starter, new StoreService(file, number, null, err)));
       } else if (isOrdering()) {

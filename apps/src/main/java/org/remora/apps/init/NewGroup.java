@@ -238,6 +238,9 @@ record NewGroup(
     if (bind != null) {
       text.append("bind: ").append(scalar(bind)).append('\n');
     }
+    if (!isOrdering()) {
+      text.append("state-limit: auto # follows the smallest heap; or a size such as 200MiB\n");
+    }
     if (isOverRdma()) {
       text.append("transport: rdma # each 'listen' is on an RDMA card; clients use TCP\n");
       text.append(

@@ -4,6 +4,7 @@ import java.util.Iterator;
 import org.remora.coordination.state.ReplicatedState;
 import org.remora.coordination.state.Trust;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.StateLimit;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
 
@@ -17,7 +18,7 @@ import org.remora.memory.Value;
  * on a clock or on randomness: timestamps and the hashes of the sessions' passwords come with the
  * command.
  */
-public final class CoordinationState implements StateMachine {
+public final class CoordinationState implements StateMachine, StateLimit.Machine {
   private final ReplicatedState state;
 
   /** The state of a new service on the crash log. It can also hold a backup of either log. */
@@ -41,6 +42,11 @@ public final class CoordinationState implements StateMachine {
               + "%s replicas, administrator %s and log %s".formatted(replicas, administrator, log));
     }
     state = new ReplicatedState(new Trust(replicas, administrator, log, null));
+  }
+
+  @Override
+  public StateLimit stateLimit() {
+    return state.stateLimit();
   }
 
   ReplicatedState replicated() {

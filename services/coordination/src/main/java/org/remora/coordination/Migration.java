@@ -438,6 +438,12 @@ public final class Migration {
             "nothing was imported: this server needs the right 'super' for that, which the"
                 + " administrator gives with 'remora client allow'");
       }
+      if (error == Errors.QUOTA_EXCEEDED) {
+        throw new RefusedException(
+            "nothing was imported: the data need "
+                + state.stateLimit().size()
+                + " bytes, which exceeds the limit of the state. Raise the members' heaps or 'state-limit'");
+      }
       if (error == Errors.NODE_EXISTS) {
         if (isDone(replica, origin)) {
           return true;

@@ -3,6 +3,7 @@ package org.remora.store;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
@@ -21,6 +22,7 @@ import org.remora.memory.ValueReader;
 final class KeyRoutes {
   static final int KEY_BYTES_MAX = 1024;
   static final int HEADER_BYTES = 64;
+  static final int FULL = 507;
   static final String RESTORING = "the store is being restored from a backup";
 
   private static final long ROOM_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
@@ -81,6 +83,10 @@ final class KeyRoutes {
         .handle(
             (encoded, thrown) -> {
               if (thrown == null) {
+                Optional<String> full = KeyValueStore.Result.refusal(encoded);
+                if (full.isPresent()) {
+                  return Response.text(FULL, full.get());
+                }
                 KeyValueStore.Result result = KeyValueStore.Result.decode(encoded);
                 return Response.bytes(result.done() ? 200 : 409, result.before());
               }

@@ -5,8 +5,10 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.pcollections.TreePMap;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.StateLimit;
 import org.remora.log.Origin;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -27,14 +29,24 @@ import org.remora.memory.ValueWriter;
  * keys. So no client can read a half-restored store or write to it. A piece that is applied again
  * has no effect, so any server that has the backup may send it again from the first piece, at any
  * time.
+ *
+ * <p>A change or a piece that would exceed the {@link StateLimit} is {@linkplain Result#refusal
+ * refused}.
  */
-public final class KeyValueStore implements StateMachine {
+public final class KeyValueStore implements StateMachine, StateLimit.Machine {
+  /** The heap for the objects of an entry. All replicas must count alike, so never change it. */
+  private static final int ENTRY_BYTES = 160;
+
+  /** The first byte of the result of a command that the limit has refused. */
+  private static final int FULL = 2;
+
   /** A part of a captured state ends once it has this many bytes. */
   private static final int PART_BYTES = 1 << 20;
 
   /** Immutable, so that a snapshot of any size begins without a copy. */
   private TreePMap<String, Value> values = TreePMap.empty();
 
+  private final StateLimit limit = new StateLimit();
   private long commands;
   private long digest;
 
@@ -77,8 +89,26 @@ public final class KeyValueStore implements StateMachine {
           .toValue();
     }
 
-    /** Decodes what {@link KeyValueStore#apply} returns. */
+    /** The message for people if the limit has refused the command; otherwise empty. */
+    public static Optional<String> refusal(Value encoded) {
+      ValueReader reader = new ValueReader(encoded);
+      return reader.takeByte() == FULL
+          ? Optional.of(reader.takeValue().asText())
+          : Optional.empty();
+    }
+
+    /**
+     * Decodes what {@link KeyValueStore#apply} returns.
+     *
+     * @throws IllegalStateException if it is a {@link #refusal}, which must not pass for a failed
+     *     condition
+     */
     public static Result decode(Value encoded) {
+      Optional<String> refusal = refusal(encoded);
+      if (refusal.isPresent()) {
+        throw new IllegalStateException(refusal.get());
+      }
+
       ValueReader reader = new ValueReader(encoded);
       return new Result(reader.takeByte() == 1, reader.takeValue());
     }
@@ -103,9 +133,10 @@ public final class KeyValueStore implements StateMachine {
       return encodeOrigin(new ValueWriter().putLong(commands).putLong(digest)).toValue();
     }
 
-    /** Decodes the answer to a query without a key. */
+    /** Decodes the answer to a query without a key, or the first part of a captured state. */
     public static Summary decode(Value encoded) {
-      ValueReader reader = new ValueReader(encoded);
+      // The votes are dropped: a group that restores a backup has its own.
+      ValueReader reader = new ValueReader(new StateLimit().restore(encoded));
       return decode(reader.takeLong(), reader.takeLong(), reader);
     }
 
@@ -145,6 +176,35 @@ public final class KeyValueStore implements StateMachine {
     }
   }
 
+  @Override
+  public StateLimit stateLimit() {
+    return limit;
+  }
+
+  private static long bytes(String key, Value value) {
+    return value.isBottom() ? 0 : ENTRY_BYTES + 2L * key.length() + value.length();
+  }
+
+  private long growth(Map<String, Value> entries) {
+    return entries.entrySet().stream()
+        .mapToLong(e -> bytes(e.getKey(), e.getValue()) - bytes(e.getKey(), value(e.getKey())))
+        .sum();
+  }
+
+  private void putAll(Map<String, Value> entries) {
+    limit.setSize(limit.size() + growth(entries));
+    values = values.plusAll(entries);
+  }
+
+  private void clear() {
+    values = TreePMap.empty();
+    limit.setSize(0);
+  }
+
+  private Value full() {
+    return new ValueWriter().putByte(FULL).putValue(Value.of(limit.refusal())).toValue();
+  }
+
   private Summary summary() {
     return new Summary(commands, digest, backup, restoring, series);
   }
@@ -159,6 +219,9 @@ public final class KeyValueStore implements StateMachine {
 
   @Override
   public Value apply(Origin origin, long index, Value encoded) {
+    if (limit.apply(origin, encoded)) {
+      return Value.EMPTY;
+    }
     if (clientsOnly && origin.kind() != Origin.Kind.CLIENT) {
       throw new IllegalArgumentException("this store takes commands only from its clients");
     }
@@ -170,20 +233,25 @@ public final class KeyValueStore implements StateMachine {
     StoreCommand command;
     try {
       if (RestoreCommand.isOne(encoded)) {
-        return new Result(restore(RestoreCommand.decode(encoded)), Value.BOTTOM).encode();
+        return restore(RestoreCommand.decode(encoded));
       }
       command = StoreCommand.decode(encoded);
     } catch (MalformedValueException notOurs) {
       // Ignore it, as every replica does.
-      return new Result(false, Value.BOTTOM).encode();
+      return outcome(false);
     }
     refuseWhileRestoring();
     Value before = value(command.key());
     boolean done = !command.conditional() || before.equals(command.expected());
+    long growth = done ? bytes(command.key(), command.value()) - bytes(command.key(), before) : 0;
+    if (!limit.admits(growth)) {
+      return full();
+    }
+    limit.setSize(limit.size() + growth);
     if (done && command.value().isBottom()) {
       values = values.minus(command.key());
     } else if (done) {
-      values = values.plus(command.key(), command.value());
+      values = values.plus(command.key(), copy(command.value()));
     }
     Value result = new Result(done, before).encode();
     commands++;
@@ -191,14 +259,23 @@ public final class KeyValueStore implements StateMachine {
     return result;
   }
 
-  /** Applies a piece of a backup. Returns false if the store has other contents. */
-  private boolean restore(RestoreCommand piece) {
+  /** A slice would keep its whole log entry or snapshot on the heap, beyond the counted size. */
+  private static Value copy(Value slice) {
+    return Value.copyOf(slice.asBuffer(), 0, slice.length());
+  }
+
+  private static Value outcome(boolean done) {
+    return new Result(done, Value.BOTTOM).encode();
+  }
+
+  /** Applies a piece of a backup. It is not done if the store has other contents. */
+  private Value restore(RestoreCommand piece) {
     boolean begins = summary().isNew();
     if (!begins && !backup.equals(piece.backup())) {
-      return false;
+      return outcome(false);
     }
     if (!begins && !restoring) {
-      return true; // another server with this backup was faster
+      return outcome(true); // another server with this backup was faster
     }
     // Decode before anything changes, since both may throw.
     if (piece.last()) {
@@ -206,14 +283,18 @@ public final class KeyValueStore implements StateMachine {
       commands = original.commands;
       digest = original.digest;
     } else {
-      values = values.plusAll(entries(piece.content()));
+      Map<String, Value> entries = entries(piece.content());
+      if (!limit.admits(growth(entries))) {
+        return full();
+      }
+      putAll(entries);
     }
     if (begins) {
       backup = Value.of(piece.backup().toBytes());
       series = piece.series();
     }
     restoring = !piece.last();
-    return true;
+    return outcome(true);
   }
 
   private void refuseWhileRestoring() {
@@ -248,14 +329,14 @@ public final class KeyValueStore implements StateMachine {
     ValueWriter writer =
         new ValueWriter(bytes).putLong(commands).putLong(digest).putInt(values.size());
     values.forEach((key, value) -> writer.putValue(Value.of(key)).putValue(value));
-    return summary().encodeOrigin(writer).toValue();
+    return limit.prepend(summary().encodeOrigin(writer).toValue());
   }
 
   /** Returns the summary, and then parts of about 1 MiB each, from the map as it is now. */
   @Override
   public Iterator<Value> capture() {
     Iterator<Map.Entry<String, Value>> entries = values.entrySet().iterator();
-    Value summary = summary().encode();
+    Value summary = limit.prepend(summary().encode());
     return new Iterator<>() {
       private boolean begun;
 
@@ -291,10 +372,10 @@ public final class KeyValueStore implements StateMachine {
 
   @Override
   public void restore(Iterator<Value> parts) {
-    values = TreePMap.empty();
-    take(Summary.decode(parts.next()));
+    clear();
+    take(Summary.decode(limit.restore(parts.next())));
     while (parts.hasNext()) {
-      values = values.plusAll(entries(parts.next()));
+      putAll(entries(parts.next()));
     }
   }
 
@@ -313,20 +394,20 @@ public final class KeyValueStore implements StateMachine {
 
   private static void takeEntry(ValueReader reader, Map<String, Value> entries) {
     String key = StoreCommand.text(reader.takeValue());
-    // Copy the value, which would otherwise keep the whole snapshot in memory.
-    entries.put(key, Value.of(reader.takeValue().toBytes()));
+    entries.put(key, copy(reader.takeValue()));
   }
 
   @Override
   public void restore(Value snapshot) {
     Map<String, Value> read = new LinkedHashMap<>();
-    ValueReader reader = new ValueReader(snapshot);
+    ValueReader reader = new ValueReader(limit.restore(snapshot));
     long itsCommands = reader.takeLong();
     long itsDigest = reader.takeLong();
     for (int left = reader.takeInt(); left > 0; left--) {
       takeEntry(reader, read);
     }
-    values = TreePMap.from(read);
+    clear();
+    putAll(read);
     take(Summary.decode(itsCommands, itsDigest, reader));
   }
 }

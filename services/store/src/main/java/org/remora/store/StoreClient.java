@@ -95,11 +95,21 @@ public final class StoreClient implements KeyValueClient {
    * No replica answered in time, or one refused the request. It is unknown whether a pending change
    * took effect.
    */
-  public static final class NoAnswerException extends Exception {
+  public static class NoAnswerException extends Exception {
     private static final long serialVersionUID = 1L;
 
     /** With the reason why there is no answer. */
     public NoAnswerException(String message) {
+      super(message);
+    }
+  }
+
+  /** The store has refused a change that would exceed its limit. The change has no effect. */
+  public static final class FullException extends NoAnswerException {
+    private static final long serialVersionUID = 1L;
+
+    /** With the store's message. */
+    public FullException(String message) {
       super(message);
     }
   }
@@ -160,7 +170,10 @@ public final class StoreClient implements KeyValueClient {
                     path,
                     value == null ? NO_BODY : value.getBytes(StandardCharsets.UTF_8),
                     headers,
-                    code -> code == 200 || code == 409 || code == GONE));
+                    code -> code == 200 || code == 409 || code == GONE || code == KeyRoutes.FULL));
+    if (answer.code() == KeyRoutes.FULL) {
+      throw new FullException(answer.text().strip());
+    }
     if (answer.code() == GONE) {
       session = 0;
       sequence = 0;

@@ -26,6 +26,9 @@ import org.remora.memory.Value;
  * PUT or DELETE /keys/KEY?absent         200 if the key is absent, else 409 and its value
  * </pre>
  *
+ * <p>A write that would exceed the {@link org.remora.group.StateLimit} gets 507, and changes
+ * nothing.
+ *
  * <p>A key may contain slashes. A write with any other parameter or condition gets 400. HEAD is
  * answered like GET, but without a body.
  *

@@ -12,9 +12,9 @@ import org.remora.apps.Main;
 import org.remora.group.Group;
 
 /** The directory of a group that {@code remora init} has written. */
-record GroupDirectory(Path path) {
+public record GroupDirectory(Path path) {
   /** Runs a {@code remora} command in this JVM. It must succeed. Returns its standard output. */
-  static String remora(String... arguments) {
+  public static String remora(String... arguments) {
     StringWriter out = new StringWriter();
     StringWriter err = new StringWriter();
     int code = Main.run(new PrintWriter(out), new PrintWriter(err), arguments);
@@ -22,18 +22,18 @@ record GroupDirectory(Path path) {
     return out.toString().strip();
   }
 
-  Path file() {
+  public Path file() {
     return path.resolve("group.yaml");
   }
 
   /** Runs {@code remora client}. */
-  String client(String... action) {
+  public String client(String... action) {
     Stream<String> options = Stream.of("client", "--group=" + file(), "--patience=120");
     return remora(Stream.concat(options, Stream.of(action)).toArray(String[]::new));
   }
 
   /** Writes a backup into this directory. */
-  Path backup(String name) {
+  public Path backup(String name) {
     client("backup", path.resolve(name).toString());
     return path.resolve(name);
   }

@@ -15,35 +15,38 @@ import java.util.TreeSet;
 import org.remora.tests.support.Await;
 
 /** A minimal client for ZooKeeper's protocol. It shares no code with the service. */
-final class ZooClient implements AutoCloseable {
-  static final int CREATE = 1;
-  static final int GET_DATA = 4;
-  static final int SET_DATA = 5;
+public final class ZooClient implements AutoCloseable {
+  public static final int CREATE = 1;
+  public static final int DELETE = 2;
+  public static final int GET_DATA = 4;
+  public static final int SET_DATA = 5;
+  public static final int MULTI = 14;
   static final int CLOSE_SESSION = -11;
   private static final int GET_ACL = 6;
   private static final int GET_CHILDREN = 8;
   private static final int AUTH = 100;
 
   /** A flag of {@link #create}. */
-  static final int SEQUENTIAL = 2;
+  public static final int SEQUENTIAL = 2;
 
   /** An access list with one entry, which gives all permissions to everybody. */
-  static final List<Object> OPEN = List.of(1, 31, "world", "anyone");
+  public static final List<Object> OPEN = List.of(1, 31, "world", "anyone");
 
-  static final String NEW_SESSION = "0 " + "00".repeat(16);
+  public static final String NEW_SESSION = "0 " + "00".repeat(16);
 
   private static final int SESSION_MILLIS = 3_600_000;
 
   private final Socket socket;
   private final DataInputStream in;
   private final String session;
+  private final ByteBuffer frame = ByteBuffer.allocate(1 << 20);
   private int xid;
 
   /**
    * Connects, with {@link #NEW_SESSION} or a {@link #session}. Tries again while the server closes
    * connections, which it does until the log answers.
    */
-  static ZooClient await(InetSocketAddress server, String session) throws IOException {
+  public static ZooClient await(InetSocketAddress server, String session) throws IOException {
     return Await.await("a session at " + server)
         .ignoring(IOException.class)
         .untilReturns(
@@ -86,6 +89,11 @@ final class ZooClient implements AutoCloseable {
     return reply.position(16);
   }
 
+  /** Sends a request, and returns its error code. */
+  public int attempt(int operation, Object... fields) throws IOException {
+    return exchange(++xid, operation, List.of(fields)).getInt(12);
+  }
+
   /** Creates a node, and returns its path. */
   String create(String path, String data, int flags) throws IOException {
     return text(call(CREATE, path, data, OPEN, flags));
@@ -121,7 +129,7 @@ final class ZooClient implements AutoCloseable {
   }
 
   private ByteBuffer exchange(Object... fields) throws IOException {
-    ByteBuffer frame = ByteBuffer.allocate(1 << 18).putInt(0);
+    frame.clear().putInt(0);
     put(frame, List.of(fields));
     frame.putInt(0, frame.position() - Integer.BYTES);
     socket.getOutputStream().write(frame.array(), 0, frame.position());

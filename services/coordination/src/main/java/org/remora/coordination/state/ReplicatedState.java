@@ -11,6 +11,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.remora.coordination.tree.AccessRules;
 import org.remora.coordination.tree.Change;
+import org.remora.coordination.tree.Footprint;
 import org.remora.coordination.tree.Multi;
 import org.remora.coordination.tree.Node;
 import org.remora.coordination.tree.Paths;
@@ -25,7 +26,7 @@ import org.remora.coordination.wire.Ops;
 import org.remora.coordination.wire.RecordWriter;
 import org.remora.coordination.wire.Records;
 import org.remora.coordination.wire.Refusal;
-import org.remora.crash.log.StateMachine;
+import org.remora.group.StateLimit;
 import org.remora.log.Origin;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
@@ -42,7 +43,7 @@ import org.remora.memory.ValueWriter;
  * <p>On the crash log, servers of earlier releases may apply the same commands. So results and
  * snapshots must stay the same there, byte for byte.
  */
-public final class ReplicatedState implements StateMachine {
+public final class ReplicatedState implements StateLimit.Machine {
   /** The format of snapshots among liars. It adds the owners, the agreed time and the rights. */
   private static final int FORMAT_WITH_OWNERS = 2;
 
@@ -59,6 +60,7 @@ public final class ReplicatedState implements StateMachine {
   private final ServiceClock clock;
   private final Owners owners;
   private final Rights rights;
+  private final StateLimit limit = new StateLimit();
 
   /** {@link Trust#log} of the log that has applied the last command. */
   private int log;
@@ -88,6 +90,7 @@ public final class ReplicatedState implements StateMachine {
     clock = new ServiceClock(trust);
     owners = new Owners(trust);
     rights = new Rights(trust);
+    reindex();
   }
 
   /**
@@ -133,6 +136,11 @@ public final class ReplicatedState implements StateMachine {
   /** How many nodes there are. */
   public int nodes() {
     return 1 + root.children().nodes();
+  }
+
+  @Override
+  public StateLimit stateLimit() {
+    return limit;
   }
 
   /** The fault model. */
@@ -201,6 +209,9 @@ public final class ReplicatedState implements StateMachine {
   public Value apply(Origin sender, long index, Value fragment) {
     if (sender.equals(Origin.TRUSTED) == trust.toleratesLies()) {
       throw new IllegalStateException("this coordination state was made for the other kind of log");
+    }
+    if (limit.apply(sender, fragment)) {
+      return Value.EMPTY;
     }
     if (!trust.toleratesLies()) {
       return apply(sender, Fragment.decode(fragment));
@@ -348,6 +359,7 @@ public final class ReplicatedState implements StateMachine {
     }
     Node changed = node.withData(members, zxid, clock.stamp, -1); // as in ZooKeeper, -1 stays
     root = Tree.replace(root, Paths.CONFIG, changed);
+    limit.setSize(limit.size() + members.length() - node.data().length());
     if (observer != null) {
       observer.changed(new Change(Change.Type.DATA, Paths.CONFIG, zxid, changed, List.of()));
     }
@@ -363,12 +375,13 @@ public final class ReplicatedState implements StateMachine {
       stateImport.drop();
       throw new Refusal(Errors.NODE_EXISTS);
     }
-    List<Value> pieces = stateImport.add(next);
+    List<Value> pieces = stateImport.add(next, limit);
     if (pieces.isEmpty()) {
       return;
     }
     ReplicatedState other = new ReplicatedState();
     other.restore(pieces.iterator());
+    stateImport.requireRoom(other.limit.size(), limit);
     stateImport.end(next.origin(), other.zxid);
     root = other.root;
     zxid = other.zxid;
@@ -418,7 +431,7 @@ public final class ReplicatedState implements StateMachine {
       case Ops.CLOSE_SESSION -> end(session);
       case Ops.SYNC -> reply.putText(Records.takePath(record));
       case Ops.MULTI -> {
-        if (Multi.perform(Multi.decode(record), transaction, reply)) {
+        if (Multi.perform(Multi.decode(record), transaction, limit, reply)) {
           commit(transaction);
         }
       }
@@ -430,6 +443,7 @@ public final class ReplicatedState implements StateMachine {
           require(AccessRules.allows(access, Access.DELETE, identities), Rule.CONTAINER_PERMISSION);
         }
         write.perform(transaction, reply);
+        Room.require(limit, transaction.growth());
         commit(transaction);
       }
     }
@@ -444,6 +458,7 @@ public final class ReplicatedState implements StateMachine {
 
   private void take(Transaction transaction) {
     root = transaction.root();
+    limit.setSize(limit.size() + transaction.growth());
     for (Change change : transaction.changes()) {
       index(change);
       if (observer != null) {
@@ -469,6 +484,7 @@ public final class ReplicatedState implements StateMachine {
 
   private void reindex() {
     expirable.clear();
+    limit.setSize(Footprint.ofTree(root));
     Tree.walk(
         "", root, (path, node) -> index(new Change(Change.Type.CREATED, path, 0, node, List.of())));
   }
@@ -484,6 +500,7 @@ public final class ReplicatedState implements StateMachine {
   private void open(Origin sender, Command.Open open, RecordWriter reply) {
     require(rights.admits(sender), Rule.ADMISSION);
     requireSeen(open.zxid());
+    Room.requireForSession(limit, sessions.size());
     zxid++;
     do {
       lastSession++;
@@ -633,14 +650,14 @@ public final class ReplicatedState implements StateMachine {
       head.putLong(reconfig.id).putInt(reconfig.server).putValue(reconfig.record);
     }
     List<Value> first = new ArrayList<>();
-    first.add(head.toValue());
+    first.add(limit.prepend(head.toValue()));
     first.addAll(stateImport.pieces());
     return new TreeParts(first, root);
   }
 
   @Override
   public void restore(Iterator<Value> parts) {
-    ValueReader head = new ValueReader(parts.next());
+    ValueReader head = new ValueReader(limit.restore(parts.next()));
     boolean lies = Batch.takeFormat(head, FORMAT_WITH_OWNERS) == FORMAT_WITH_OWNERS;
     zxid = head.takeLong();
     clock.stamp = head.takeLong();

@@ -7,6 +7,7 @@ import org.remora.coordination.wire.Errors;
 import org.remora.coordination.wire.RecordWriter;
 import org.remora.coordination.wire.Records;
 import org.remora.coordination.wire.Refusal;
+import org.remora.group.StateLimit;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -38,7 +39,7 @@ final class StateImport {
   }
 
   /** Adds a piece. Returns all pieces if this was the last one, else an empty list. */
-  List<Value> add(Command.ImportPiece next) {
+  List<Value> add(Command.ImportPiece next, StateLimit limit) {
     if (next.number() == 0) {
       pieces.clear();
       series = next.series();
@@ -48,7 +49,17 @@ final class StateImport {
       throw new Refusal(Errors.BAD_VERSION);
     }
     pieces.add(Records.copy(next.piece()));
+    // The first piece has the sessions, which the size leaves out.
+    requireRoom(pieces.stream().skip(1).mapToLong(Value::length).sum(), limit);
     return next.last() ? List.copyOf(pieces) : List.of();
+  }
+
+  /** Gives the import up if a state of this size exceeds the limit. */
+  void requireRoom(long bytes, StateLimit limit) {
+    if (!limit.admits(bytes - limit.size())) {
+      drop();
+      throw new Refusal(Errors.QUOTA_EXCEEDED);
+    }
   }
 
   /** Records that the import is complete, and frees the pieces. */

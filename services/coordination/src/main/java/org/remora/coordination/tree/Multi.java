@@ -7,6 +7,7 @@ import org.remora.coordination.wire.Ops;
 import org.remora.coordination.wire.RecordWriter;
 import org.remora.coordination.wire.Records;
 import org.remora.coordination.wire.Refusal;
+import org.remora.group.StateLimit;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ValueReader;
 
@@ -60,18 +61,27 @@ public final class Multi {
    *
    * @return whether all succeeded; if not, the transaction must be dropped
    */
-  public static boolean perform(List<Write> writes, Transaction transaction, RecordWriter reply) {
+  public static boolean perform(
+      List<Write> writes, Transaction transaction, StateLimit limit, RecordWriter reply) {
+    int lastGrowing = 0;
     RecordWriter results = new RecordWriter();
     for (int i = 0; i < writes.size(); i++) {
       Write write = writes.get(i);
       boolean givesStat = isCreation(write.op()) && write.op() != Ops.CREATE;
       putHeader(results, givesStat ? Ops.CREATE_2 : write.op(), false, 0);
       try {
+        long before = transaction.growth();
         write.perform(transaction, results);
+        lastGrowing = transaction.growth() > before ? i : lastGrowing;
       } catch (Refusal refusal) {
         putFailure(reply, writes.size(), i, refusal.code());
         return false;
       }
+    }
+    // Only the sum counts, so that a full service can still replace a node.
+    if (!limit.admits(transaction.growth())) {
+      putFailure(reply, writes.size(), lastGrowing, Errors.QUOTA_EXCEEDED);
+      return false;
     }
     reply.putBytes(results.toValue());
     putHeader(reply, -1, true, -1);

@@ -25,6 +25,8 @@ public final class Transaction {
 
   private Node root;
   private boolean hasChanged;
+  private final long dataBefore;
+  private long growthBesideData;
   private final long zxid;
   private final long time;
   private final long session;
@@ -49,6 +51,7 @@ public final class Transaction {
       List<Identity> identities,
       boolean enforcesQuotas) {
     this.root = root;
+    dataBefore = Footprint.ofData(root);
     this.zxid = zxid;
     this.time = time;
     this.session = session;
@@ -59,6 +62,11 @@ public final class Transaction {
   /** The tree with the changes so far. */
   public Node root() {
     return root;
+  }
+
+  /** The change of the {@link Footprint} so far. */
+  public long growth() {
+    return growthBesideData + Footprint.ofData(root) - dataBefore;
   }
 
   /** Whether the transaction has changed anything. */
@@ -107,6 +115,7 @@ public final class Transaction {
     Node node = Node.of(birth, Records.copy(write.data()), access);
     replace(parentPath, parent.withBorn(Paths.name(path), node, zxid));
     root = Quotas.count(root, path, node.data().length(), 1);
+    growthBesideData += Footprint.besideData(path, node);
     changes.add(new Change(Change.Type.CREATED, path, zxid, node, parent.access()));
     return path;
   }
@@ -138,6 +147,7 @@ public final class Transaction {
     Node parent = Tree.get(root, parentPath);
     replace(parentPath, parent.without(Paths.name(path), zxid));
     root = Quotas.count(root, path, -node.data().length(), -1);
+    growthBesideData -= Footprint.besideData(path, node);
     changes.add(new Change(Change.Type.DELETED, path, zxid, node, parent.access()));
   }
 
@@ -206,6 +216,7 @@ public final class Transaction {
     AccessRules.require(node.access(), Access.ADMIN, identities);
     checkVersion(aversion, node.aversion());
     Node changed = node.withAccess(access);
+    growthBesideData += Footprint.besideData(path, changed) - Footprint.besideData(path, node);
     replace(path, changed);
     return changed;
   }

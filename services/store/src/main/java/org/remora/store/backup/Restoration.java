@@ -40,7 +40,7 @@ import org.remora.store.StoreServer;
  * after its restart.
  *
  * <p>The file is read piece by piece, and no replica needs a snapshot from another replica. So only
- * the replicas' heap limits the size of the backup.
+ * the replicas' heaps and the store's limit bound the size of the backup.
  */
 public final class Restoration {
   /** The number of commands in flight. */
@@ -160,7 +160,7 @@ public final class Restoration {
    * @param log appends a command, and returns the store's result
    * @param window the most commands in flight
    * @return a human-readable line
-   * @throws IOException as {@link #check}
+   * @throws IOException as {@link #check}, or if the backup exceeds the store's limit
    * @throws RefusedException if the store has other contents
    * @throws ExecutionException with the cause why a command got no result
    */
@@ -258,9 +258,15 @@ public final class Restoration {
     }
   }
 
-  private void await(Sent sent) throws RefusedException, ExecutionException, InterruptedException {
+  private void await(Sent sent)
+      throws IOException, RefusedException, ExecutionException, InterruptedException {
     while (true) {
       try {
+        if (KeyValueStore.Result.refusal(sent.answer.get()).isPresent()) {
+          throw new IOException(
+              path
+                  + " exceeds the limit of the state, so the restore is incomplete. Raise the members' heaps or 'state-limit', and repeat it");
+        }
         if (!KeyValueStore.Result.decode(sent.answer.get()).done()) {
           throw refused();
         }

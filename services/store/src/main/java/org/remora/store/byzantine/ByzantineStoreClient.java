@@ -147,7 +147,8 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
    * harmless, and completes a restore that was interrupted. The time-out applies to each piece.
    *
    * @return a line for people
-   * @throws IOException if the file is damaged or has a value that is too large; nothing is changed
+   * @throws IOException if the file is damaged or has a value that is too large; nothing is
+   *     changed. Also if the backup exceeds the store's limit; repeat the call with a higher limit
    * @throws Restoration.RefusedException if the store has other contents; nothing is changed
    */
   public String restore(Path backup)
@@ -212,7 +213,12 @@ public final class ByzantineStoreClient implements KeyValueClient, AutoCloseable
 
   private StoreClient.Changed change(StoreCommand command)
       throws StoreClient.NoAnswerException, InterruptedException {
-    KeyValueStore.Result result = KeyValueStore.Result.decode(append(command.encode()));
+    Value answer = append(command.encode());
+    Optional<String> full = KeyValueStore.Result.refusal(answer);
+    if (full.isPresent()) {
+      throw new StoreClient.FullException(full.get());
+    }
+    KeyValueStore.Result result = KeyValueStore.Result.decode(answer);
     return new StoreClient.Changed(
         result.done(), result.before().isBottom() ? "" : result.before().asText());
   }
