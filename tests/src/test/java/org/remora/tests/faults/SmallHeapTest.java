@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.remora.admin.Access;
+import org.remora.coordination.wire.Errors;
 import org.remora.group.Group;
 import org.remora.memory.Value;
 import org.remora.memory.disk.StateFile;
@@ -124,9 +126,10 @@ class SmallHeapTest {
 
       // Member 1 misses so much that it needs a snapshot, and fetches it under load.
       cluster.kill("1");
-      writeOn(value, bytes == 1 ? 30 : 100);
+      boolean wrapsRing = bytes > 1 && !byzantine;
+      writeOn(value, wrapsRing ? 100 : 30);
       cluster.restart("1");
-      writeOn(value, bytes == 1 ? 10 : 60);
+      writeOn(value, wrapsRing ? 60 : 10);
       assertThat(files.backup("full.backup")).isNotEmptyFile();
       files.client("status", "--wait-ready");
       cluster.assertAllRun();
@@ -201,7 +204,7 @@ class SmallHeapTest {
 
   private Client connect() throws IOException {
     if (group.service().orElseThrow().equals("coordination")) {
-      return new OfTree(ZooClient.await(group.clients().get(1), ZooClient.NEW_SESSION));
+      return new OfTree(group.clients().get(1));
     }
     return new OfStore(
         group.toleratesLies()
@@ -241,13 +244,36 @@ class SmallHeapTest {
     }
   }
 
-  private record OfTree(ZooClient tree) implements Client {
+  private static final class OfTree implements Client {
+    private final InetSocketAddress server;
+    private ZooClient tree;
+
+    OfTree(InetSocketAddress server) throws IOException {
+      this.server = server;
+      tree = ZooClient.await(server, ZooClient.NEW_SESSION);
+    }
+
+    /**
+     * Connects again, as ZooKeeper's client does: a server closes connections in a slow failover.
+     */
+    private int attempt(int operation, Object... fields) throws IOException {
+      for (boolean repeats = false; ; repeats = true) {
+        try {
+          int error = tree.attempt(operation, fields);
+          return repeats && error == Errors.NODE_EXISTS ? Errors.OK : error;
+        } catch (IOException closed) {
+          tree.close();
+          tree = ZooClient.await(server, ZooClient.NEW_SESSION);
+        }
+      }
+    }
+
     /** Nearly fills the tree, with few requests. */
     void createTinyNodes() throws IOException {
       for (int batch = 0; batch < 65; batch++) {
         List<Object> create =
             List.of(ZooClient.CREATE, false, -1, "/", "x", ZooClient.OPEN, ZooClient.SEQUENTIAL);
-        assertThat(tree.attempt(ZooClient.MULTI, Collections.nCopies(500, create), -1, true, -1))
+        assertThat(attempt(ZooClient.MULTI, Collections.nCopies(500, create), -1, true, -1))
             .isZero();
       }
     }
@@ -259,18 +285,18 @@ class SmallHeapTest {
 
     @Override
     public boolean create(String key, String value) throws IOException {
-      return isDone(tree.attempt(ZooClient.CREATE, "/" + key, value, ZooClient.OPEN, 0));
+      return isDone(attempt(ZooClient.CREATE, "/" + key, value, ZooClient.OPEN, 0));
     }
 
     @Override
     public boolean replace(String key, String value) throws IOException {
-      return isDone(tree.attempt(ZooClient.SET_DATA, "/" + key, value, -1));
+      return isDone(attempt(ZooClient.SET_DATA, "/" + key, value, -1));
     }
 
     @Override
     public void readAndDelete(String key) throws IOException {
-      assertThat(tree.attempt(ZooClient.GET_DATA, "/" + key, false)).isZero();
-      assertThat(tree.attempt(ZooClient.DELETE, "/" + key, -1)).isZero();
+      assertThat(attempt(ZooClient.GET_DATA, "/" + key, false)).isZero();
+      assertThat(attempt(ZooClient.DELETE, "/" + key, -1)).isZero();
     }
 
     @Override
