@@ -73,7 +73,9 @@ final class LimitKeeper {
     if (limit != null) {
       member.node().execute(new LimitKeeper(member, limit, setting, heap)::check);
     } else if (setting.isOn()) {
-      LOG.warn("replica {} ignores 'state-limit': its state machine has no limit", member.number());
+      LOG.warn(
+          "replica {} ignores 'state-limit': its state machine has no limit. Remove that line",
+          member.number());
     }
     return member;
   }

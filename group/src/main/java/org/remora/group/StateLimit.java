@@ -79,8 +79,12 @@ public final class StateLimit {
     }
   }
 
-  /** Names the number of replicas of a Byzantine log to a new machine, and returns the machine. */
-  static StateMachine amongLiars(StateMachine machine, int replicas) {
+  /**
+   * Names the number of replicas of a Byzantine log to a new machine, and returns the machine. A
+   * {@link Member} does that itself. Call it for a machine that is wrapped or runs without one, if
+   * any replica of its group votes: otherwise it rejects the votes, and its state differs.
+   */
+  public static StateMachine amongLiars(StateMachine machine, int replicas) {
     if (machine instanceof Machine limited) {
       limited.stateLimit().replicas = replicas;
     }

@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.Objects;
 import org.remora.admin.Access;
 import org.remora.byzantine.log.Liar;
+import org.remora.group.StateLimit;
 import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Starts;
@@ -30,7 +31,13 @@ final class LyingReplica {
     try (Node node = Starts.process(file, self, group.ofReplica(self), false);
         ByzantineStoreServer server =
             new ByzantineStoreServer(
-                Liar.valueOf(args[2]).start(group.log(), node, KeyValueStore::forClientsOnly),
+                Liar.valueOf(args[2])
+                    .start(
+                        group.log(),
+                        node,
+                        () ->
+                            StateLimit.amongLiars(
+                                KeyValueStore.forClientsOnly(), file.replicas().size())),
                 file.clients().get(self - 1),
                 StoreSecurity.of(Access.ofReplica(file, self)),
                 2 * group.log().entryBytes())) {
