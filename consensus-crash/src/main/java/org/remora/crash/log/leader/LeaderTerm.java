@@ -3,6 +3,7 @@ package org.remora.crash.log.leader;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.context.LogContext;
@@ -503,10 +504,7 @@ public final class LeaderTerm {
     return queue.size();
   }
 
-  /**
-   * Makes entries at the end of this turn of the event loop, so that all commands that arrive in
-   * one turn share an entry.
-   */
+  /** Makes entries at the end of this turn of the event loop, so that its commands share one. */
   public void fillSoon() {
     if (!turnSet && leading && !over) {
       turnSet = true;
@@ -528,10 +526,8 @@ public final class LeaderTerm {
     long before = next;
     while (!over && next <= core.rules().limit(core.decided(), core.settings().window())) {
       if (next <= top) {
-        Value batch = adopted.get(next);
-        propose(
-            Entry.encode(next, proposal, core.decided(), batch == null ? Value.EMPTY : batch),
-            null);
+        Value batch = Objects.requireNonNullElse(adopted.get(next), Value.EMPTY);
+        propose(Entry.encode(next, proposal, core.decided(), batch), null);
       } else if (core.padding().isDue() && change == 0 && ring.mayWrite(next)) {
         propose(List.of());
       } else if (queue.isEmpty() || change != 0 || isTooFew() || !ring.mayWrite(next)) {
