@@ -5,6 +5,7 @@ module org.remora.memory {
 
   exports org.remora.memory;
   exports org.remora.memory.disk;
+  exports org.remora.memory.metrics;
   exports org.remora.memory.files to
       org.remora.apps,
       org.remora.group,

@@ -1,6 +1,7 @@
 package org.remora.memory;
 
 import java.util.Optional;
+import org.remora.memory.metrics.DiskMetrics;
 
 /**
  * A running server that holds one memory and serves it to processes, over any transport. Through
@@ -35,4 +36,9 @@ public interface Host extends AutoCloseable {
   /** Stops the host. It answers nothing afterwards. */
   @Override
   void close();
+
+  /** The measurements of the memory's journal; empty if it has none. */
+  default Optional<DiskMetrics> diskMetrics() {
+    return Optional.empty();
+  }
 }

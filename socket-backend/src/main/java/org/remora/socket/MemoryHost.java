@@ -21,6 +21,7 @@ import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Region;
 import org.remora.memory.disk.IncarnationFile;
+import org.remora.memory.metrics.DiskMetrics;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
 import org.remora.memory.remote.Authentication;
@@ -164,6 +165,11 @@ public final class MemoryHost implements Host {
   }
 
   /** The number of the memory. */
+  @Override
+  public Optional<DiskMetrics> diskMetrics() {
+    return Optional.ofNullable(memory.journal).map(journal -> journal.metrics);
+  }
+
   @Override
   public int number() {
     return number;

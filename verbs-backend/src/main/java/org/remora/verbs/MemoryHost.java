@@ -19,6 +19,7 @@ import org.remora.memory.Run;
 import org.remora.memory.disk.IncarnationFile;
 import org.remora.memory.disk.MemoryStore;
 import org.remora.memory.files.FinalWrites;
+import org.remora.memory.metrics.DiskMetrics;
 import org.remora.verbs.access.WorkId;
 import org.remora.verbs.channel.PeerAuthentication;
 import org.slf4j.Logger;
@@ -410,5 +411,10 @@ public final class MemoryHost implements Host {
     CompletableFuture<Integer> count = new CompletableFuture<>();
     server.loop.put(() -> count.complete(server.toldTo(process)));
     return count.orTimeout(DEFINE_SECONDS_MAX, TimeUnit.SECONDS).join();
+  }
+
+  @Override
+  public Optional<DiskMetrics> diskMetrics() {
+    return Optional.ofNullable(store).flatMap(MemoryStore::diskMetrics);
   }
 }

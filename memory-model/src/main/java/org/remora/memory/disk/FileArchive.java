@@ -22,6 +22,7 @@ import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.FinalWrites;
 import org.remora.memory.files.IoErrors;
 import org.remora.memory.files.LockFile;
+import org.remora.memory.metrics.DiskMetrics;
 
 /**
  * An {@link Archive} that keeps a replica's log records and snapshots in a directory of its own. No
@@ -112,10 +113,13 @@ public final class FileArchive implements Archive {
     // The note does not hold for this run, which may crash before it has written all its records.
     Files.deleteIfExists(directory.resolve(ArchiveFiles.CLOSED));
     DirectorySync.force(directory);
+    Path snapshot = ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, check.snapshot());
+    long snapshotBytes = check.snapshot() > 0 ? Files.size(snapshot) : 0;
     watch = new DiskWatch(directory);
     identifying = watch.lane();
     staging = watch.lane();
     records = new RecordWriter(directory, forces, last, spares, watch.lane());
+    records.metrics.setSnapshotBytes(snapshotBytes);
     snapshots = new SnapshotWriter(directory, records, spares, watch.lane());
     watch.start();
     // A run that ends before it has recovered cannot have fetched what is missing.
@@ -232,6 +236,11 @@ public final class FileArchive implements Archive {
   /** The directory. Names that begin with a dot are free for other files. */
   public Path directory() {
     return directory;
+  }
+
+  /** The measurements of this archive. */
+  public DiskMetrics metrics() {
+    return records.metrics;
   }
 
   /** Whether the archive holds nothing. Call it before the archive is in use. */

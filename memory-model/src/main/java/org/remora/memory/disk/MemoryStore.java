@@ -2,11 +2,13 @@ package org.remora.memory.disk;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.memory.metrics.DiskMetrics;
 
 /**
  * A copy on disk of a memory whose registers change without its host, as those behind an RDMA card
@@ -96,4 +98,9 @@ public interface MemoryStore extends AutoCloseable {
   /** Forces all changes, and releases the store. A failure is logged. */
   @Override
   void close();
+
+  /** The measurements of this store; empty if it takes none. */
+  default Optional<DiskMetrics> diskMetrics() {
+    return Optional.empty();
+  }
 }

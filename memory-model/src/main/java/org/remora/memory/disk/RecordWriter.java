@@ -18,6 +18,7 @@ import org.remora.memory.files.DirectorySync;
 import org.remora.memory.files.DiskWatch;
 import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.IoErrors;
+import org.remora.memory.metrics.DiskMetrics;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
 
@@ -103,6 +104,8 @@ final class RecordWriter {
   /** A complete snapshot has everything up to this record. Older files are deleted. */
   private long covered;
 
+  final DiskMetrics metrics;
+
   private volatile long kept;
   private volatile boolean incomplete;
   private volatile String trouble = "";
@@ -152,6 +155,7 @@ final class RecordWriter {
       DiskWatch.Lane disk,
       long gatherMillis) {
     this.directory = directory;
+    metrics = new DiskMetrics(directory);
     this.forces = forces;
     this.gatherMillis = gatherMillis;
     this.spares = spares;
@@ -443,11 +447,14 @@ final class RecordWriter {
    * was never written. So the records in the file no longer count.
    */
   private void force(FileChannel to) throws IOException {
+    metrics.beforeForce();
     try {
       to.force(false);
     } catch (IOException e) {
       drop();
       throw e;
+    } finally {
+      metrics.afterForce();
     }
   }
 

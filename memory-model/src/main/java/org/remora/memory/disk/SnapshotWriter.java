@@ -34,6 +34,9 @@ final class SnapshotWriter {
   /** The snapshot that is on the disk, but lacks its name. Used by the worker only. */
   private @Nullable Job unnamed;
 
+  /** When the worker began its current snapshot. */
+  private long begunAt;
+
   /** A snapshot that waits to be written. */
   private record Job(long number, Iterator<Value> parts) {}
 
@@ -115,10 +118,13 @@ final class SnapshotWriter {
         Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
         DirectorySync.force(directory);
         lastBytes = Files.size(file);
+        records.metrics.setSnapshotBytes(lastBytes);
+        records.metrics.snapshots().record(platform.nanoTime() - begunAt, 1);
         records.coveredUpTo(job.number);
         disk.end(); // Freeing large files takes long on a sound disk, too.
         deleteBefore(job.number);
       } else {
+        begunAt = platform.nanoTime();
         mark(); // First: once the snapshot has its name, a start deletes older unmarked ones.
         if (write(unfinished, job)) {
           unnamed = job;

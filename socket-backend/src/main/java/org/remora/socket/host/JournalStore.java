@@ -3,6 +3,7 @@ package org.remora.socket.host;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Permission;
@@ -10,6 +11,7 @@ import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
 import org.remora.memory.disk.MemoryStore;
+import org.remora.memory.metrics.DiskMetrics;
 import org.remora.socket.Durability;
 import org.remora.socket.journal.FullException;
 import org.remora.socket.journal.Journal;
@@ -40,6 +42,11 @@ public final class JournalStore implements MemoryStore {
   @Override
   public long incarnation() {
     return journal.incarnation();
+  }
+
+  @Override
+  public Optional<DiskMetrics> diskMetrics() {
+    return Optional.of(journal.metrics);
   }
 
   @Override

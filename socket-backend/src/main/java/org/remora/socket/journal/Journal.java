@@ -16,6 +16,7 @@ import org.remora.memory.Value;
 import org.remora.memory.files.DirectorySync;
 import org.remora.memory.files.LargeFiles;
 import org.remora.memory.files.OperatingSystem;
+import org.remora.memory.metrics.DiskMetrics;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
 import org.remora.memory.remote.Authentication;
@@ -103,6 +104,9 @@ public final class Journal {
     boolean writeNext(JournalFile copy) throws IOException;
   }
 
+  /** The measurements of this journal. */
+  public final DiskMetrics metrics;
+
   private final JournalLock lock;
   private final Path file;
   private final Durability.Policy policy;
@@ -153,6 +157,7 @@ public final class Journal {
     this.rules = rules;
     this.lock = lock;
     file = lock.file;
+    metrics = new DiskMetrics(file);
     policy = durability.policy();
     this.number = number;
     this.incarnation = incarnation;
@@ -413,12 +418,14 @@ public final class Journal {
       }
       Throwable error = null;
       watch.forces.begin();
+      metrics.beforeForce();
       try {
         mine.force(from, end);
       } catch (IOException | RuntimeException | Error e) {
         error = e;
       }
       watch.forces.end();
+      metrics.afterForce();
       synchronized (this) {
         if (current() == mine && error != null) {
           fail("forcing " + file + " to the disk failed", error);

@@ -1,0 +1,66 @@
+package org.remora.memory.metrics;
+
+import java.nio.file.Path;
+import org.remora.memory.platform.Platform;
+
+/**
+ * The measurements of a replica's store or a memory's journal. Only the owner of the files records
+ * them. Any thread may read them, and no method waits for the disk.
+ */
+public final class DiskMetrics {
+  private static final long IDLE = Long.MIN_VALUE;
+
+  private final Platform platform = Platform.current();
+  private final Path path;
+  private final Histogram forces = new Histogram();
+  private final Histogram snapshots = new Histogram();
+  private volatile long forcingSince = IDLE;
+  private volatile long snapshotBytes;
+
+  /** Empty measurements of a file or directory. */
+  public DiskMetrics(Path path) {
+    this.path = path;
+  }
+
+  /** The file or directory. */
+  public Path path() {
+    return path;
+  }
+
+  /** Records the start of a forced write. Only one may run at a time. */
+  public void beforeForce() {
+    forcingSince = platform.nanoTime();
+  }
+
+  /** Records the end of that write, successful or not. */
+  public void afterForce() {
+    forces.record(forcingNanos(), 1);
+    forcingSince = IDLE;
+  }
+
+  /** The durations of the forced writes of records that have ended. */
+  public Histogram forces() {
+    return forces;
+  }
+
+  /** The age of the running forced write, in nanoseconds; 0 if there is none. */
+  public long forcingNanos() {
+    long since = forcingSince;
+    return since == IDLE ? 0 : platform.nanoTime() - since;
+  }
+
+  /** The times that complete snapshots took to write. A journal has none. */
+  public Histogram snapshots() {
+    return snapshots;
+  }
+
+  /** The size of the newest snapshot's file; 0 if there is none. */
+  public long snapshotBytes() {
+    return snapshotBytes;
+  }
+
+  /** Records the size of a snapshot that was written, or found at the start. */
+  public void setSnapshotBytes(long bytes) {
+    snapshotBytes = bytes;
+  }
+}
