@@ -16,6 +16,7 @@ module org.remora.crash {
       org.remora.checking;
   exports org.remora.log;
   exports org.remora.log.internal to
+      org.remora.admin,
       org.remora.byzantine,
       org.remora.coordination;
 }

@@ -14,6 +14,7 @@ import org.remora.crash.log.StateMachine;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.memory.Node;
+import org.remora.memory.metrics.DiskMetrics;
 
 /**
  * One running member of a {@link Group}. It owns a replica, the replica's connections and store,
@@ -96,6 +97,16 @@ public class Member implements AutoCloseable {
    */
   public final Optional<ReplicaMetrics> metrics() {
     return Optional.ofNullable(metrics);
+  }
+
+  /** The measurements of the replica's store; empty if it has none. */
+  public final Optional<DiskMetrics> storeMetrics() {
+    return Optional.ofNullable(resources.store);
+  }
+
+  /** The measurements of the journal; empty unless this member hosts a memory that has one. */
+  public final Optional<DiskMetrics> journalMetrics() {
+    return Optional.ofNullable(resources.journal);
   }
 
   /**

@@ -299,6 +299,7 @@ public final class MemberStarter {
 
   private Archive openStore(Resources held) throws IOException {
     Archive archive = held.add(Starts.archive(group, self));
+    held.store = archive instanceof FileArchive files ? files.metrics() : null;
     if (forTests && archive instanceof FileArchive files) {
       files.snapshotAfter(0);
     }
@@ -311,6 +312,7 @@ public final class MemberStarter {
       if (archive instanceof FileArchive files) {
         files.alsoWatch(memory);
       }
+      held.journal = memory.diskMetrics().orElse(null);
       Endpoint announced = group.memories().get(self - 1);
       if (memory instanceof MemoryHost host && announced.port() == 0 && announced.host() != null) {
         group = group.withMemoryAt(self, Endpoint.tcp(announced.host(), host.endpoint().port()));

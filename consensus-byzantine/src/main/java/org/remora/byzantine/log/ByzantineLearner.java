@@ -18,6 +18,7 @@ import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.log.Origin;
 import org.remora.log.internal.Arguments;
+import org.remora.log.internal.Meters;
 import org.remora.memory.Calls;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
@@ -53,6 +54,7 @@ public final class ByzantineLearner implements Log, Backups {
   private final StateMachine machine;
   private final int commandBytes;
   private final Calls calls;
+  private final Meters meters = new Meters();
 
   /** The callers of {@link #close}. While there are any, new requests are refused. */
   private final List<CompletableFuture<@Nullable Void>> closing = new ArrayList<>();
@@ -141,6 +143,17 @@ public final class ByzantineLearner implements Log, Backups {
   }
 
   @Override
+  public <T> Optional<T> feature(Class<T> kind) {
+    return kind == Meters.Feature.class
+        ? Optional.of(kind.cast(new Meters.Feature(meters, this::lag)))
+        : Log.super.feature(kind);
+  }
+
+  private CompletableFuture<Long> lag() {
+    return calls.ask(entries -> entries.complete(learner().lag()));
+  }
+
+  @Override
   public boolean toleratesLies() {
     return true;
   }
@@ -148,20 +161,23 @@ public final class ByzantineLearner implements Log, Backups {
   @Override
   public CompletableFuture<Value> append(Value command) {
     Arguments.checkCommand(command, commandBytes);
-    return ask(result -> learner().submissions.append(command, 0, result));
+    return ask(meters.command(result -> learner().submissions.append(command, 0, result)));
   }
 
   @Override
   public CompletableFuture<Value> append(Value command, long waitNanosMax) {
     Arguments.checkCommand(command, commandBytes);
     Arguments.checkWait(waitNanosMax);
-    return ask(result -> learner().submissions.append(command, waitNanosMax, result));
+    return ask(
+        meters.command(result -> learner().submissions.append(command, waitNanosMax, result)));
   }
 
   @Override
   public CompletableFuture<Value> read(Value question) {
     Objects.requireNonNull(question);
-    return ask(answer -> afterBarrier(answer, () -> learner().executor.query(question, answer)));
+    return ask(
+        meters.read(
+            answer -> afterBarrier(answer, () -> learner().executor.query(question, answer))));
   }
 
   @Override
@@ -185,7 +201,8 @@ public final class ByzantineLearner implements Log, Backups {
     try {
       if (!failsAsStopped(copy)) {
         long index = learner().executor.lastApplied();
-        copy.complete(new CapturedState(index, machine.capture(), log.region().name()));
+        copy.complete(
+            new CapturedState(index, meters.capture(machine::capture), log.region().name()));
       }
     } catch (Throwable thrown) { // goes to the caller: a copy changes nothing
       copy.completeExceptionally(thrown);

@@ -97,7 +97,9 @@ final class Captures {
     try {
       taker.accept(
           new CapturedState(
-              core.executor.lastApplied(), core.machine.capture(), core.context.region().name()));
+              core.executor.lastApplied(),
+              core.executor.meters.capture(core.machine::capture),
+              core.context.region().name()));
     } catch (Throwable thrown) { // goes to the caller: a copy changes nothing
       copy.completeExceptionally(thrown);
     }

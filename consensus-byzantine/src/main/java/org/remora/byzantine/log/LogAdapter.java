@@ -28,6 +28,7 @@ import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.log.SignedRequests;
 import org.remora.log.internal.Arguments;
+import org.remora.log.internal.Meters;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Calls;
 import org.remora.memory.Clock;
@@ -49,6 +50,7 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
   private final HealthMonitor monitor;
   private final Captures captures;
   private final Calls calls;
+  private final Meters meters;
 
   /** The commands that wait for room, in their order. */
   private final Set<Waiting> waiting = new LinkedHashSet<>();
@@ -74,6 +76,7 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
 
   LogAdapter(Core core) {
     this.core = core;
+    meters = core.executor.meters;
     process = core.context.process();
     monitor = new HealthMonitor(core);
     captures = new Captures(core);
@@ -124,9 +127,18 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
 
   @Override
   public <T> Optional<T> feature(Class<T> kind) {
+    if (kind == Meters.Feature.class) {
+      return Optional.of(kind.cast(new Meters.Feature(meters, () -> calls.ask(this::lag))));
+    }
     return kind == SignedRequests.class
         ? Optional.of(kind.cast(signedRequests))
         : Log.super.feature(kind);
+  }
+
+  private void lag(CompletableFuture<Long> entries) {
+    long proven = Math.max(core.status.certified(), core.checkpoints.index());
+    long decided = Math.max(proven, core.history.decided().index);
+    entries.complete(Math.max(0, decided - core.executor.lastApplied()));
   }
 
   // ---- Requests.
@@ -134,7 +146,7 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
   @Override
   public CompletableFuture<Value> append(Value command) {
     Arguments.checkCommand(command, commandBytes());
-    return ask(result -> send(command, result));
+    return ask(meters.command(result -> send(command, result)));
   }
 
   @Override
@@ -142,15 +154,16 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
     Arguments.checkCommand(command, commandBytes());
     Arguments.checkWait(waitNanosMax);
     return ask(
-        result -> {
-          if (waiting.isEmpty() && !core.requests.isFull()) {
-            send(command, result);
-          } else if (waiting.size() >= QUEUE_MAX) {
-            overloaded(result, "command rejected: " + QUEUE_MAX + " commands wait for room");
-          } else {
-            hold(new Waiting(command, result), waitNanosMax);
-          }
-        });
+        meters.command(
+            result -> {
+              if (waiting.isEmpty() && !core.requests.isFull()) {
+                send(command, result);
+              } else if (waiting.size() >= QUEUE_MAX) {
+                overloaded(result, "command rejected: " + QUEUE_MAX + " commands wait for room");
+              } else {
+                hold(new Waiting(command, result), waitNanosMax);
+              }
+            }));
   }
 
   private void hold(Waiting held, long nanos) {
@@ -173,16 +186,17 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
   public CompletableFuture<Value> read(Value question) {
     Objects.requireNonNull(question);
     return ask(
-        answer -> {
-          if (reading >= QUEUE_MAX) {
-            overloaded(answer, QUEUE_MAX + " reads are unanswered");
-            return;
-          }
-          reading++;
-          CompletableFuture<Value> relay = relay(answer, LogAdapter::ofReplica);
-          var unused = relay.whenComplete((result, thrown) -> reading--);
-          core.reads.read(question, relay);
-        });
+        meters.read(
+            answer -> {
+              if (reading >= QUEUE_MAX) {
+                overloaded(answer, QUEUE_MAX + " reads are unanswered");
+                return;
+              }
+              reading++;
+              CompletableFuture<Value> relay = relay(answer, LogAdapter::ofReplica);
+              var unused = relay.whenComplete((result, thrown) -> reading--);
+              core.reads.read(question, relay);
+            }));
   }
 
   @Override
@@ -352,6 +366,9 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
       return;
     }
     monitor.changed();
+    if (core.status.hasBegun()) {
+      meters.inTerm(core.status.epoch());
+    }
     if (!advances && !(waiting.isEmpty() && closing.isEmpty())) {
       advances = true; // not at once, because an entry may be half applied
       process.execute(this::advance);

@@ -14,6 +14,7 @@ import org.remora.log.LeadershipListener;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.log.internal.Arguments;
+import org.remora.log.internal.Meters;
 import org.remora.memory.Calls;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.LoopFuture;
@@ -37,10 +38,12 @@ public final class Replica
   private final ProcessContext process;
   private final LogCore core;
   private final Calls calls;
+  private final Meters meters;
 
   Replica(ProcessContext process, LogCore core) {
     this.process = process;
     this.core = core;
+    meters = core.state.machine().meters;
     calls =
         new Calls(
             process, core::processEnded, why -> new ClosedReplicaException(LogCore.endOf(why)));
@@ -56,6 +59,18 @@ public final class Replica
   }
 
   @Override
+  public <T> Optional<T> feature(Class<T> kind) {
+    return kind == Meters.Feature.class
+        ? Optional.of(kind.cast(new Meters.Feature(meters, this::lag)))
+        : Log.super.feature(kind);
+  }
+
+  private CompletableFuture<Long> lag() {
+    return this.<ReplicaStatus>ask(status -> status.complete(core.status()))
+        .thenApply(status -> status.decided() - status.applied());
+  }
+
+  @Override
   public boolean toleratesLies() {
     return false;
   }
@@ -63,7 +78,9 @@ public final class Replica
   @Override
   public CompletableFuture<Value> append(Value command) {
     check(command);
-    return ask(result -> core.requests.appends().append(Command.Kind.APPLY, command, result));
+    return ask(
+        meters.command(
+            result -> core.requests.appends().append(Command.Kind.APPLY, command, result)));
   }
 
   /**
@@ -90,7 +107,9 @@ public final class Replica
   public CompletableFuture<Value> append(Value command, long waitNanosMax) {
     check(command);
     Arguments.checkWait(waitNanosMax);
-    return ask(result -> core.requests.appends().appendInTime(command, waitNanosMax, result));
+    return ask(
+        meters.command(
+            result -> core.requests.appends().appendInTime(command, waitNanosMax, result)));
   }
 
   /**
@@ -158,7 +177,7 @@ public final class Replica
   @Override
   public CompletableFuture<Value> read(Value question) {
     Objects.requireNonNull(question);
-    return ask(answer -> core.requests.reads().read(question, answer));
+    return ask(meters.read(answer -> core.requests.reads().read(question, answer)));
   }
 
   /**
@@ -205,8 +224,9 @@ public final class Replica
               + sequence);
     }
     return ask(
-        result ->
-            core.requests.appends().append(session, sequence, answeredBelow, command, result));
+        meters.command(
+            result ->
+                core.requests.appends().append(session, sequence, answeredBelow, command, result)));
   }
 
   @Override
@@ -388,7 +408,7 @@ public final class Replica
     /** As {@link Replica#append(Value)}, in this session. */
     public CompletableFuture<Value> append(Value command) {
       check(command);
-      return ask(result -> core.requests.appends().append(id, command, result));
+      return ask(meters.command(result -> core.requests.appends().append(id, command, result)));
     }
   }
 }

@@ -366,6 +366,11 @@ public final class Learner {
     return sources.liars();
   }
 
+  /** The number of entries that are known to be decided, and not applied yet. */
+  public long lag() {
+    return Math.max(reports.reached(), states.newestIndex()) - reports.index();
+  }
+
   /** The status, after a barrier has {@code passed} in time, or has not. */
   public LogStatus status(boolean passed) {
     List<Integer> silent = sources.silent();

@@ -105,6 +105,18 @@ final class Reports {
     return null;
   }
 
+  /**
+   * The highest index that f + 1 replicas have reached by their reports, so liars cannot raise it.
+   */
+  long reached() {
+    long[] last =
+        said.stream()
+            .mapToLong(each -> each.hashes.isEmpty() ? index : each.hashes.lastKey())
+            .sorted()
+            .toArray();
+    return last[last.length - needed];
+  }
+
   /** Takes the next entry; null if it is not known to be decided, or has not arrived. */
   @Nullable Value take() {
     Value hash = decided();

@@ -67,6 +67,11 @@ final class StateFetcher extends ChunkFetcher {
     return stable != null && stable.index() > reports.index();
   }
 
+  /** The index of the newest proven checkpoint; 0 if there is none. */
+  long newestIndex() {
+    return stable == null ? 0 : stable.index();
+  }
+
   /** Starts a transfer, unless one is under way or would not help. */
   void begin() {
     if (isAhead()) {

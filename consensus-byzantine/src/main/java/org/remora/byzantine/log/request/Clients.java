@@ -101,9 +101,9 @@ public final class Clients {
 
   private void serve(Request request, CompletableFuture<Value> reply) {
     if (request.number() == 0) {
-      ask(request, reply);
+      executor.meters.read(timed -> ask(request, timed)).accept(reply);
     } else {
-      requests.order(request, reply);
+      executor.meters.command(timed -> requests.order(request, timed)).accept(reply);
     }
   }
 

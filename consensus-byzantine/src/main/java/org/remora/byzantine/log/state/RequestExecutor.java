@@ -24,6 +24,7 @@ import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
+import org.remora.log.internal.Meters;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.Signer;
@@ -49,6 +50,9 @@ public final class RequestExecutor {
 
   /** The {@link Answer#failure} of a result that was discarded. No class has this name. */
   public static final String DISCARDED = "-";
+
+  /** The measurements of this replica. */
+  public final Meters meters = new Meters();
 
   private final Config config;
   private final ByzantineLogRules rules;
@@ -184,7 +188,7 @@ public final class RequestExecutor {
         successor == null
             ? List.of(writer.toValue())
             : List.of(new ValueWriter().putValue(next).toValue(), writer.toValue());
-    return Parts.concat(List.of(own.iterator(), machine.capture()));
+    return Parts.concat(List.of(own.iterator(), meters.capture(machine::capture)));
   }
 
   private void putSessions(ValueWriter writer, int sender) {

@@ -10,6 +10,7 @@ import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.Command;
 import org.remora.log.Origin;
+import org.remora.log.internal.Meters;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Value;
 import org.slf4j.Logger;
@@ -27,6 +28,9 @@ public final class UserMachine {
 
   /** The shortest time between two log lines about failed commands, or about failed reads. */
   private static final long LOG_NANOS = 1_000_000_000L;
+
+  /** The measurements of this replica. */
+  public final Meters meters = new Meters();
 
   private final LogContext core;
   private final StateMachine machine;
@@ -121,7 +125,7 @@ public final class UserMachine {
 
   /** The present state, in parts that any thread may take. Throws what the user's code throws. */
   public Iterator<Value> capture() {
-    return Objects.requireNonNull(machine.capture(), "capture returned null");
+    return Objects.requireNonNull(meters.capture(machine::capture), "capture returned null");
   }
 
   /** As below, with the parts of a captured state. */
