@@ -4,6 +4,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.remora.admin.AdminServer;
 import org.remora.admin.Response;
 import org.remora.admin.Route;
@@ -19,6 +20,48 @@ final class CoordinationRoutes {
   /** ZooKeeper gives these to Prometheus as summaries, and as five figures in {@code mntr}. */
   private static final List<String> SUMMARIES = List.of("readlatency", "updatelatency");
 
+  private static final Map<String, String> HELP =
+      """
+      approximate_data_size       | Bytes of all paths and data
+      auth_failed_count           | Failed logins
+      avg_latency                 | Mean time of a request, in milliseconds
+      batches_appended            | Batches of requests appended to the log
+      bytes_received_count        | Bytes received from clients
+      connection_request_count    | Connections that clients have opened
+      ephemerals_count            | Ephemeral nodes
+      followers                   | The earlier name of learners
+      global_sessions             | Open sessions in the whole group
+      last_client_response_size   | Bytes of the last response
+      leader_uptime               | Milliseconds since this server became the leader
+      learners                    | Other servers that keep up with this leader
+      local_sessions              | Always 0, because all sessions are global
+      max_client_response_size    | Bytes of the largest response
+      max_file_descriptor_count   | The limit of open file descriptors
+      max_latency                 | Longest time of a request, in milliseconds
+      min_client_response_size    | Bytes of the smallest response
+      min_latency                 | Shortest time of a request, in milliseconds
+      num_alive_connections       | Open connections of clients
+      open_file_descriptor_count  | Open file descriptors
+      outstanding_requests        | Requests that wait for the log
+      packets_received            | Packets received from clients
+      packets_sent                | Packets sent to clients
+      pending_syncs               | Always 0, because a sync is an entry of the log
+      quorum_size                 | Replicas that are members of the group
+      readlatency                 | Time of a read, in milliseconds
+      response_bytes              | Bytes sent to clients
+      stale_sessions_expired      | Sessions that have expired
+      synced_followers            | Followers that keep up with this leader
+      synced_non_voting_followers | Always 0, because they count as followers
+      synced_observers            | Always 0, because observers count as followers
+      updatelatency               | Time of a write, in milliseconds
+      uptime                      | Milliseconds since the start of this server
+      watch_count                 | Watches at this server
+      znode_count                 | Nodes in the tree
+      """
+          .lines()
+          .map(line -> line.split(" +\\| ", 2))
+          .collect(Collectors.toMap(row -> row[0], row -> row[1]));
+
   private CoordinationRoutes() {}
 
   static AdminServer.Builder addTo(AdminServer.Builder port, CoordinationServer server) {
@@ -33,11 +76,11 @@ final class CoordinationRoutes {
     figures.forEach(
         (name, value) -> {
           if (value instanceof Number number && SUMMARIES.stream().noneMatch(name::endsWith)) {
-            text.gauge(name, number);
+            text.family(name, "gauge", help(name)).sample(name, Map.of(), number);
           }
         });
     for (String name : SUMMARIES) {
-      text.type(name, "summary")
+      text.family(name, "summary", help(name))
           .sample(name + "_count", Map.of(), number(figures, "cnt_" + name))
           .sample(name + "_sum", Map.of(), number(figures, "sum_" + name));
     }
@@ -57,6 +100,10 @@ final class CoordinationRoutes {
               int status = fields.get("command") == null ? 404 : 200;
               return Response.json(status, JsonText.pretty(json -> JsonText.write(fields, json)));
             });
+  }
+
+  private static String help(String name) {
+    return HELP.getOrDefault(name, "The figure zk_" + name + " of mntr");
   }
 
   private static Number number(Map<String, Object> figures, String name) {

@@ -1,6 +1,7 @@
 package org.remora.apps.group;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -226,6 +227,14 @@ public final class MemoryCommand implements Callable<Integer> {
   private Durability.@Nullable Policy fsync;
 
   @Option(
+      names = "--metrics",
+      paramLabel = "ADDRESS",
+      description =
+          "Serves /metrics for Prometheus over HTTP, without a login: PORT for this machine only,"
+              + " or tcp:HOST:PORT.")
+  private @Nullable String metrics;
+
+  @Option(
       names = "--json",
       description =
           "Print JSON: one object with the address at start-up, and one with statistics at"
@@ -244,8 +253,11 @@ public final class MemoryCommand implements Callable<Integer> {
     }
     try (Ending ending = new Ending(spec)) {
       MemorySettings given = new MemorySettings(sources);
+      InetSocketAddress port = given.metrics().orElse(null);
       ServiceHost host =
-          group == null ? ServiceHost.adopt(keep(start(given))) : ofGroup(group, given, sources);
+          group == null
+              ? ServiceHost.adopt(keep(start(given)), port)
+              : ofGroup(group, given, sources);
       int code =
           new Hosting()
               .run(spec, ending, host, () -> Optional.ofNullable(newest).map(this::started), false);
@@ -322,7 +334,11 @@ public final class MemoryCommand implements Callable<Integer> {
         Group.readAsWritten(path, given.has("transport") ? Names.of(given.transport()) : null);
     file.number("--number", memory, file.memories().size());
     HostDefined.regions(given); // refuses the options that need --define
-    return ServiceHost.start(file, memory, in -> keep(Successions.startMemory(in, sources)));
+    return ServiceHost.start(
+        file,
+        memory,
+        in -> keep(Successions.startMemory(in, sources)),
+        given.metrics().orElse(null));
   }
 
   /** How a memory behind an RDMA card authenticates processes. */
@@ -373,7 +389,8 @@ public final class MemoryCommand implements Callable<Integer> {
         .with("regions-max", regionsMax)
         .with("connections-max", connectionsMax)
         .with("store", store)
-        .with("fsync", fsync);
+        .with("fsync", fsync)
+        .with("metrics", metrics);
   }
 
   private String started(HostedMemory memory) {

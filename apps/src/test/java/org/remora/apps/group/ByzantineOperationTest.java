@@ -166,7 +166,8 @@ class ByzantineOperationTest {
 
     memories.get(2).close();
     awaitPage("/health", "200 DEGRADED");
-    awaitPage("/metrics", "remora_log_memories_silent{process=\"1\"} 1");
+    String label = GroupFile.read(file).label();
+    awaitPage("/metrics", "remora_log_memories_silent{group=\"" + label + "\",process=\"1\"} 1");
     assertThat(Ran.remora("client --patience 1 status --wait-ready --group " + file).err())
         .contains("not ready in 1 s");
     memories.get(1).close();

@@ -326,6 +326,19 @@ public final class GroupFile implements Group {
     return id;
   }
 
+  /** The name of the group in metrics. It stays the same when a replica is replaced. */
+  public String label() {
+    if (step != null) {
+      return step.before().label();
+    }
+    return id != 0 || toleratesLies() ? Ownership.nameOf(this) : replicas.get(0).toString();
+  }
+
+  /** The address at which a memory that runs alone serves its metrics, if it has one. */
+  public Optional<InetSocketAddress> memoryMetrics(int memory) {
+    return new MemorySettings(List.of(memory(memory))).metrics();
+  }
+
   /** The transport between the members. */
   Transport transport() {
     return transport;

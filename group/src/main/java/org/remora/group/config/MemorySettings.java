@@ -26,7 +26,8 @@ public final class MemorySettings {
 
   /** The keys that a memory's entry in a group file may have, besides its address. */
   public static final Set<String> KEYS =
-      Set.of("definers", "bytes-max", "regions-max", "connections-max", "store", "fsync");
+      Set.of(
+          "definers", "bytes-max", "regions-max", "connections-max", "store", "fsync", "metrics");
 
   /** Those of them that memories over RDMA do not support. */
   static final List<String> SOCKETS_ONLY = List.of("connections-max");
@@ -50,6 +51,13 @@ public final class MemorySettings {
       }
     }
     throw new GroupException("--" + key + " is needed");
+  }
+
+  /** The address at which the memory serves its metrics, if it has one. */
+  public Optional<InetSocketAddress> metrics() {
+    return has("metrics")
+        ? Optional.of(source("metrics").value("metrics", ListenAddress::forClients))
+        : Optional.empty();
   }
 
   /** The number of the memory. */

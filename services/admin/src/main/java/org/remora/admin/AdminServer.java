@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.time.Duration;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.metrics.MetricsPage;
 import org.remora.admin.signed.SignedRoutes;
 import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.DetailedStatus;
@@ -70,7 +71,7 @@ public final class AdminServer implements AutoCloseable {
   public static Builder of(Member member) {
     Builder builder = new Builder(member.log(), Access.ofReplica(member.group(), member.number()));
     member.group().boundAdmin(member.number()).ifPresent(builder::listen);
-    member.metrics().ifPresent(builder::metrics);
+    builder.page.add(member);
     member.stateLimit().ifPresent(builder::stateLimit);
     if (member.log().toleratesLies() && SignedRoutes.areServedIn(member.group())) {
       SignedRoutes.of(member, builder.access).forEach(builder::route);
@@ -99,17 +100,12 @@ public final class AdminServer implements AutoCloseable {
    * Not thread-safe, and not to be changed after {@link #start}.
    */
   public static final class Builder {
-    /** The first request for metrics loads their libraries. */
-    private static final Duration METRICS_MAX = Duration.ofSeconds(10);
-
     private final Log log;
     private Access access;
     final List<InetSocketAddress> addresses = new ArrayList<>();
-    private final List<MeterBinder> meters = new ArrayList<>();
+    final MetricsPage page;
     private final List<Route> routes = new ArrayList<>();
     private final List<String> open = new ArrayList<>();
-    private Supplier<CompletableFuture<String>> metricsText =
-        () -> CompletableFuture.completedFuture("");
     private Supplier<Optional<String>> waitsFor = Optional::empty;
     private @Nullable Value question;
     private @Nullable StateLimit stateLimit;
@@ -118,6 +114,7 @@ public final class AdminServer implements AutoCloseable {
 
     Builder(Log log, Access access) {
       this.log = log;
+      page = new MetricsPage("process", log.process());
       this.access = access;
     }
 
@@ -168,13 +165,25 @@ public final class AdminServer implements AutoCloseable {
 
     /** Adds meters to {@code /metrics}. */
     public Builder metrics(MeterBinder figures) {
-      meters.add(figures);
+      page.add(figures);
       return this;
     }
 
     /** Begins {@code /metrics} with whole lines in the text format of Prometheus. */
     public Builder metricsText(Supplier<CompletableFuture<String>> lines) {
-      metricsText = lines;
+      page.beginWith(lines);
+      return this;
+    }
+
+    /**
+     * Adds the size of a service's own file or directory to {@code /metrics}, with the free space
+     * there.
+     *
+     * @param name the value of the label {@code files}
+     * @throws IllegalArgumentException if that name is taken
+     */
+    public Builder metricsOfFiles(String name, Path path) {
+      page.addFiles(name, path);
       return this;
     }
 
@@ -242,12 +251,12 @@ public final class AdminServer implements AutoCloseable {
         throw new IllegalArgumentException(
             name + " has no admin port: give it 'admin: PORT' in the group");
       }
-      MetricsPage page = new MetricsPage(List.copyOf(meters), log);
+      page.measure(log, status -> health(status).thenApply(Health::word));
       List<Route> all = new ArrayList<>(new LogRoutes(log).all());
       all.add(Route.of("GET", "/health", request -> health()));
       all.add(Route.of("GET", "/ready", request -> health()).open());
       all.add(Route.of("GET", "/status", request -> status()));
-      all.add(Route.of("GET", "/metrics", request -> metrics(page)).timeout(METRICS_MAX));
+      all.add(page.route());
       all.addAll(routes);
       for (String path : open) {
         if (all.stream().noneMatch(route -> route.pattern().equals(path))) {
@@ -259,26 +268,19 @@ public final class AdminServer implements AutoCloseable {
     }
 
     private CompletableFuture<Response> health() {
+      return log.summary().thenCompose(this::health).thenApply(Health::response);
+    }
+
+    private CompletableFuture<Health> health(LogStatus status) {
       Value asked = stateWaitsFor == null ? null : question;
-      return log.summary()
-          .thenCompose(
-              status ->
-                  asked != null && status.health().serves()
-                      ? log.readStale(asked).thenApply(answer -> health(status, answer))
-                      : CompletableFuture.completedFuture(Health.of(status, waitsFor.get())))
-          .thenApply(Health::response);
+      return asked != null && status.health().serves()
+          ? log.readStale(asked).thenApply(answer -> health(status, answer))
+          : CompletableFuture.completedFuture(Health.of(status, waitsFor.get()));
     }
 
     private Health health(LogStatus status, Value answer) {
       Optional<String> ofState = Optional.ofNullable(stateWaitsFor).flatMap(f -> f.apply(answer));
       return Health.of(status, waitsFor.get().or(() -> ofState));
-    }
-
-    private CompletableFuture<Response> metrics(MetricsPage page) {
-      return metricsText
-          .get()
-          .thenCombine(
-              page.text(), (own, all) -> Response.of(200, MetricsPage.TYPE, Value.of(own + all)));
     }
 
     private CompletableFuture<Response> status() {

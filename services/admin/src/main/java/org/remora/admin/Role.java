@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
+import org.remora.admin.metrics.MetricsPage;
 import org.remora.admin.signed.Follower;
 import org.remora.admin.signed.SignedRoutes;
 import org.remora.group.Group;
@@ -41,6 +42,7 @@ abstract class Role {
   @Nullable Follower follower;
 
   private final @Nullable Group first;
+  private @Nullable InetSocketAddress metrics;
 
   Role(String name, @Nullable Group first, @Nullable HostedService service) {
     this.name = name;
@@ -100,6 +102,22 @@ abstract class Role {
   /** Starts the memory that is no part of a member; null if there is none. */
   @Nullable Host startMemory() throws IOException {
     return null;
+  }
+
+  /** Opens the port for the metrics of a memory that runs alone; null if it has none. */
+  @Nullable HttpPort serveMetrics(Host memory) throws IOException {
+    Group newest = first == null ? null : group();
+    InetSocketAddress address =
+        metrics != null || newest == null
+            ? metrics
+            : GroupFile.of(newest).memoryMetrics(memory.number()).orElse(null);
+    return address == null ? null : MetricsPage.serve(memory, newest, address);
+  }
+
+  /** Gives a memory this address for its metrics, in place of the group's; null changes nothing. */
+  final Role withMetricsAt(@Nullable InetSocketAddress address) {
+    metrics = address;
+    return this;
   }
 
   /** Waits until the member may start. Returns false if the host must stop, or has moved again. */
@@ -203,6 +221,9 @@ abstract class Role {
     @Override
     Member startMember(HostedService hosted) throws IOException {
       hasRun = true;
+      if (starter.hostsMemory() && GroupFile.of(group()).memoryMetrics(self).isPresent()) {
+        say("ignores 'metrics' of the memory that it hosts: its admin port has those metrics");
+      }
       MemberStarter newest = succeeds() ? starter.in(group()).withMemory(false) : starter;
       return newest.start(hosted.machine(group()));
     }
@@ -273,6 +294,7 @@ abstract class Role {
       new SecureRandom().nextBytes(key);
       AdminServer.Builder port = new AdminServer.Builder(member.log(), Access.ofKey(key));
       member.stateLimit().ifPresent(port::stateLimit);
+      port.page.add(member);
       return port;
     }
 

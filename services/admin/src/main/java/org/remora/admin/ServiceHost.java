@@ -3,6 +3,7 @@ package org.remora.admin;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -81,13 +82,22 @@ public final class ServiceHost implements AutoCloseable {
   /** Starts the memory with this number, as by {@code newest -> newest.startMemory(number)}. */
   public static ServiceHost start(Group group, int number, MemoryStarter memory)
       throws IOException {
+    return start(group, number, memory, null);
+  }
+
+  /**
+   * Starts a memory that serves {@code /metrics} at this address; if null, at the group's, if any.
+   */
+  public static ServiceHost start(
+      Group group, int number, MemoryStarter memory, @Nullable InetSocketAddress metrics)
+      throws IOException {
     return start(
         new Role("memory " + number, group, null) {
           @Override
           Host startMemory() throws IOException {
             return memory.start(group());
           }
-        });
+        }.withMetricsAt(metrics));
   }
 
   private static ServiceHost start(Role role) throws IOException {
@@ -106,13 +116,19 @@ public final class ServiceHost implements AutoCloseable {
 
   /** Takes over a running memory, which follows no successor. */
   public static ServiceHost adopt(Host memory) throws IOException {
+    return adopt(memory, null);
+  }
+
+  /** Takes over a running memory, and serves its {@code /metrics} at this address, unless null. */
+  public static ServiceHost adopt(Host memory, @Nullable InetSocketAddress metrics)
+      throws IOException {
     return start(
         new Role("memory " + memory.number(), null, null) {
           @Override
           Host startMemory() {
             return memory;
           }
-        });
+        }.withMetricsAt(metrics));
   }
 
   /** Takes over a running replica, which follows no successor and has its state machine already. */
@@ -264,7 +280,9 @@ public final class ServiceHost implements AutoCloseable {
       try (Host own = role.startMemory()) {
         memory = own;
         if (role.service == null) {
-          watch(() -> false, POLL_MILLIS);
+          try (HttpPort metrics = role.serveMetrics(Objects.requireNonNull(own))) {
+            watch(() -> false, POLL_MILLIS);
+          }
         } else if (role.awaitGroup(role.service)) {
           serve(role.service);
         }
@@ -284,6 +302,9 @@ public final class ServiceHost implements AutoCloseable {
         member = running;
         if (watch(role.mayOpen(running), START_POLL_MILLIS)) {
           AdminServer.Builder port = role.port(running).waitsFor(service::obstacle);
+          if (memory != null) {
+            port.page.add(memory);
+          }
           service.open(running, port);
           admin = port.addresses.isEmpty() ? null : port.start();
           isOpen = true;

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -17,6 +18,8 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -172,6 +175,49 @@ class AdminServerTest {
     assertThat(ask(at, "GET /ready", false)).isEqualTo("200 UP");
     member.close();
     assertThat(ask(at, "GET /ready", false)).startsWith("503");
+  }
+
+  @Test
+  void aScrapeAnswersWhileTheEventLoopAndTheServiceHang() throws Exception {
+    Member member = kept(group(1).member(1).start(new Counter()));
+    CompletableFuture<String> disk = new CompletableFuture<>();
+    AtomicInteger asked = new AtomicInteger();
+    InetSocketAddress at =
+        kept(AdminServer.of(member)
+                .metricsOfFiles("own", folder.resolve("own"))
+                .metricsText(
+                    () -> {
+                      asked.incrementAndGet();
+                      return completedFuture(disk.join());
+                    })
+                .start())
+            .address();
+    member.log().append(Value.EMPTY).get(60, SECONDS);
+    kept(() -> disk.complete(""));
+    member.node().execute(disk::join);
+
+    for (int scrape = 0; scrape < 3; scrape++) {
+      assertThat(ask(at, "GET /metrics", true))
+          .startsWith("200")
+          .contains(
+              "\"NO_ANSWER\"} 1",
+              "\"service\"} 1",
+              "\"log\"} 1",
+              "\"disk\"} 1",
+              "\nremora_disk_force_pending_seconds{")
+          .containsPattern("remora_healthy\\{.*} 0\n")
+          .containsPattern("remora_log_command_seconds_count\\{.*} 1\n");
+    }
+    assertThat(asked).hasValue(1);
+
+    disk.complete("own 1\n");
+    Files.write(folder.resolve("own"), new byte[123]);
+    String page =
+        await("the health")
+            .until(
+                () -> ask(at, "GET /metrics", true),
+                all -> all.startsWith("200 own 1") && all.contains("\"UP\"} 1"));
+    assertThat(page).contains("files=\"own\"} 123\n").doesNotContainPattern("part=.*} 1");
   }
 
   @Test

@@ -258,6 +258,7 @@ public final class Orderer implements AutoCloseable {
       operations = port == null ? null : own(reports.start(port));
       admin
           .waitsFor(reports::problem)
+          .metricsOfFiles("blocks", settings.directory())
           .metricsText(() -> CompletableFuture.completedFuture(reports.metricsText()));
       repeat(worker, this::tick);
       repeat(

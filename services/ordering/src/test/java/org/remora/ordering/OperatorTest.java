@@ -240,8 +240,8 @@ class OperatorTest {
               "broadcast_processed_count{channel=\"unknown\",status=\"BAD_REQUEST\"",
               "deliver_blocks_sent{channel=\"c\",data_type=\"block\",filtered=\"false\"} ",
               "blockcutter_block_fill_duration_bucket{channel=\"c\",le=\"+Inf\"} ",
-              "participation_status{channel=\"c\"} 1\n",
-              "remora_certificate_warnings 0")
+              "participation_status{channel=\"c\"} 1\n")
+          .containsPattern("(?m)^remora_certificate_warnings(\\{group=.*})? 0$")
           .doesNotContain("invented");
     }
     await("health").until(() -> remora("/health"), "200 UP"::equals);

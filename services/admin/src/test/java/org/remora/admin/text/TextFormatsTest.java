@@ -32,4 +32,17 @@ class TextFormatsTest {
     assertThat(JsonText.line(json -> JsonText.write(fields, json)))
         .isEqualTo("{\"7\":[1,null,{\"a\":true},\"\\\"\"]}\n");
   }
+
+  @Test
+  void onlyRemorasSamplesGetALabelAndOnlyOnce() {
+    String page =
+        "# HELP remora_a A\nremora_a 1\nremora_b{x=\"1\"} 2\nremora_c{x=\"1\",g=\"own\"} 3\nuptime 4\n";
+    assertThat(PrometheusText.labelled(page, "g", "$1\"").lines())
+        .containsExactly(
+            "# HELP remora_a A",
+            "remora_a{g=\"$1\\\"\"} 1",
+            "remora_b{g=\"$1\\\"\",x=\"1\"} 2",
+            "remora_c{x=\"1\",g=\"own\"} 3",
+            "uptime 4");
+  }
 }

@@ -17,16 +17,46 @@ public final class Metrics {
   /** The upper bounds of a histogram's buckets, in seconds: the defaults of Prometheus. */
   private static final double[] BOUNDS = {.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10};
 
-  final Family processed = counter("broadcast_processed_count", "channel", "status", "type");
-  final Family validated = histogram("broadcast_validate_duration", "channel", "status", "type");
-  final Family enqueued = histogram("broadcast_enqueue_duration", "channel", "status", "type");
-  final Family opened = counter("deliver_streams_opened");
-  final Family closed = counter("deliver_streams_closed");
-  final Family received = counter("deliver_requests_received", "channel", "data_type", "filtered");
+  final Family processed =
+      counter("broadcast_processed_count", "Envelopes processed", "channel", "status", "type");
+  final Family validated =
+      histogram(
+          "broadcast_validate_duration",
+          "Seconds to validate an envelope",
+          "channel",
+          "status",
+          "type");
+  final Family enqueued =
+      histogram(
+          "broadcast_enqueue_duration",
+          "Seconds to enqueue an envelope",
+          "channel",
+          "status",
+          "type");
+  final Family opened = counter("deliver_streams_opened", "Deliver streams opened");
+  final Family closed = counter("deliver_streams_closed", "Deliver streams closed");
+  final Family received =
+      counter(
+          "deliver_requests_received",
+          "Deliver requests received",
+          "channel",
+          "data_type",
+          "filtered");
   final Family completed =
-      counter("deliver_requests_completed", "channel", "data_type", "filtered", "success");
-  final Family sent = counter("deliver_blocks_sent", "channel", "data_type", "filtered");
-  private final Family filled = histogram("blockcutter_block_fill_duration", "channel");
+      counter(
+          "deliver_requests_completed",
+          "Deliver requests completed",
+          "channel",
+          "data_type",
+          "filtered",
+          "success");
+  final Family sent =
+      counter("deliver_blocks_sent", "Blocks sent by Deliver", "channel", "data_type", "filtered");
+  private final Family filled =
+      histogram(
+          "blockcutter_block_fill_duration",
+          "Seconds from the first envelope of a block to its cut",
+          "channel");
 
   /** Creates metrics that have counted nothing. */
   public Metrics() {}
@@ -36,12 +66,12 @@ public final class Metrics {
     filled.of(channel).record(fillNanos);
   }
 
-  private static Family counter(String name, String... labels) {
-    return new Family(name, false, List.of(labels));
+  private static Family counter(String name, String help, String... labels) {
+    return new Family(name, help, false, List.of(labels));
   }
 
-  private static Family histogram(String name, String... labels) {
-    return new Family(name, true, List.of(labels));
+  private static Family histogram(String name, String help, String... labels) {
+    return new Family(name, help, true, List.of(labels));
   }
 
   void writeTo(PrometheusText text) {
@@ -52,12 +82,14 @@ public final class Metrics {
   /** The figures of one name. Clients must not be able to choose the values of its labels. */
   static final class Family {
     private final String name;
+    private final String help;
     private final boolean isHistogram;
     private final List<String> labels;
     private final Map<List<String>, Series> all = new ConcurrentHashMap<>();
 
-    private Family(String name, boolean isHistogram, List<String> labels) {
+    private Family(String name, String help, boolean isHistogram, List<String> labels) {
       this.name = name;
+      this.help = help;
       this.isHistogram = isHistogram;
       this.labels = labels;
     }
@@ -67,7 +99,7 @@ public final class Metrics {
     }
 
     private void writeTo(PrometheusText text) {
-      text.type(name, isHistogram ? "histogram" : "counter");
+      text.family(name, isHistogram ? "histogram" : "counter", help);
       all.forEach((values, series) -> write(text, values, series));
     }
 

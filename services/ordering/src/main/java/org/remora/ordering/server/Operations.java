@@ -166,25 +166,46 @@ public final class Operations {
     metrics.writeTo(text);
     List<Info> all = channels.infos();
     long leads = channels.log.leads() ? 1 : 0;
-    gauge(text, "ledger_blockchain_height", all, Info::height);
-    gauge(text, "participation_status", all, each -> each.state().number);
-    gauge(text, "participation_consensus_relation", all, each -> each.isConsenter() ? 1 : 2);
-    gauge(text, "consensus_etcdraft_is_leader", all, each -> leads);
+    gauge(text, "ledger_blockchain_height", "Blocks in the ledger", all, Info::height);
+    gauge(
+        text,
+        "participation_status",
+        "0 inactive, 1 active, 2 onboarding, 3 failed",
+        all,
+        each -> each.state().number);
+    gauge(
+        text,
+        "participation_consensus_relation",
+        "1 consenter, 2 follower",
+        all,
+        each -> each.isConsenter() ? 1 : 2);
+    gauge(text, "consensus_etcdraft_is_leader", "1 if this orderer leads", all, each -> leads);
     gauge(
         text,
         "consensus_etcdraft_committed_block_number",
+        "The number of the last block",
         all,
         each -> Math.max(each.height() - 1, 0));
-    text.gauge("fabric_version", "version", Map.of(VERSION, 1L));
-    text.gauge("remora_certificate_expiry_seconds", "use", certificates.expiries());
-    text.gauge("remora_certificate_warnings", certificates.warnings().size());
+    text.gauge(
+        "fabric_version", "Always 1; the label has the version", "version", Map.of(VERSION, 1L));
+    text.gauge(
+        "remora_certificate_expiry_seconds",
+        "When a certificate expires, in seconds since 1970",
+        "use",
+        certificates.expiries());
+    text.family("remora_certificate_warnings", "gauge", "Current warnings about certificates")
+        .sample("remora_certificate_warnings", Map.of(), certificates.warnings().size());
     return text.toString();
   }
 
   private static void gauge(
-      PrometheusText text, String name, List<Info> channels, ToLongFunction<Info> figure) {
+      PrometheusText text,
+      String name,
+      String help,
+      List<Info> channels,
+      ToLongFunction<Info> figure) {
     Map<String, Long> values = new LinkedHashMap<>();
     channels.forEach(each -> values.put(each.name(), figure.applyAsLong(each)));
-    text.gauge(name, "channel", values);
+    text.gauge(name, help, "channel", values);
   }
 }
