@@ -34,7 +34,7 @@ install_tools() {
 # What is built here has them, or it is a failure.
 if [ "$(uname -sm)" = "Linux x86_64" ]; then export REMORA_NATIVE=required; fi
 export MAVEN_ARGS="--batch-mode --no-transfer-progress"
-passed=0 failed=0 skipped=0 failures=() built=
+passed=0 failed=0 skipped=0 failures=() built= scraped=
 
 step() { printf '== %s (at %d:%02d)\n' "$1" $((SECONDS / 60)) $((SECONDS % 60)); }
 
@@ -98,7 +98,37 @@ part_search() {
 
 # One module after another: some of these tests have time limits.
 part_integration() {
+  rm -rf apps/target/metrics
   tests "integration tier" -T1 -Pintegration verify ${omitted:+"-Dremora.omitted=$omitted"}
+  if [ -d apps/target/metrics ]; then scraped=yes; fi
+}
+
+# Unpacks promtool from Debian's package. Installing the package would start a Prometheus server.
+fetch_promtool() {
+  local package=prometheus
+  rm -rf target/promtool && mkdir target/promtool
+  # Only root can update the package lists; the present ones may do.
+  if [ "$(id -u)" -eq 0 ]; then apt-get -qq update; fi
+  # From Debian 13 on, it has a package of its own.
+  if [ -n "$(apt-cache show promtool 2>/dev/null)" ]; then package=promtool; fi
+  (cd target/promtool && apt-get -qq download "$package" && dpkg-deb -x ./*.deb .)
+}
+
+# MonitoringTest leaves the page of each kind of member in apps/target/metrics.
+part_promtool() {
+  if [ -z "$scraped" ]; then
+    rm -rf apps/target/metrics
+    tests "pages of metrics" -Pintegration verify -pl apps -am -Dtest=MonitoringTest
+  fi
+  step "promtool: alert rules and pages of metrics"
+  local PATH=$PATH:$PWD/target/promtool/usr/bin page
+  command -v promtool >/dev/null || fetch_promtool </dev/null || close $?
+  refused() { failed=$((failed + 1)) failures+=("failed: promtool on $1"); }
+  if promtool test rules apps/src/dist/monitoring/alerts.test.yaml; then passed=$((passed + 1)); else refused "the alert rules"; fi
+  for page in apps/target/metrics/*.txt; do
+    if promtool check metrics <"$page"; then passed=$((passed + 1)); else refused "$page"; fi
+  done
+  if [ "$failed" -gt 0 ]; then close 1; fi
 }
 
 part_outside() {
