@@ -156,6 +156,23 @@ tests:
               summary: "The heap of a stays more than 85 % full. Raise -Xmx, or delete data."
   - interval: 1m
     input_series:
+      - { series: 'remora_state_bytes{group="bad",instance="a"}', values: '81+0x40' }
+      - { series: 'remora_state_limit_bytes{group="bad",instance="a"}', values: '100+0x40' }
+      - { series: 'remora_state_bytes{group="bad",instance="a",process="2"}', values: '1+0x40' }
+      - { series: 'remora_state_limit_bytes{group="bad",instance="a",process="2"}', values: '0+0x40' }
+      - { series: 'remora_state_bytes{group="good",instance="b"}', values: '79+0x40' }
+      - { series: 'remora_state_limit_bytes{group="good",instance="b"}', values: '100+0x40' }
+      - { series: 'remora_state_bytes{group="good",instance="b",process="2"}', values: '1+0x40' }
+      - { series: 'remora_state_limit_bytes{group="good",instance="b",process="2"}', values: '0+0x40' }
+    alert_rule_test:
+      - alertname: RemoraStateNearLimit
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, group: bad }
+            exp_annotations:
+              summary: "Group bad uses more than 80 % of the limit on its state. Delete data, or raise the limit."
+  - interval: 1m
+    input_series:
       - { series: 'remora_log_liars{group="bad",instance="a"}', values: '1+0x40' }
       - { series: 'remora_log_liars{group="good",instance="b"}', values: '0+0x40' }
     alert_rule_test:

@@ -74,6 +74,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "The heap of {{ $labels.instance }} stays more than 85 % full. Raise -Xmx, or delete data."
+      - alert: RemoraStateNearLimit
+        expr: max by (group) (remora_state_bytes / (remora_state_limit_bytes > 0)) > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "Group {{ $labels.group }} uses more than 80 % of the limit on its state. Delete data, or raise the limit."
       - alert: RemoraLiarReported
         expr: remora_log_liars > 0
         for: 1m
