@@ -39,6 +39,11 @@ public abstract class ChunkFetcher {
     /** All chunks were added. The fetcher goes on until {@link ChunkFetcher#end}. */
     void complete();
 
+    /** Whether further chunks would make the event loop wait for a disk. */
+    default boolean isBacklogged() {
+      return false;
+    }
+
     /** The state is given up. */
     default void abandon() {}
   }
@@ -221,6 +226,10 @@ public abstract class ChunkFetcher {
 
     /** Asks for the first missing chunk with the fewest open requests, if it is new or overdue. */
     private void askFor(State wanted) {
+      if (wanted.sink.isBacklogged()) {
+        after(pauseNanos, this::proceed);
+        return;
+      }
       List<Source> senders = wanted.senders();
       long now = clock.now();
       long wait = times.takeOverNanos(replica);

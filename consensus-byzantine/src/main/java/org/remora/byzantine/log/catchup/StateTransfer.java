@@ -121,8 +121,14 @@ public final class StateTransfer extends ChunkFetcher {
 
   @Override
   protected Sink open(Checkpoint checkpoint) {
-    Snapshot.Builder chunks = new Snapshot.Builder(room.get());
+    Archive.Staging staging = room.get();
+    Snapshot.Builder chunks = new Snapshot.Builder(staging);
     return new Sink() {
+      @Override
+      public boolean isBacklogged() {
+        return staging.isBacklogged();
+      }
+
       @Override
       public void add(Value chunk) {
         try {
