@@ -78,6 +78,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
   /** A request, and its way through the route. */
   private static final class Exchange {
+    long dispatchedAt;
+    long timeoutNanos;
     final Request request;
     final Route route;
     final int bodyBytesMax;
@@ -352,11 +354,16 @@ final class Connection extends ChannelInboundHandlerAdapter {
   }
 
   private void dispatch(Exchange complete) {
+    complete.dispatchedAt = port.now();
+    complete.timeoutNanos =
+        complete.route.timeoutNanos > 0
+            ? complete.route.timeoutNanos
+            : port.handlers.nanos(port.now());
     keepAlive &= !decoder.sawLongLine();
     decoder.pause();
     enter(
         State.WORKING,
-        complete.route.timeoutNanos + complete.request.body().length() * HANDLER_NANOS_PER_BYTE);
+        complete.timeoutNanos + complete.request.body().length() * HANDLER_NANOS_PER_BYTE);
     CompletableFuture<Response> answer;
     try {
       answer = complete.route.handler.handle(complete.request);
@@ -393,6 +400,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
           .eventLoop()
           .execute(
               () -> {
+                if (asked.route.timeoutNanos == 0 && response.code() < 500) {
+                  // With slow disks, a fixed limit would fail every write that takes effect.
+                  long now = port.now();
+                  port.handlers.fit(Math.min(asked.timeoutNanos, now - asked.dispatchedAt), now);
+                }
                 if (exchange == asked) {
                   send(response);
                 } else {

@@ -39,6 +39,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.remote.LogThrottle;
+import org.remora.memory.remote.SilenceTimeout;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -108,6 +109,9 @@ public final class HttpPort implements AutoCloseable {
 
   /** The sum of {@link Connection#held}. */
   long held;
+
+  /** The time for the handlers of routes that set none. */
+  final SilenceTimeout handlers = new SilenceTimeout(2 * SECOND);
 
   private long refused;
   private long dateSecond;

@@ -14,7 +14,6 @@ import java.util.function.IntSupplier;
  */
 public final class Route {
   private static final int BODY_BYTES_MAX = 8192;
-  private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   /** Answers the requests of a route. */
   @FunctionalInterface
@@ -43,7 +42,7 @@ public final class Route {
   String parameterNoun = "parameter";
   IntSupplier bodyBytesMax = () -> BODY_BYTES_MAX;
   String bodyNoun = "the body of this request";
-  long timeoutNanos = TIMEOUT.toNanos();
+  long timeoutNanos; // 0: the port's
 
   private Route(List<String> methods, String path, boolean hasRest, Handler handler) {
     this.methods = methods;
@@ -54,7 +53,8 @@ public final class Route {
 
   /**
    * A route that needs authentication, takes no parameters and bodies of at most 8 KiB, and answers
-   * 503 if the handler takes longer than 2 seconds.
+   * 503 if the handler takes longer than 2 seconds. That time doubles, up to 16 seconds, while
+   * handlers succeed late.
    *
    * @param methods separated by spaces, such as {@code "GET PUT"}; GET includes HEAD
    * @param path one segment, such as {@code /status}. With {@code /*} after it, the route has all
@@ -126,7 +126,7 @@ public final class Route {
    */
   public Route timeout(Duration timeout) {
     Route copy = copy();
-    copy.timeoutNanos = timeout.toNanos();
+    copy.timeoutNanos = Math.max(1, timeout.toNanos());
     return copy;
   }
 

@@ -321,6 +321,13 @@ class HttpPortTest {
     late.complete(Response.text(200, "late"));
     next.complete(Response.text(200, "next"));
     assertThat(client.answer()).isEqualTo("200 next");
+
+    // The late success has doubled the time.
+    client.send("GET /later" + HEADERS + "\r\n");
+    CompletableFuture<Response> slow = pending.take();
+    pass(3);
+    slow.complete(Response.text(200, "slow"));
+    assertThat(client.answer()).isEqualTo("200 slow");
   }
 
   @Test
