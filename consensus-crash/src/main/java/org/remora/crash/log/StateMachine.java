@@ -129,4 +129,14 @@ public interface StateMachine {
     }
     restore(SnapshotSender.join(all, Math.toIntExact(bytes)));
   }
+
+  /**
+   * About how many bytes of results the crash log may keep for clients that could repeat a command;
+   * unlimited by default. Beyond that it ends the sessions that were used longest ago, but keeps at
+   * least 64. The number must follow from the state alone, and a state machine that wraps another
+   * one must forward this method.
+   */
+  default long keptResultBytesMax() {
+    return Long.MAX_VALUE;
+  }
 }

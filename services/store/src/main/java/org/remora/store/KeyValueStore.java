@@ -181,6 +181,12 @@ public final class KeyValueStore implements StateMachine, StateLimit.Machine {
     return limit;
   }
 
+  /** Each result has the previous value, and a client that exits never confirms its last one. */
+  @Override
+  public long keptResultBytesMax() {
+    return limit.bytes().orElse(Long.MAX_VALUE) / 4;
+  }
+
   private static long bytes(String key, Value value) {
     return value.isBottom() ? 0 : ENTRY_BYTES + 2L * key.length() + value.length();
   }

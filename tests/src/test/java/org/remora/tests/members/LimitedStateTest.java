@@ -33,8 +33,10 @@ import org.remora.coordination.wire.Identity;
 import org.remora.coordination.wire.Ops;
 import org.remora.coordination.wire.RecordWriter;
 import org.remora.coordination.wire.Records;
+import org.remora.crash.log.ClientSessions;
 import org.remora.crash.log.Configuration.Change;
 import org.remora.crash.log.Reconfigurable;
+import org.remora.crash.log.Replica;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
@@ -342,5 +344,26 @@ class LimitedStateTest {
     } else {
       new Restoration(backup, first.group().settings()).send(first.log()::append, 4);
     }
+  }
+
+  @Test
+  void theUnconfirmedResultsOfShortLivedClientsStayBounded() throws IOException {
+    startAll("auto", 6, 6, 6);
+    awaitLimit(6);
+    ClientSessions sessions = members.get(1).log().feature(ClientSessions.class).orElseThrow();
+    Value command = StoreCommand.set("key", Value.of(new byte[20_000])).encode();
+    for (int client = 0; client < 150; client++) {
+      sessions.append(sessions.openSession().join().id(), 1, 1, command).join();
+      if (client == 100) {
+        start(3, "auto", 6);
+      }
+    }
+    cluster.runFor(Duration.ofSeconds(2));
+    for (Member member : members.values()) {
+      assertThat(((Replica) member.log()).status().join().sessions())
+          .as("the results in a quarter of the limit, and the vote of the restarted member")
+          .isEqualTo(6 * MIB / 4 / 20_000 + 1);
+    }
+    assertThat(write(Ops.DELETE, "key", 0)).as("a replica whose own session has ended").isTrue();
   }
 }

@@ -277,6 +277,9 @@ public final class ReplicatedState implements StateKeeper.Owner {
     if (local != null) {
       local.answered(command.sequence(), session);
     }
+    while (sessions.holdMoreThan(machine.keptResultBytesMax())) {
+      owner.sessionEnded(sessions.endEldest());
+    }
   }
 
   private Value configure(long index, Value payload) {

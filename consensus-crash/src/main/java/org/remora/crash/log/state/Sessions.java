@@ -27,6 +27,9 @@ import org.remora.memory.ValueWriter;
  * applied.
  */
 public final class Sessions {
+  /** So many sessions stay whatever their results take, because they may be in use. */
+  private static final int SESSIONS_MIN = 64;
+
   private final int sessionsMax;
   private final int commandsMax;
   private final Function<String, RuntimeException> failure;
@@ -42,6 +45,11 @@ public final class Sessions {
 
   private long opened;
 
+  /**
+   * The bytes of all kept results. The texts of failures do not count: they may differ among JVMs.
+   */
+  private long resultBytes;
+
   /** An empty table; {@code failure} makes the exception for the text of a failed command. */
   public Sessions(LogSettings settings, Function<String, RuntimeException> failure) {
     this.failure = failure;
@@ -50,15 +58,13 @@ public final class Sessions {
   }
 
   /** One session. */
-  public static final class Session {
+  public final class Session {
 
     /** The number that the log has given the session, from 1. */
     public final long id;
 
     /** The random number under which a replica asked for the session. */
     public final long openedAs;
-
-    private final Function<String, RuntimeException> failure;
 
     /** All commands with a lower number have been answered. */
     private long answeredBelow = 1;
@@ -74,8 +80,7 @@ public final class Sessions {
     /** The commands of this session that this replica has been asked for; not replicated. */
     public @Nullable LocalSession local;
 
-    private Session(long id, long openedAs, Function<String, RuntimeException> failure) {
-      this.failure = failure;
+    private Session(long id, long openedAs) {
       this.id = id;
       this.openedAs = openedAs;
     }
@@ -110,6 +115,7 @@ public final class Sessions {
       // A jump over more commands than the table holds clears all of it.
       for (long s = Math.max(answeredBelow, below - sequences.length); s < below; s++) {
         if (sequences[at(s)] < below) {
+          resultBytes -= bytesAt(at(s));
           sequences[at(s)] = 0;
           results[at(s)] = null;
         }
@@ -122,9 +128,15 @@ public final class Sessions {
       if (sequence - answeredBelow >= sequences.length) {
         grow(sequence - answeredBelow + 1);
       }
+      resultBytes += (hasFailed ? 0 : result.length()) - bytesAt(at(sequence));
       sequences[at(sequence)] = sequence;
       results[at(sequence)] = result;
       failed[at(sequence)] = hasFailed;
+    }
+
+    private int bytesAt(int place) {
+      Value result = results[place];
+      return result == null || failed[place] ? 0 : result.length();
     }
 
     private void grow(long needed) {
@@ -152,17 +164,30 @@ public final class Sessions {
 
   /** Opens a session. If another one has to end for it, that one is given to {@code ended}. */
   public Session open(long openedAs, Consumer<Session> ended) {
-    Session session = new Session(++opened, openedAs, failure);
+    Session session = new Session(++opened, openedAs);
     put(session);
     if (sessions.size() > sessionsMax) {
-      Iterator<Session> eldest = sessions.values().iterator();
-      Session unused = eldest.next();
-      eldest.remove();
-      byId.remove(unused.id);
-      ended.accept(unused);
+      ended.accept(endEldest());
     }
     last = session;
     return session;
+  }
+
+  /** Whether a session should end, so that the results take at most so many bytes. */
+  boolean holdMoreThan(long bytes) {
+    return resultBytes > bytes && sessions.size() > SESSIONS_MIN;
+  }
+
+  /** Ends the session that was used longest ago. */
+  Session endEldest() {
+    Iterator<Session> eldest = sessions.values().iterator();
+    Session unused = eldest.next();
+    eldest.remove();
+    byId.remove(unused.id);
+    for (int place = 0; place < unused.results.length; place++) {
+      resultBytes -= unused.bytesAt(place);
+    }
+    return unused;
   }
 
   /** The session of a command, which is used now; null if it has ended. */
@@ -235,9 +260,10 @@ public final class Sessions {
     sessions.clear();
     byId.clear();
     last = null;
+    resultBytes = 0;
     opened = reader.takeLong();
     for (int left = reader.takeInt(); left > 0; left--) {
-      Session session = new Session(reader.takeLong(), reader.takeLong(), failure);
+      Session session = new Session(reader.takeLong(), reader.takeLong());
       session.answeredBelow = reader.takeLong();
       for (int results = reader.takeInt(); results > 0; results--) {
         long signed = reader.takeLong();

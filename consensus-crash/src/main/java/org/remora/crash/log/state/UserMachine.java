@@ -102,6 +102,10 @@ public final class UserMachine {
     }
   }
 
+  long keptResultBytesMax() {
+    return machine.keptResultBytesMax();
+  }
+
   /** Answers a question. */
   public void query(Value question, CompletableFuture<Value> answer) {
     Value result;
