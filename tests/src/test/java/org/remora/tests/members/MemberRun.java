@@ -85,6 +85,8 @@ final class MemberRun {
     PAUSES,
     SLOW_SNAPSHOT,
     ISOLATED,
+    UNREACHABLE,
+    MOVED,
     WRONG_CLOCK
   }
 
@@ -242,6 +244,7 @@ final class MemberRun {
       SimMachine machine = cluster.machine(number);
       machine.links(125_000_000, Duration.ofNanos(100_000));
       machine.forceTime(Duration.ofNanos(500_000));
+      machine.unreachable(false);
       machine.disk().capacity(Long.MAX_VALUE);
       machine.disk().fail();
     }
@@ -281,6 +284,15 @@ final class MemberRun {
       case HANGING_DISK -> machine.hangDisk(BOUND.multipliedBy(2));
       case PAUSES -> machine.pause(upTo(10_000));
       case SLOW_SNAPSHOT -> slowAtSnapshots = slow;
+      case UNREACHABLE -> {
+        machine.unreachable(true);
+        machine.kill();
+        start(slow);
+      }
+      case MOVED -> {
+        machine.move(Duration.ofSeconds(30));
+        start(slow);
+      }
       case ISOLATED -> group.isolate(slow);
       case WRONG_CLOCK -> inject(Fault.WRONG_CLOCK, slow);
     }
