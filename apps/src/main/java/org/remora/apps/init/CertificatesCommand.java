@@ -5,7 +5,6 @@ import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
@@ -25,7 +24,6 @@ import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Version;
 import org.remora.group.Group;
 import org.remora.group.config.InputFile;
-import org.remora.memory.files.DurableFiles;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -105,13 +103,16 @@ public final class CertificatesCommand implements Callable<Integer> {
         issued.add(issue(authority, holder, files, now, lifetime));
       }
       if (aliases != null) {
-        byte[] line = (aliases + "\n").getBytes(StandardCharsets.UTF_8);
-        DurableFiles.replace(
-            directory.resolve(NewGroup.ALIASES),
-            directory.resolve(NewGroup.ALIASES + DRAFT),
-            out -> out.write(line));
+        Files.deleteIfExists(directory.resolve(NewGroup.ALIASES + DRAFT));
+        files.write(NewGroup.ALIASES + DRAFT, aliases + "\n");
       }
       files.keep();
+      if (aliases != null) {
+        Files.move(
+            directory.resolve(NewGroup.ALIASES + DRAFT),
+            directory.resolve(NewGroup.ALIASES),
+            ATOMIC_MOVE);
+      }
       // A running member never sees half of a certificate.
       for (Holder holder : holders) {
         Files.move(

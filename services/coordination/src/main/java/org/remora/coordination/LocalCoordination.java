@@ -3,7 +3,6 @@ package org.remora.coordination;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Locale;
@@ -14,7 +13,6 @@ import org.remora.group.Group;
 import org.remora.group.GroupBuilder;
 import org.remora.group.Member;
 import org.remora.log.LogStatus;
-import org.remora.memory.files.DurableFiles;
 import org.remora.memory.files.OperatingSystem;
 import org.remora.socket.Durability;
 import org.remora.socket.Endpoint;
@@ -73,9 +71,6 @@ public final class LocalCoordination implements AutoCloseable {
             .set("log.window", 64);
     CoordinationSettings all = settings;
     if (store != null) {
-      if (!Files.isDirectory(store)) { // Java 17 takes a link to one for a file
-        DurableFiles.createPrivateDirectories(store);
-      }
       group.set("replicas.1.store", store.resolve("replica").toAbsolutePath());
       // Windows has no journals. There the replica's store alone keeps the state.
       if (policy != Durability.Policy.NONE || !OperatingSystem.isWindows()) {
