@@ -97,8 +97,8 @@ class GroupFileTest {
         "window: 8            | entry-bytes: 999999999 | :13: entry-bytes: an entry must have from 30 to",
         "window: 8            | snapshot-bytes-max: 0 | :13: snapshot-bytes-max: must be at least 1, not 0",
         "window: 8            | window: many         | :13: window must be a number, not many",
-        "bytes-max: 1000000   | bytes: 1             | :5: unknown key bytes; known: bytes-max,",
-        "key-file: group.key  | other: x             | :1: unknown key other; known: byzantine,",
+        "bytes-max: 1000000   | bytes: 1             | :5: unknown key bytes; known: bind, bytes-max,",
+        "key-file: group.key  | other: x             | :1: unknown key other; known: bind, byzantine,",
         "key-file: group.key  | tls: x               | :1: expected a map, with lines of"
             + " the form key: value",
         "ring: 256            | rings: 256           | :12: unknown key rings; known: entry-bytes,",

@@ -25,6 +25,7 @@ import org.remora.memory.Value;
 import org.remora.sim.cluster.SimCluster;
 import org.remora.sim.cluster.SimMachine;
 import org.remora.tests.support.Nightly;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** Whole members of the Byzantine log at production sizes, on slow links and slow machines. */
@@ -230,6 +231,7 @@ class SlowByzantineMembersTest {
     }
   }
 
+  @Search
   @Nightly
   @Test
   void furtherSpeedsAndFaults() throws Exception {
