@@ -37,6 +37,7 @@ public final class Replica
     implements Log, Reconfigurable, ClientSessions, Backups, LossRecovery, DetailedStatus {
   private final ProcessContext process;
   private final LogCore core;
+  private volatile @Nullable Runnable identification;
   private final Calls calls;
   private final Meters meters;
 
@@ -366,6 +367,7 @@ public final class Replica
   void acceptedAt(int memory) {
     process.execute(
         () -> {
+          identifyNow(); // The simulator reorders tasks, and the log must not be named before this.
           core.founding.answered(memory);
           core.admission().accepted(memory);
         });
@@ -373,11 +375,20 @@ public final class Replica
 
   /** As {@link ReplicaStarter#identity}; before the first {@link #acceptedAt}. */
   void identify(LogIdentity identity, String founded) {
-    process.execute(
+    identification =
         () -> {
           core.founding.happened(founded);
           core.share(identity);
-        });
+        };
+    process.execute(this::identifyNow);
+  }
+
+  private void identifyNow() {
+    Runnable step = identification;
+    identification = null;
+    if (step != null) {
+      step.run();
+    }
   }
 
   /** Reports that a memory has refused this replica's settings. */
