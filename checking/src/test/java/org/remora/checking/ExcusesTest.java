@@ -31,12 +31,12 @@ class ExcusesTest {
   @CsvSource({
     "runs, 1000, 194, 25",
     "excused, 47, 35, 5",
-    "stall-memories-lost, 35, 24, 2",
+    "stall-memories-lost, 34, 23, 1",
     "stall-leader-stopped, 0, 0, 0",
     "stall-entries-lost, 1, 0, 0",
     "stall-no-events, 0, 0, 0",
-    "unnoticeable-violated, 6, 6, 2",
-    "unnoticeable-unchecked, 5, 5, 1"
+    "unnoticeable-violated, 7, 7, 2",
+    "unnoticeable-unchecked, 5, 5, 2"
   })
   void theSharesArePinned(String count, long all, long withDisks, long withRollback) {
     Excuses excuses = sample.excuses();

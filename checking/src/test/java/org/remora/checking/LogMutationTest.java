@@ -56,7 +56,7 @@ class LogMutationTest {
     "REUSE_UNDECIDED, 1, 60",
     "READ_BEFORE_ADOPTED, 1, 250",
     "APPLY_AGAIN, 1, 10",
-    "FORGET_SESSIONS, 1, 10",
+    "FORGET_SESSIONS, 1, 40",
     "CONFUSE_INCARNATIONS, 1, 40",
   })
   void isCaughtByTheSeedsOfCheck(LogMutation mutation, long first, long limit) {

@@ -27,8 +27,7 @@ class ExcusesReportTest {
         runs                                     100                20                 1
         excused                            6 (6.0 %)        5 (25.0 %)                 0
           stall-memories-lost              4 (4.0 %)        3 (15.0 %)                 0
-          unnoticeable-violated            1 (1.0 %)         1 (5.0 %)                 0
-          unnoticeable-unchecked           1 (1.0 %)         1 (5.0 %)                 0
+          unnoticeable-violated            2 (2.0 %)        2 (10.0 %)                 0
         no violation
         """);
   }

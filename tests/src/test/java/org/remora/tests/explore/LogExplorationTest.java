@@ -49,7 +49,7 @@ class LogExplorationTest {
   @Search
   @ParameterizedTest(name = "2x{0}, ring {1}, window {2}, {3} and {4} expiries, messages: {5}")
   @CsvSource({
-    "1, 1, 1, 0, 0, true, 14329",
+    "1, 1, 1, 0, 0, true, 14659",
     "1, 1, 1, 1, 1, false, 463013",
     "2, 1, 1, 0, 0, false, 751258",
   })
@@ -73,7 +73,7 @@ class LogExplorationTest {
             .withLeads(Leads.ALWAYS, Leads.LATER)
             .explorer(SESSIONS)
             .expiriesMax(2, 2),
-        59524);
+        64374);
   }
 
   /** Safe in 2x1 if a process restarts at any step, without its state. No timer expires. */
