@@ -146,7 +146,7 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
     if (leadership.leader() == 0 && follows()) {
       // The number of its term comes with the next decision.
       leadership.heard(from, leadership.leaderProposal());
-      if (upTo > core.decided() && !follower.awaitsMemory()) {
+      if (upTo > core.decided() && !(follower.awaitsMemory() && commits.highest() >= upTo)) {
         transfer.begin(from, upTo);
       }
     }

@@ -106,6 +106,9 @@ final class Follower {
    */
   private boolean isFilled = true;
 
+  /** Whether this run has learned nothing yet. It does not know then how much it lacks. */
+  @Forgettable private boolean isStarting = true;
+
   private long interval;
   private long stalledSince = -1;
   private Clock.@Nullable Timer timer;
@@ -168,8 +171,8 @@ final class Follower {
     return isFilled
         && isPolling()
         && core.decided() > 0
-        && commits.highest() - core.decided() > core.settings().window()
-        && memories.connection(home).isLocal();
+        && (isStarting || commits.highest() - core.decided() > core.settings().window())
+        && isOwn(home);
   }
 
   /** The missing entries will not be written to the local memory. */
@@ -179,6 +182,8 @@ final class Follower {
 
   /** An entry was learned. */
   void progressed() {
+    isStarting &= !isPolling(); // The store's own entries come before.
+
     if (stalledSince >= 0) {
       timeout.measured(core.process().clock().now() - stalledSince);
     }
@@ -203,7 +208,7 @@ final class Follower {
         && own < asked.length
         && memories.members().deciding().contains(own)
         && !isAsked(own)
-        && memories.connection(own).isLocal()
+        && isOwn(own)
         && core.process().clock().now() - askedAt[own] >= RETURN_SILENCES * timing.silenceNanos()) {
       home = own;
     }
@@ -215,20 +220,20 @@ final class Follower {
       stalledSince = -1;
     } else if (stalledSince < 0) {
       stalledSince = now;
-    } else if (now - stalledSince >= timeout.nanos()
-        && (!awaitsMemory() || (now - stalledSince) / RETURN_SILENCES >= timing.silenceNanos())) {
+    } else if (isOverdue(now - stalledSince)) {
       stalledSince = now;
       moveOn();
       owner.behind();
     }
-    if ((isAsked(home) && now - askedAt[home] >= timeout.nanos())
+    if ((isAsked(home) && isOverdue(now - askedAt[home]))
         || !memories.members().deciding().contains(home)) {
       moveOn();
     }
     // A silent home stays the home only if all other memories owe an answer, too.
     cutOff = isAsked(home) && (now - askedAt[home]) / QuorumMonitor.LOOKS >= timing.silenceNanos();
     // A read would share the link with the transfer, and bring the same entries or useless ones.
-    if (isAsked(home) || (owner.hasSource() && !memories.connection(home).isLocal())) {
+    // Also, a snapshot's history is comparable only at the entry at which it was requested.
+    if (isAsked(home) || owner.hasSource()) {
       return;
     }
     int memory = home;
@@ -247,18 +252,27 @@ final class Follower {
             (outcome, registers) -> {
               asked[memory] = false;
               if (outcome == Outcome.ACK && owner.follows() && core.knows(memory, registers)) {
-                if (core.decided() < first && !memories.connection(memory).isLocal()) {
+                if (core.decided() < first && !isOwn(memory)) {
                   timeout.measured(core.process().clock().now() - now);
                 }
                 long before = core.decided();
                 int there = take(first, registers);
-                isFilled |=
-                    there > 0 && core.decided() > before && memories.connection(memory).isLocal();
+                isFilled |= there > 0 && core.decided() > before && isOwn(memory);
                 if (core.decided() < first && !isAsked(memory)) {
                   lookFurther(memory, first, registers.size() / 2, there);
                 }
               }
             });
+  }
+
+  /** The number counts too, because behind a local proxy all memories look local. */
+  private boolean isOwn(int memory) {
+    return memory == core.process().self() && memories.connection(memory).isLocal();
+  }
+
+  private boolean isOverdue(long waited) {
+    return waited >= timeout.nanos()
+        && (!awaitsMemory() || waited / RETURN_SILENCES >= timing.silenceNanos());
   }
 
   private boolean isAsked(int memory) {
