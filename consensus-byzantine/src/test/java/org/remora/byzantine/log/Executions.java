@@ -106,9 +106,9 @@ final class Executions {
    * The first plan with disks that fails here, by safety or by progress, but not if all rules are
    * kept.
    */
-  Optional<Plan> failureWithDisks(int seeds, long eventsMax) {
+  Optional<Plan> failureWithDisks(long first, int seeds, long eventsMax) {
     Trial kept = ReplicasProgram.trial(replicas, ByzantineLogRules.KEPT, LIARS);
-    return LongStream.rangeClosed(1, seeds)
+    return LongStream.range(first, first + seeds)
         .mapToObj(this::draw)
         .filter(plan -> plan.settings().containsKey(RandomDisks.SETTING))
         .filter(plan -> fails(trial.eventsMax(eventsMax), plan))
