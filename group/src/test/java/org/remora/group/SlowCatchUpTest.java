@@ -179,7 +179,7 @@ class SlowCatchUpTest {
     partTime = Duration.ofSeconds(part);
     restoreTime = Duration.ofSeconds(restore);
     group.restart(away);
-    awaitUnderLoad(4 + 2 * capture + part + restore); // The receiver captures too, for its store.
+    awaitUnderLoad(4.0 + 2 * capture + part + restore); // The receiver captures too, for its store.
     assertThat(machines.get(leader - 1).captures).isZero();
     assertThat(machines.get(6 - leader - away - 1).captures).isOne();
     assertThat(longestWrite).isLessThan(Duration.ofMillis(100));
