@@ -423,6 +423,13 @@ final class LogCore
   }
 
   @Override
+  public void behindOf(int other) {
+    if (catchUp.highestClaimed() <= decided()) { // Otherwise the follower knows it.
+      catchUp.behindOf(other);
+    }
+  }
+
+  @Override
   public void leadsElsewhere(int from, long upTo) {
     catchUp.leadsElsewhere(from, upTo);
   }

@@ -56,12 +56,20 @@ final class Download {
   /** Asks a replica for more of its snapshot, or for a new one. */
   LogMessage.Fetch request(int of) {
     long next = core.decided() + 1;
-    if (of == sender && receiver != null) {
+    // Chunks without a beginning may be meant for an earlier run, and that beginning is gone.
+    if (of == sender && receiver != null && receiver.arrived() > 0) {
       return new LogMessage.Fetch(next, receiver.transfer, receiver.arrived());
     }
     return of == sender && partsBytes > 0
         ? new LogMessage.Fetch(next, partsOf, partsBytes)
         : new LogMessage.Fetch(next, LogMessage.Fetch.ANY_SNAPSHOT, 0);
+  }
+
+  /** Makes the sender of any release keep its snapshot. An outdated offset brings no chunk. */
+  void keepAlive() {
+    if (receiver != null && receiver.arrived() > 0) {
+      core.send(sender, new LogMessage.Fetch(core.decided() + 1, receiver.transfer, 0));
+    }
   }
 
   /** Drops what has arrived, and ignores the rest. */
@@ -121,9 +129,14 @@ final class Download {
     }
     receiver = null;
     sender = 0;
-    over = snapshot.transfer;
+
     boolean installed = owner.install(from, snapshot.index, snapshot.frame(), snapshot.state());
     snapshot.close();
+    over =
+        installed
+            ? snapshot.transfer
+            : over; // A refusal may end, and the sender repeats a small one.
+
     return installed ? Step.PROGRESS : Step.REJECTED;
   }
 

@@ -124,6 +124,9 @@ final class Transfer {
 
   private long silencesMax;
 
+  /** Whether a source was given up since the last progress. */
+  private boolean gaveUp;
+
   /** Whether it was logged, since this replica last caught up, that it gets no snapshot. */
   private boolean logged;
 
@@ -344,6 +347,7 @@ final class Transfer {
 
   private void progressed(int source, Phase next) {
     helpless = 0;
+    gaveUp = false;
     silencesMax = Math.max(silencesMax, silences);
     choose(source, next);
   }
@@ -351,6 +355,7 @@ final class Transfer {
   private void ask() {
     if (phase == Phase.SNAPSHOT && download.isBacklogged()) {
       // More chunks would make the event loop wait for the disk.
+      download.keepAlive();
       after(core.settings().timing().pollNanosMax(), this::ask);
       return;
     }
@@ -371,6 +376,8 @@ final class Transfer {
     }
     if (silences <= REPEAT_SILENCES || silences % REPEAT_SILENCES == 0) {
       core.send(peer, Marker.TRANSFER.of(requests[peer]));
+    } else if (silences % REPEAT_SILENCES == 2) {
+      download.keepAlive();
     }
     after(silenceNanos, this::silent);
   }
@@ -383,6 +390,10 @@ final class Transfer {
   }
 
   private void giveUp() {
+    if (gaveUp) {
+      download.drop(); // Its sender has had a second chance.
+    }
+    gaveUp = true;
     phase = Phase.INQUIRING;
     failed = failed.union(ProcessSet.of(peer));
     silences = 0;

@@ -27,6 +27,9 @@ public final class Requests implements Appends.Owner, Reads.Owner {
     /** As {@link Appends.Owner#sessionOpened}. */
     void ownSessionOpened();
 
+    /** Another replica has entries that this one misses. */
+    void behindOf(int other);
+
     /** As {@link Reads.Owner#leadsElsewhere}. */
     void leadsElsewhere(int from, long upTo);
   }
@@ -57,6 +60,8 @@ public final class Requests implements Appends.Owner, Reads.Owner {
 
   /** The echo that waits until this replica has applied as much as its sender. */
   private LogMessage.@Nullable Entries echo;
+
+  private long decidedAtEcho;
 
   private boolean drains;
 
@@ -175,7 +180,10 @@ public final class Requests implements Appends.Owner, Reads.Owner {
     if (from == sentTo && echo == null && Marker.REQUESTS.echoedBy(echoed) < marker) {
       echo = echoed;
       resendLost();
+    } else if (from == sentTo && echo != null && core.decided() == decidedAtEcho) {
+      owner.behindOf(from); // A leader of an earlier release does not repeat a lost notice.
     }
+    decidedAtEcho = core.decided();
   }
 
   private void resendLost() {

@@ -528,8 +528,8 @@ public final class LeaderTerm {
       if (next <= top) {
         Value batch = Objects.requireNonNullElse(adopted.get(next), Value.EMPTY);
         propose(Entry.encode(next, proposal, core.decided(), batch), null);
-      } else if (core.padding().isDue() && change == 0 && ring.mayWrite(next)) {
-        propose(List.of());
+      } else if (core.padding().isDue() && !isTransitional() && ring.mayWrite(next)) {
+        propose(List.of()); // never before a founding entry, which mayBegin seeks at base + 1
       } else if (queue.isEmpty() || change != 0 || isTooFew() || !ring.mayWrite(next)) {
         break;
       } else if (queue.isFirstAlone()) {

@@ -12,6 +12,7 @@ import org.remora.crash.log.LogWorld;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
 
 /**
  * Tests the follower and the transfer without a whole replica. Each nested class stands in for the
@@ -67,6 +68,7 @@ class CatchUpPartsTest {
   class OfTransfer extends LearningReplica implements Transfer.Owner {
     private final Transfer transfer = new Transfer(this, this, new CommitTracker(rules()));
     private int ended;
+    int installs;
 
     @Test
     void theNextReplicaIsAskedIfTheFirstIsSilent() {
@@ -75,6 +77,25 @@ class CatchUpPartsTest {
       transfer.received(3, new LogMessage.Entries(4, 1, 1, List.of(batch("red"))));
       assertThat(learned).containsExactly(batch("red"));
       assertThat(ended).isOne();
+    }
+
+    @Test
+    void aChunkForAnEarlierRunBindsToNoTransfer() {
+      run(1, () -> transfer.begin(2, 0));
+      transfer.received(2, new LogMessage.SnapshotChunk(4, 9, -7, 512, false, Value.of("late")));
+      run(1, () -> transfer.received(2, new LogMessage.Offer(9, 5)));
+      assertThat(sent)
+          .last()
+          .isEqualTo(new Sent(2, new LogMessage.Fetch(1, LogMessage.Fetch.ANY_SNAPSHOT, 0)));
+    }
+
+    @Test
+    void aRefusedSnapshotOfOneChunkIsTriedAgain() {
+      Value frame = new ValueWriter().putValue(Value.of("frame")).toValue();
+      var whole = new LogMessage.SnapshotChunk(4, 9, -7, 0, true, frame);
+      run(1, () -> transfer.received(2, whole));
+      run(1, () -> transfer.received(2, whole));
+      assertThat(installs).isEqualTo(2);
     }
 
     @Override
@@ -94,6 +115,7 @@ class CatchUpPartsTest {
 
     @Override
     public boolean install(int from, long index, Value snapshot, @Nullable Iterator<Value> parts) {
+      installs++;
       return false;
     }
   }
