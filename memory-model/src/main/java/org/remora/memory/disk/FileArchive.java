@@ -304,6 +304,8 @@ public final class FileArchive implements Archive {
   public boolean wantsSnapshot() {
     return (distrustsDisk
             || records.hasGap()
+            // Only a success ends the trouble, and an idle log would bring no other attempt.
+            || (!snapshots.trouble().isEmpty() && snapshots.isReady(6 * RETRY_NANOS))
             || recordBytes > Math.max(recordBytesMin, 2 * snapshots.lastBytes()))
         && snapshots.isReady(RETRY_NANOS);
   }

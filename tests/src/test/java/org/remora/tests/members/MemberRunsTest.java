@@ -42,6 +42,14 @@ class MemberRunsTest {
     assertThat(found).as("a run that loses a command").isNotNull();
   }
 
+  /** In these runs a snapshot fails, and the log is idle after the repair of the disk. */
+  @Search
+  @ParameterizedTest
+  @ValueSource(longs = {332, 747})
+  void aMemberIsHealthyAgainAfterAFailedSnapshot(long seed) throws IOException {
+    new MemberRun(seed, false).play();
+  }
+
   private static List<String> trace(long seed, boolean byzantine) throws IOException {
     List<String> lines = new ArrayList<>();
     MemberRun run = new MemberRun(seed, byzantine);
