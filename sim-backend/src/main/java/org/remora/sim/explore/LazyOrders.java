@@ -211,6 +211,10 @@ final class LazyOrders {
 
   private void early(
       int[] state, int number, int at, int[] reads, int from, int[] before, World.Sink sink) {
+    if (world.indexOf(state, number) < 0
+        && Arrays.stream(changes[at - 1]).noneMatch(change -> change == number)) {
+      return; // A read of a later run has fenced the request, so it takes no effect.
+    }
     MemoryAutomaton.Content content = world.content(state, at);
     for (MemoryAutomaton.Effect effect : world.memory.effects(content, number)) {
       boolean changes = effect.next().id() != content.id();

@@ -109,10 +109,10 @@ class CrashExplorationTest {
     "PROTECTED_MEMORY_PAXOS, 2, 1, 2, 308",
     "PROTECTED_MEMORY_PAXOS, 2, 2, 1, 25769",
     "PROTECTED_MEMORY_PAXOS, 2, 2, 2, 2213",
-    "DISK_PAXOS, 2, 1, 1, 1002",
-    "DISK_PAXOS, 2, 1, 2, 838",
-    "DISK_PAXOS, 2, 2, 1, 12432",
-    "DISK_PAXOS, 2, 2, 2, 11769",
+    "DISK_PAXOS, 2, 1, 1, 910",
+    "DISK_PAXOS, 2, 1, 2, 789",
+    "DISK_PAXOS, 2, 2, 1, 10422",
+    "DISK_PAXOS, 2, 2, 2, 10277",
   })
   void isSafeWithARestart(
       CrashAlgorithm algorithm, int processes, int memories, int restarting, long states) {
