@@ -131,8 +131,8 @@ class CrashExplorationTest {
   @CsvSource({
     "PROTECTED_MEMORY_PAXOS, 1, 2744758",
     "PROTECTED_MEMORY_PAXOS, 2, 105767",
-    "DISK_PAXOS, 1, 5925212",
-    "DISK_PAXOS, 2, 6206121",
+    "DISK_PAXOS, 1, 4660461",
+    "DISK_PAXOS, 2, 4579030",
   })
   void isSafeWithARestartOverThreeMemories(CrashAlgorithm algorithm, int restarting, long states) {
     isSafeWithARestart(algorithm, 2, 3, restarting, states);
