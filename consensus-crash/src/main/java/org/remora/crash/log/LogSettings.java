@@ -257,13 +257,13 @@ public record LogSettings(
    * @param retryNanos the first bound of the random wait before a leader that met a rival tries
    *     again; doubles with each attempt
    * @param retryNanosMax the longest such wait
-   * @param resendNanos how long a command waits for its decision before it is sent to the leader
-   *     again; doubles up to 16 times that
+   * @param resendNanos how long a command waits for its decision before this replica checks whether
+   *     it was lost; doubles up to 16 times that
    * @param silenceNanos how long a memory or a replica may leave a request unanswered before
-   *     another one is asked
+   *     another one is asked, at first. Most waits then grow with the measured times
    * @param holdBackNanos how long a replica that does not report progress may keep the leader from
-   *     reusing the ring. Also how long a snapshot and the entries after it are kept for a replica
-   *     that fetches them
+   *     reusing the ring. Also the shortest time for which the entries after a snapshot are kept
+   *     for its receiver
    */
   public record Timing(
       long pollNanos,
