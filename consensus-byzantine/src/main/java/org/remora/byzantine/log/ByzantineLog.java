@@ -68,6 +68,8 @@ import org.remora.memory.ValueWriter;
  *     See {@link #withPredecessor}
  * @param group the keys of the members, if the region names the log; else empty. See {@link
  *     #withGroup}
+ * @param lyingMemories b, how many of m ≥ 3·b + 1 memories may lie; 0 if every memory's host is
+ *     trusted. See {@link #withLyingMemories}
  */
 public record ByzantineLog(
     int number,
@@ -84,7 +86,8 @@ public record ByzantineLog(
     int clients,
     int administrator,
     Value predecessor,
-    Value group) {
+    Value group,
+    int lyingMemories) {
   /** The most replicas of a log. */
   public static final int PROCESSES_MAX = 15;
 
@@ -169,11 +172,54 @@ public record ByzantineLog(
               + ", not "
               + administrator);
     }
+    if (lyingMemories < 0 || lyingMemories > (Roster.MEMORIES_MAX - 1) / 3) {
+      throw new IllegalArgumentException(
+          "a log tolerates 0 to "
+              + (Roster.MEMORIES_MAX - 1) / 3
+              + " lying memories, not "
+              + lyingMemories);
+    }
     Objects.requireNonNull(predecessor);
     Objects.requireNonNull(group);
   }
 
-  /** A log whose region does not name it. */
+  /** A log that trusts every memory. */
+  public ByzantineLog(
+      int number,
+      int processes,
+      int faults,
+      int ring,
+      int entryBytes,
+      long patienceNanos,
+      Value run,
+      int checkpointEvery,
+      int entriesMax,
+      int checkpointBytes,
+      int chunkBytes,
+      int clients,
+      int administrator,
+      Value predecessor,
+      Value group) {
+    this(
+        number,
+        processes,
+        faults,
+        ring,
+        entryBytes,
+        patienceNanos,
+        run,
+        checkpointEvery,
+        entriesMax,
+        checkpointBytes,
+        chunkBytes,
+        clients,
+        administrator,
+        predecessor,
+        group,
+        0);
+  }
+
+  /** A log that trusts every memory, and whose region does not name it. */
   public ByzantineLog(
       int number,
       int processes,
@@ -306,6 +352,23 @@ public record ByzantineLog(
     return with(draft -> draft.group = keys);
   }
 
+  /**
+   * This log with {@code count} memories that may lie, also in collusion with the f replicas. It
+   * needs m ≥ 3·count + 1 memories, and waits for a {@linkplain #quorum quorum} of them. The number
+   * is part of the log's identity, so only a successor can have another one.
+   */
+  public ByzantineLog withLyingMemories(int count) {
+    return with(draft -> draft.lyingMemories = count);
+  }
+
+  /**
+   * How many of m memories must answer: ⌈(m + b + 1) / 2⌉, so that two quorums share a correct
+   * memory. With trusted memories that is a majority.
+   */
+  public int quorum(int memories) {
+    return config().quorum(memories);
+  }
+
   /** The components that a {@code with…} method may change. */
   private final class Draft {
     int ring = ring();
@@ -320,6 +383,7 @@ public record ByzantineLog(
     int administrator = administrator();
     Value predecessor = predecessor();
     Value group = group();
+    int lyingMemories = lyingMemories();
   }
 
   private ByzantineLog with(Consumer<Draft> change) {
@@ -340,7 +404,8 @@ public record ByzantineLog(
         draft.clients,
         draft.administrator,
         draft.predecessor,
-        draft.group);
+        draft.group,
+        draft.lyingMemories);
   }
 
   Config config() {
@@ -357,6 +422,7 @@ public record ByzantineLog(
         chunkBytes,
         clients,
         administrator,
+        lyingMemories,
         group.length() == 0
             ? "byzantine-log"
             : "byzantine-log-" + HexFormat.of().formatHex(identity(group).toBytes(), 0, 8));
@@ -413,7 +479,7 @@ public record ByzantineLog(
    */
   Value name(Value group) {
     Value name = Value.of("Remora byzantine log 3".getBytes(StandardCharsets.US_ASCII));
-    return Statement.digest(
+    ValueWriter settings =
         new ValueWriter()
             .putValue(name)
             .putInt(number)
@@ -429,8 +495,11 @@ public record ByzantineLog(
             .putInt(administrator)
             .putValue(group)
             .putValue(run)
-            .putValue(predecessor)
-            .toValue());
+            .putValue(predecessor);
+    if (lyingMemories > 0) {
+      settings.putInt(lyingMemories); // Replicas that count other quorums must share no signature.
+    }
+    return Statement.digest(settings.toValue());
   }
 
   /**
@@ -519,6 +588,11 @@ public record ByzantineLog(
               + Roster.MEMORIES_MAX
               + " memories, not "
               + process.memories());
+    }
+    if (process.memories() <= 3 * lyingMemories) {
+      throw new IllegalArgumentException(
+          "tolerating b = %d lying memories needs at least %d memories (3b + 1), but the group has only %d"
+              .formatted(lyingMemories, 3 * lyingMemories + 1, process.memories()));
     }
     if (group.length() > 0 && !group.equals(process.signer().group())) {
       throw new IllegalArgumentException(

@@ -7,7 +7,6 @@ import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
-import org.remora.memory.Quorum;
 import org.remora.memory.Region;
 
 /**
@@ -62,6 +61,6 @@ public record Context(
 
   /** The size of a majority of the memories. */
   public int majority() {
-    return Quorum.majority(process.memories());
+    return config.quorum(process.memories());
   }
 }

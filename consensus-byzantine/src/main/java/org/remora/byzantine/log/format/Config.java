@@ -21,6 +21,7 @@ public record Config(
     int chunkBytes,
     int clients,
     int administrator,
+    int lyingMemories,
     String regionName) {
   /** Upper bound for the numbers of a request and a signature of its own. */
   public static final int REQUEST_BYTES = 128;
@@ -35,6 +36,11 @@ public record Config(
     long entries = (long) entriesMax + ring;
     long regular = entries / checkpointEvery + entries * entryBytes / checkpointBytes;
     return (int) Math.min(Math.min(entries, regular) + 2, Integer.MAX_VALUE);
+  }
+
+  /** The size of a quorum of so many memories. Two quorums share a memory that does not lie. */
+  public int quorum(int memories) {
+    return (memories + lyingMemories) / 2 + 1;
   }
 
   /** The bytes of waiting requests from one replica or client at which a replica refuses more. */
