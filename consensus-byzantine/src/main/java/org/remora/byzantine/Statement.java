@@ -73,7 +73,9 @@ public record Statement(Kind kind, int instance, int subject, long round, Value 
      */
     NEW_VIEW(10),
     /** No longer signed. It stood for the root of a tree of requests of {@code subject}. */
-    REQUESTS(11);
+    REQUESTS(11),
+    /** Log: the signer wishes for epoch {@code round}. */
+    WISH(20);
 
     private final int code;
 

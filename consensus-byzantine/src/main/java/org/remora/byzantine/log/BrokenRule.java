@@ -578,6 +578,78 @@ public enum BrokenRule {
         public boolean entersWithAMajority() {
           return false;
         }
+      }),
+  /** A majority of the memories suffices, although some may lie. */
+  COUNT_MAJORITIES(
+      new ByzantineLogRules() {
+        @Override
+        public boolean countsQuorums() {
+          return false;
+        }
+      }),
+  /** A replica believes the epoch of one memory, although that may lie. */
+  BELIEVE_ONE_MEMORY(
+      new ByzantineLogRules() {
+        @Override
+        public boolean doubtsSingleMemories() {
+          return false;
+        }
+      }),
+  /** A restarted replica signs above the epoch that b + 1 memories report. */
+  IGNORE_THE_HIGHEST_EPOCH(
+      new ByzantineLogRules() {
+        @Override
+        public boolean heedsTheHighestEpoch() {
+          return false;
+        }
+      }),
+  /** A replica does not check the mark that it reads back. */
+  BELIEVE_OWN_MARK(
+      new ByzantineLogRules() {
+        @Override
+        public boolean verifiesItsMark() {
+          return false;
+        }
+      }),
+  /** A read waits for entries that the leader has not signed. */
+  BELIEVE_RING_ENTRIES(
+      new ByzantineLogRules() {
+        @Override
+        public boolean verifiesRingEntries() {
+          return false;
+        }
+      }),
+  /** Memories that may lie get a wish before f + 1 replicas have signed it. */
+  WISH_UNPROVEN(
+      new ByzantineLogRules() {
+        @Override
+        public boolean provesWishes() {
+          return false;
+        }
+      }),
+  /** A restarted replica has lost the proof of its wish. */
+  FORGET_WISHES(
+      new ByzantineLogRules() {
+        @Override
+        public boolean keepsWishes() {
+          return false;
+        }
+      }),
+  /** The signatures of wishes are not checked. */
+  TAKE_ANY_WISH(
+      new ByzantineLogRules() {
+        @Override
+        public boolean verifiesWishes() {
+          return false;
+        }
+      }),
+  /** Replicas spend any number of epochs on the seat of a memory. */
+  FOLLOW_EVERY_INCARNATION(
+      new ByzantineLogRules() {
+        @Override
+        public boolean limitsRosterChanges() {
+          return false;
+        }
       });
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state

@@ -95,7 +95,7 @@ class CommonCaseTest {
     append(1, "first");
     settle(1);
     Config log = replicas.get(0).core.context.config();
-    Value lie = new RingEntry(1, 1_000_000, Value.EMPTY, Value.EMPTY).encode();
+    Value lie = new RingEntry(1, 1_000_000, Value.EMPTY, Value.EMPTY, Value.EMPTY).encode();
     for (int memory = 1; memory <= 3; memory++) {
       world
           .process(1)

@@ -37,6 +37,11 @@ final class Executions {
   private final Trial trial;
   private boolean hasLearners;
 
+  /** How many memories there are if f of them lie; else 0. */
+  private int memories;
+
+  private boolean wholeMachines;
+
   Executions(int replicas, ByzantineLogRules rules) {
     this.replicas = replicas;
     trial = ReplicasProgram.trial(replicas, rules, LIARS);
@@ -48,6 +53,21 @@ final class Executions {
     return this;
   }
 
+  /**
+   * Gives every plan so many memories, of which f lie. With two more than 3f + 1, a correct one may
+   * fail, too.
+   */
+  Executions withLyingMemories(int of) {
+    memories = of;
+    return this;
+  }
+
+  /** Gives every plan 3f + 1 machines, of which f lie with replica, disk and memory. */
+  Executions withLyingMachines() {
+    wholeMachines = true;
+    return withLyingMemories(3 * ((replicas - 1) / 2) + 1);
+  }
+
   /** Generates the plan of a seed. */
   Plan draw(long seed) {
     SplittableRandom random = new SplittableRandom(~seed);
@@ -55,7 +75,7 @@ final class Executions {
     if (random.nextInt(8) == 0) {
       worlds = worlds.setting("large", 1, 1);
     }
-    if (hasLearners) {
+    if (hasLearners || (memories > 0 && random.nextInt(8) == 0)) {
       worlds = worlds.clients(Learners.PROCESSES).setting("learners", 1, 1);
     } else if (random.nextBoolean()) {
       worlds = worlds.clients(ChangingClients.PROCESSES).setting("clients", 1, 1);
@@ -63,15 +83,24 @@ final class Executions {
     if (random.nextInt(4) == 0) {
       worlds = worlds.setting("lost-checkpoints", 1, 1);
     }
-    Plan plan = atTheMemories(worlds, seed);
+    int f = (replicas - 1) / 2;
+    if (memories > 0) {
+      worlds =
+          worlds
+              .memories(memories, memories)
+              .setting(LyingMemories.SETTING, f, f)
+              .memoryCrashes(m -> (m - 3 * f - 1) / 2);
+      worlds = wholeMachines ? worlds.atTheBounds() : worlds.setting(LyingMemories.APART, 1, 1);
+    }
+    Plan plan = atTheMemories(worlds, seed, memories == 0 || memories >= 3 * f + 3);
     return random.nextBoolean() ? RandomDisks.add(plan, replicas, random) : plan;
   }
 
   /** Generates a plan. A quarter has torn writes, and a quarter a {@link RollingRestart}. */
-  private static Plan atTheMemories(Worlds worlds, long seed) {
+  private static Plan atTheMemories(Worlds worlds, long seed, boolean mayRoll) {
     SplittableRandom random = new SplittableRandom(seed).split();
     Plan plan;
-    if (random.nextInt(4) > 0) {
+    if (random.nextInt(4) > 0 || !mayRoll) {
       plan = worlds.draw(seed);
     } else {
       // The operator needs all other memories while he restarts one.
@@ -81,9 +110,10 @@ final class Executions {
               .setting(RollingRestart.OPTION, 1, RollingRestart.MEMORIES_MAX)
               .draw(seed);
       List<Fault> faults = new ArrayList<>(plan.faults());
+      List<Integer> correct = RollingRestart.correctMemories(plan);
       faults.add(
           new Fault.MemoryRebirth(
-              1 + random.nextInt(plan.memories()),
+              correct.get(random.nextInt(correct.size())),
               random.nextLong(200 * Clock.DELAY_NANOS),
               ProcessSet.none()));
       plan = plan.withFaults(faults);

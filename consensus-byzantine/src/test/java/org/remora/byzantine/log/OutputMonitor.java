@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.log.catchup.AnswerLimits;
 import org.remora.byzantine.log.core.Core;
@@ -36,6 +37,7 @@ import org.remora.memory.Value;
  */
 final class OutputMonitor {
   private final Config config;
+  private final IntPredicate lies;
   private final Consumer<String> violation;
 
   /** By process and epoch, the run that has signed. */
@@ -44,7 +46,8 @@ final class OutputMonitor {
   /** By process, memory and its incarnation, the last acknowledged mark. */
   private final Map<List<Long>, CertificateRecord> marks = new HashMap<>();
 
-  OutputMonitor(Config config, Consumer<String> violation) {
+  OutputMonitor(Config config, IntPredicate lies, Consumer<String> violation) {
+    this.lies = lies;
     this.config = config;
     this.violation = violation;
   }
@@ -138,7 +141,7 @@ final class OutputMonitor {
     @Override
     public void write(Region region, int register, Value value, Completion completion) {
       int place = register - config.firstRegister(writer);
-      if (place < 0 || place >= OwnSlot.REGISTERS) {
+      if (place < 0 || place >= OwnSlot.REGISTERS || lies.test(number())) {
         super.write(region, register, value, completion);
         return;
       }

@@ -66,6 +66,8 @@ final class ReplicasProgram implements Program {
           "learners",
           "large",
           "lost-checkpoints",
+          LyingMemories.SETTING,
+          LyingMemories.APART,
           RandomDisks.SETTING,
           RollingRestart.OPTION);
 
@@ -129,6 +131,7 @@ final class ReplicasProgram implements Program {
   private boolean large;
   private boolean losesCheckpoints;
   private RandomDisks disks;
+  private LyingMemories memories;
   private OutputMonitor monitor;
 
   /** The earlier runs of correct replicas. */
@@ -179,7 +182,8 @@ final class ReplicasProgram implements Program {
       log =
           ByzantineLog.of(0, plan.processes() - Learners.PROCESSES).withClients(Learners.PROCESSES);
     }
-    log = LogWorlds.configured(log, plan);
+    Set<Integer> lying = LyingMemories.of(plan);
+    log = LogWorlds.configured(log, plan).withLyingMemories(lying.size());
     if (large) {
       int every = 4 * log.checkpointEvery();
       log =
@@ -191,7 +195,8 @@ final class ReplicasProgram implements Program {
     clients = hasClients ? new ChangingClients(log, rules, ledger) : null;
     losesCheckpoints = plan.settings().containsKey("lost-checkpoints");
     disks = new RandomDisks(plan, (SimWorld) machine);
-    monitor = new OutputMonitor(log.config(), ledger::fail);
+    memories = new LyingMemories(log, lying, plan.seed());
+    monitor = new OutputMonitor(log.config(), memories::lies, ledger::fail);
     rolling = new RollingRestart(plan);
     liars = plan.byzantine().keySet();
     if (hasLearners) {
@@ -239,7 +244,7 @@ final class ReplicasProgram implements Program {
     Archive archive = disks.open(process, () -> calm);
     ByzantineReplica replica =
         monitor.watch(
-            new MessageInterceptor(member(process), script),
+            new MessageInterceptor(memories.deceive(member(process)), script),
             archive,
             watched -> log.replica(watched, journal).archive(archive).rules(rules).start());
     journals.add(journal);
@@ -335,7 +340,7 @@ final class ReplicasProgram implements Program {
     Coin coin = process.coin();
     int face = 0;
     List<ByzantineReplica> faces =
-        liar.replicas(log, member(process), Journal::new, () -> lawless(coin));
+        liar.replicas(log, memories.assist(member(process)), Journal::new, () -> lawless(coin));
     if (log.clients() > 0) {
       var answers = liar.answers(process, faces);
       LyingMouth mouth = new LyingMouth(coin);

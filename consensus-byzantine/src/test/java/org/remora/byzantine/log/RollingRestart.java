@@ -1,6 +1,7 @@
 package org.remora.byzantine.log;
 
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.remora.byzantine.log.context.Memories;
@@ -21,16 +22,26 @@ final class RollingRestart {
 
   private final SplittableRandom random;
   private final boolean acts;
+  private final List<Integer> correctMemories;
   private int left;
   private long emptiedAt;
 
   RollingRestart(Plan plan) {
     random = new SplittableRandom(plan.seed());
+    correctMemories = correctMemories(plan);
     // A shrunk plan may have lost its emptied memory.
     acts =
         plan.settings().containsKey(OPTION)
             && plan.faults().stream().anyMatch(Fault.MemoryRebirth.class::isInstance);
     left = acts ? plan.number(OPTION) : 0;
+  }
+
+  static List<Integer> correctMemories(Plan plan) {
+    Set<Integer> lying = LyingMemories.of(plan);
+    return IntStream.rangeClosed(1, plan.memories())
+        .filter(m -> !lying.contains(m))
+        .boxed()
+        .toList();
   }
 
   /** Acts if he may, and returns whether he is done. */
@@ -42,7 +53,7 @@ final class RollingRestart {
         && correct.stream().anyMatch(replica -> isReady(world, replica))) {
       left--;
       emptiedAt = world.events();
-      world.emptyMemory(1 + random.nextInt(world.memories()));
+      world.emptyMemory(correctMemories.get(random.nextInt(correctMemories.size())));
     }
     return false;
   }
@@ -53,13 +64,13 @@ final class RollingRestart {
   }
 
   /** As in a replica's status: every memory answers, and none is emptied. */
-  private static boolean isReady(SimWorld world, ByzantineReplica replica) {
+  private boolean isReady(SimWorld world, ByzantineReplica replica) {
     Memories memories = replica.core.context.memories();
-    for (int memory = 1; memory <= world.memories(); memory++) {
+    for (int memory : correctMemories) {
       if (memories.get(memory).incarnation() != world.incarnation(memory)) {
         return false;
       }
     }
-    return memories.emptied().isEmpty();
+    return memories.emptied().stream().noneMatch(correctMemories::contains);
   }
 }

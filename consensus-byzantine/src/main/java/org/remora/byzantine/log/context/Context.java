@@ -7,6 +7,7 @@ import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;
+import org.remora.memory.Quorum;
 import org.remora.memory.Region;
 
 /**
@@ -59,8 +60,10 @@ public record Context(
     return process.clock();
   }
 
-  /** The size of a majority of the memories. */
+  /** The size of a quorum of the memories. */
   public int majority() {
-    return config.quorum(process.memories());
+    return rules.countsQuorums()
+        ? config.quorum(process.memories())
+        : Quorum.majority(process.memories());
   }
 }

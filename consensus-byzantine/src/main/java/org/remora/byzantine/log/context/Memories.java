@@ -18,7 +18,6 @@ import org.remora.byzantine.log.state.History;
 import org.remora.memory.Machine;
 import org.remora.memory.Memory;
 import org.remora.memory.ProcessContext;
-import org.remora.memory.Quorum;
 import org.remora.memory.Value;
 
 /**
@@ -64,6 +63,7 @@ public final class Memories {
   private final Status status;
   private final History history;
   private final List<MemoryClient> clients = new ArrayList<>();
+  private final List<SeatBudget> budgets = new ArrayList<>();
 
   /** The roster of the highest certificate that was seen, and that certificate's epoch. */
   private Roster roster = Roster.FIRST;
@@ -76,6 +76,8 @@ public final class Memories {
 
   /** The places in the cycle of epochs at which this leader's last proposal had a change. */
   private final BitSet tried = new BitSet();
+
+  private boolean hasProposedChange;
 
   private Runnable restartable = () -> {};
 
@@ -96,6 +98,7 @@ public final class Memories {
     this.history = history;
     for (int memory = 1; memory <= process.memories(); memory++) {
       clients.add(new MemoryClient(process, process.memory(memory), status, this));
+      budgets.add(new SeatBudget(process.clock(), config.patienceNanos(), sets.cycle()));
     }
   }
 
@@ -237,13 +240,23 @@ public final class Memories {
         : seat;
   }
 
-  private Roster wanted(Roster base) {
-    return base.with(status.epoch(), clients.size(), memory -> wanted(base, memory));
+  /** The memories for which this replica asks for another seat now. */
+  private List<Integer> unsettled(Roster base) {
+    return those(
+        memory ->
+            !wanted(base, memory).equals(base.seat(memory)) && !budgets.get(memory - 1).isPaused());
+  }
+
+  /** This replica is about to enter another epoch. */
+  public void leavesEpoch() {
+    if (!config.trustsMemories() && rules.limitsRosterChanges()) {
+      unsettled(roster).forEach(memory -> budgets.get(memory - 1).spend());
+    }
   }
 
   /** Whether this replica wants another roster, which takes a new epoch. */
   public boolean wantsChange() {
-    return !wanted(roster).equals(roster);
+    return !unsettled(roster).isEmpty();
   }
 
   /**
@@ -251,13 +264,25 @@ public final class Memories {
    * So after a change that has failed, the same actives are once asked for none.
    */
   public Roster propose(Roster base) {
-    Roster next = wanted(base);
-    if (next.equals(base)) {
+    List<Integer> unsettled = unsettled(base);
+    if (unsettled.isEmpty()) {
       return base;
     }
     int place = (int) (status.epoch() % sets.cycle());
     tried.flip(place);
-    return tried.get(place) ? next : base;
+    if (!tried.get(place)) {
+      return base;
+    }
+    // The actives may never agree on a liar's seat, and that must not hold up the other seats.
+    List<Integer> changed =
+        config.trustsMemories() || !hasProposedChange || unsettled.size() == 1
+            ? unsettled
+            : List.of(unsettled.get((int) process.coin().below(unsettled.size())));
+    hasProposedChange = true;
+    return base.with(
+        status.epoch(),
+        clients.size(),
+        memory -> changed.contains(memory) ? wanted(base, memory) : base.seat(memory));
   }
 
   /** For another active: whether it wants each change that the leader proposes. */
@@ -287,7 +312,7 @@ public final class Memories {
   /** Describes the loss of a majority of the memories, for an operator; null if there is none. */
   public @Nullable String loss() {
     List<Integer> lost = those(memory -> client(memory).answeredIn() >= 0 && !counts(memory));
-    return clients.size() - lost.size() >= Quorum.majority(clients.size())
+    return clients.size() - lost.size() >= config.quorum(clients.size())
         ? null
         : "memories "
             + lost

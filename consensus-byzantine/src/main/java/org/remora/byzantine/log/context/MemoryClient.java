@@ -127,6 +127,10 @@ final class MemoryClient {
                 if (!ended(unknown, outcome, sentIn)) {
                   return;
                 }
+                if (outcome == Outcome.ACK && values.size() != count) {
+                  completion.completed(Outcome.NAK, List.of()); // Only a liar answers so.
+                  return;
+                }
                 if (current.incarnation() != 0) {
                   memories.read(first, values);
                 }

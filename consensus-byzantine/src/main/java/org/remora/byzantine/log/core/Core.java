@@ -30,6 +30,7 @@ import org.remora.byzantine.log.memory.EpochVotes;
 import org.remora.byzantine.log.memory.FencedWriter;
 import org.remora.byzantine.log.memory.RingWriter;
 import org.remora.byzantine.log.memory.RosterWatch;
+import org.remora.byzantine.log.memory.SignedWishes;
 import org.remora.byzantine.log.request.Clients;
 import org.remora.byzantine.log.request.Failures;
 import org.remora.byzantine.log.request.LearnerFeed;
@@ -191,7 +192,7 @@ public final class Core {
         new StateTransfer(
             context, history, decider, checkpoints::stable, disk::stage, this::install);
     answers = new AnswerLimits(context);
-    votes = new EpochVotes(context, this::enter);
+    votes = new EpochVotes(context, new SignedWishes(context, disk), this::enter);
     context
         .memories()
         .onRestartable(new RosterWatch(context, votes, () -> epoch().catchUp())::start);
@@ -343,6 +344,7 @@ public final class Core {
   }
 
   private void kept() {
+    votes.kept();
     epoch.kept();
     checkpoints.kept();
     rejoining.check(mark.shown());
@@ -484,6 +486,7 @@ public final class Core {
     }
     epoch.leave();
     fetcher.clear();
+    context.memories().leavesEpoch();
     status.enter(number);
     epoch = new Epoch(context, parts);
     votes.entered(number);
@@ -515,7 +518,7 @@ public final class Core {
   private int bodyBytes(Message.Kind kind) {
     return switch (kind) {
       case PROPOSE -> context.config().entryBytes();
-      case INPUT, START, CERTIFIED -> context.config().reportsBytes();
+      case INPUT, START, CERTIFIED, WISH -> context.config().reportsBytes();
       case SIGNED, DECIDED, LATE, WANT, FETCH -> 0;
       default -> Integer.MAX_VALUE;
     };
@@ -523,7 +526,10 @@ public final class Core {
 
   private void handle(int from, Message message) {
     switch (message.kind()) {
-      case WISH -> votes.told(from, message.epoch());
+      case WISH -> {
+        votes.shown(from, message.body());
+        votes.told(from, message.epoch());
+      }
       case DECIDED -> {
         commits.add(from, message.index(), message.hash());
         if (peers.holds() && !status.isActive()) {

@@ -75,6 +75,7 @@ public final class Disk {
   // The contents of the newest notes, for the next snapshot.
   private Node decided;
   private Value proof = Value.EMPTY;
+  private Value wishes = Value.EMPTY;
   private boolean complete;
 
   /** The index and the size of the last state that was stored. */
@@ -152,6 +153,7 @@ public final class Disk {
       return;
     }
     complete = replay.isComplete();
+    wishes = replay.wishes();
     kept = last;
     archive.onKept(() -> process.execute(this::look));
     archive.onSlow(this::slow);
@@ -206,6 +208,20 @@ public final class Disk {
   public void stable(Value proven) {
     proof = proven;
     write(Records.stable(proven));
+  }
+
+  /**
+   * Writes signed wishes in place of the earlier ones. Returns the number for {@link #has(long)}.
+   */
+  public long keepWishes(Value signed) {
+    wishes = signed;
+    write(Records.wishes(signed));
+    return flush();
+  }
+
+  /** The wishes that this run or an earlier one has written last; empty if there are none. */
+  public Value wishes() {
+    return wishes;
   }
 
   /** Whether the disk holds all that this replica's signatures still promise, as far as known. */
@@ -327,6 +343,9 @@ public final class Disk {
   private List<Value> recordsAfter(Node base) {
     List<Value> records = new ArrayList<>();
     records.add(Records.stable(proof));
+    if (wishes.length() > 0) {
+      records.add(Records.wishes(wishes));
+    }
     for (Node node : history.held()) {
       // An undecided entry may be certified, and this replica may be its only correct signer.
       boolean needed = node.index <= decided.index || rules.keepsSignedTail();

@@ -35,6 +35,9 @@ final class Records {
   /** Whether the earlier records hold all that this replica's signatures still promise. */
   static final int COMPLETE = 5;
 
+  /** Signed wishes for an epoch. Only in logs whose memories may lie. */
+  static final int WISHES = 6;
+
   private Records() {}
 
   static Value head(Value identity, int replica) {
@@ -60,6 +63,10 @@ final class Records {
 
   static Value stable(Value proof) {
     return new ValueWriter().putByte(STABLE).putValue(proof).toValue();
+  }
+
+  static Value wishes(Value signed) {
+    return new ValueWriter().putByte(WISHES).putValue(signed).toValue();
   }
 
   static Value complete(boolean complete) {

@@ -36,6 +36,7 @@ public final class Replay implements Archive.Recovery {
   private final Listener listener;
   private boolean begun;
   private boolean complete;
+  private Value wishes = Value.EMPTY;
 
   Replay(Context context, History history, Archive archive, Listener listener) {
     this.context = context;
@@ -47,6 +48,11 @@ public final class Replay implements Archive.Recovery {
   /** The last note of the kind {@link Records#COMPLETE}; false if there was none. */
   boolean isComplete() {
     return complete;
+  }
+
+  /** The last note of the kind {@link Records#WISHES}; empty if there was none. */
+  Value wishes() {
+    return wishes;
   }
 
   @Override
@@ -115,6 +121,7 @@ public final class Replay implements Archive.Recovery {
         listener.decide(node);
       }
       case Records.STABLE -> listener.stable(reader.takeValue());
+      case Records.WISHES -> wishes = reader.takeValue();
       case Records.COMPLETE -> complete = reader.takeByte() == 1;
       default -> throw new MalformedValueException("record " + number + " is of an unknown kind");
     }

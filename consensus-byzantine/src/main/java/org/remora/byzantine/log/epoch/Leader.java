@@ -302,8 +302,10 @@ final class Leader {
 
   private void write(Signed signed) {
     Node node = signed.node;
+    Value hash = config.trustsMemories() ? Value.EMPTY : node.hash;
     ring.write(
-        node.index, new RingEntry(epoch.number, node.index, node.entry, signed.signature).encode());
+        node.index,
+        new RingEntry(epoch.number, node.index, node.entry, signed.signature, hash).encode());
     signatures.add(self, signed.head, signed.signature);
   }
 

@@ -38,6 +38,11 @@ public record Config(
     return (int) Math.min(Math.min(entries, regular) + 2, Integer.MAX_VALUE);
   }
 
+  /** Whether every memory is believed. */
+  public boolean trustsMemories() {
+    return lyingMemories == 0;
+  }
+
   /** The size of a quorum of so many memories. Two quorums share a memory that does not lie. */
   public int quorum(int memories) {
     return (memories + lyingMemories) / 2 + 1;
@@ -103,7 +108,11 @@ public record Config(
 
   /** The region that every memory must hold. */
   public Region region() {
-    int entryBytesMax = RingEntry.HEADER_BYTES + entryBytes + Roster.SIGNED_BYTES_MAX;
+    int entryBytesMax =
+        RingEntry.HEADER_BYTES
+            + entryBytes
+            + Roster.SIGNED_BYTES_MAX
+            + (trustsMemories() ? 0 : RingEntry.HASH_BYTES);
     return Region.fenced(
         number,
         regionName,

@@ -266,7 +266,11 @@ public final class CertificateWriter {
     for (int register = 0; register < OwnSlot.REGISTERS; register++) {
       CertificateRecord there =
           CertificateRecord.decode(registers.get(register), config.processes());
-      if (there == null) {
+      // Its hash may be decided, so a lying memory must not be able to choose it.
+      if (there == null
+          || (!config.trustsMemories()
+              && rules.verifiesItsMark()
+              && proofs.certified(there.certificate()) == null)) {
         continue;
       }
       stables.add(there.stable());

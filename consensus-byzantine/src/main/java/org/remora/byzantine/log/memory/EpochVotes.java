@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;
+import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.context.Peers;
@@ -25,8 +26,9 @@ import org.remora.memory.Value;
  * wish, and is sent to the memories. Each memory stores a current epoch number, and refuses
  * operations of other epochs. A memory raises its number to e once f + 1 processes have wished for
  * epoch e or a later one. At most f processes are Byzantine, so they cannot raise the number on
- * their own. A process joins the wish for an epoch that any memory has reached, and enters the
- * epoch once a majority has.
+ * their own. A process joins the wish for an epoch that b + 1 memories report, so that one of them
+ * does not lie. It enters the epoch once a quorum has. If memories may lie, {@link SignedWishes}
+ * come first.
  */
 public final class EpochVotes {
   private final Config config;
@@ -40,6 +42,7 @@ public final class EpochVotes {
   private final int self;
   private final int majority;
   private final LongConsumer reached;
+  private final SignedWishes wishes;
 
   /** By process, the highest epoch that it has wished for. */
   private final long[] told;
@@ -61,6 +64,9 @@ public final class EpochVotes {
 
   private LongConsumer searcher = epoch -> {};
 
+  /** The highest of those answers if too few memories gave it to believe it; else 0. */
+  private long doubted;
+
   /** The epoch in which this run has first read the marks; 0 before. */
   private long firstRead;
 
@@ -72,7 +78,8 @@ public final class EpochVotes {
    *
    * @param reached gets the epoch of a majority of the memories, after each answer
    */
-  public EpochVotes(Context context, LongConsumer reached) {
+  public EpochVotes(Context context, SignedWishes wishes, LongConsumer reached) {
+    this.wishes = wishes;
     config = context.config();
     process = context.process();
     memories = context.memories();
@@ -98,12 +105,13 @@ public final class EpochVotes {
    *     memory that has answered turns out not to count
    */
   public void findEpoch(LongConsumer highest) {
+    wishes.recover();
     if (process.earlierRuns() == EarlierRuns.NONE || !rules.forgoesEarlierEpochs()) {
       highest.accept(0);
       return;
     }
     searcher = highest;
-    long[] found = {0};
+    long[] found = new long[asked.length];
     for (int number = 1; number < asked.length; number++) {
       Memory memory = memories.get(number);
       find(
@@ -111,14 +119,46 @@ public final class EpochVotes {
           epoch -> {
             if (searched.size() < majority) {
               // Epoch 0 would mean that the log is new, which an emptied memory cannot know.
-              found[0] = Math.max(found[0], Math.max(epoch, memory.hasRestarted() ? 1 : 0));
+              found[memory.number()] = Math.max(epoch, memory.hasRestarted() ? 1 : 0);
               searched.put(memory.number(), memory.incarnation());
               if (searched.size() == majority) {
-                highest.accept(Math.max(found[0], unsureUpTo()));
+                searched(found);
               }
             }
           });
     }
+  }
+
+  private void searched(long[] found) {
+    long believed = believed(found);
+    // Only the highest answer is safe: a single correct memory of this quorum may know the epoch.
+    long highest = rules.heedsTheHighestEpoch() ? highestOf(1, found) : believed;
+    if (highest == believed) {
+      searcher.accept(Math.max(highest, unsureUpTo()));
+      return;
+    }
+    // It may also be a lie that forbids signing for ever. The first read gives another bound.
+    doubted = highest;
+    want(Math.max(1, believed));
+    endDoubt();
+  }
+
+  private void endDoubt() {
+    if (firstRead > 0) {
+      searcher.accept(Math.max(Math.min(doubted, firstRead), unsureUpTo()));
+    }
+  }
+
+  /** The highest of the memories' epochs that a correct memory has reached. */
+  private long believed(long[] reported) {
+    return highestOf(rules.doubtsSingleMemories() ? config.lyingMemories() + 1 : 1, reported);
+  }
+
+  /** The highest number that {@code count} of these reach. */
+  static long highestOf(int count, long[] numbers) {
+    long[] ascending = numbers.clone();
+    Arrays.sort(ascending);
+    return ascending[ascending.length - count];
   }
 
   /** The marks were read at a majority in the current epoch. Called before anything is signed. */
@@ -132,7 +172,9 @@ public final class EpochVotes {
         counted.put(memory, memories.get(memory).incarnation());
       }
     }
-    if (searched.size() == majority && status.maySignIn(unsureUpTo())) {
+    if (doubted > 0) {
+      endDoubt();
+    } else if (searched.size() == majority && status.maySignIn(unsureUpTo())) {
       searcher.accept(firstRead);
     }
   }
@@ -163,8 +205,9 @@ public final class EpochVotes {
   /** Wishes for an epoch, or repeats the wish, at all memories and processes. */
   public void want(long epoch) {
     if (epoch >= told[self]) {
-      told[self] = epoch;
-      peers.broadcast(Message.of(Kind.WISH, epoch, Value.EMPTY));
+      told[self] = Math.max(epoch, wishes.proven());
+      peers.broadcast(Message.of(Kind.WISH, told[self], wishes.sign(told[self])));
+      wishes.store();
       askAll();
     }
   }
@@ -213,6 +256,34 @@ public final class EpochVotes {
     return ascending[ascending.length - 1 - config.faults()];
   }
 
+  /** Another process shows {@link SignedWishes}. */
+  public void shown(int from, Value signed) {
+    long before = wishes.proven();
+    if (!wishes.add(signed)) {
+      peers.guilty(from, Finding.Guilt.MALFORMED_MESSAGE);
+    }
+    if (wishes.proven() > before) {
+      want(told[self]);
+    }
+  }
+
+  /** More is on this replica's disk. */
+  public void kept() {
+    if (wishes.store()) {
+      askAll();
+    }
+  }
+
+  /**
+   * The part of this process's wish that the memories may get. An epoch that a correct memory has
+   * reached is proven on some correct replica's disk.
+   */
+  private long backed() {
+    return wishes.areNeeded()
+        ? Math.min(told[self], Math.max(wishes.kept(), believed(epochs)))
+        : told[self];
+  }
+
   private void askAll() {
     for (int number = 1; number < asked.length; number++) {
       ask(number);
@@ -221,7 +292,7 @@ public final class EpochVotes {
 
   /** Sends this process's wish to a memory, which answers with its epoch. */
   public void ask(int number) {
-    long wish = told[self];
+    long wish = backed();
     if (asked[number] == 2 || status.isStopped()) {
       return;
     }
@@ -237,22 +308,25 @@ public final class EpochVotes {
                 answered(number, epoch);
               }
               boolean behind = outcome != Outcome.ACK || epoch < status.epoch();
-              if (told[self] > wish) {
+              if (backed() > wish) {
                 ask(number);
-              } else if (behind || joint() > status.epoch()) {
+              } else if (behind || Math.max(joint(), wishes.proven()) > status.epoch()) {
                 askLater(number);
               }
             });
   }
 
   private void answered(int memory, long epoch) {
+    long before = backed();
     epochs[memory] = Math.max(epochs[memory], epoch);
-    long[] ascending = epochs.clone();
-    Arrays.sort(ascending);
+    boolean backsMore = backed() > before;
     // With a majority in the new epoch, the replicas in the old one are refused, and follow.
-    reached.accept(rules.entersWithAMajority() ? ascending[ascending.length - majority] : epoch);
-    if (epoch > told[self]) {
-      want(epoch); // That memory serves no earlier epoch, and a correct process has wished for it.
+    reached.accept(rules.entersWithAMajority() ? highestOf(majority, epochs) : epoch);
+    if (believed(epochs) > told[self]) {
+      // A correct memory serves no earlier epoch, and a correct process has wished for this one.
+      want(believed(epochs));
+    } else if (backsMore) {
+      askAll();
     }
   }
 

@@ -51,30 +51,60 @@ public final class FencedWriter {
    * @param ended gets whether the write took effect. No attempt is in flight after that
    */
   void write(int memory, long epoch, int register, Value value, Consumer<Boolean> ended) {
-    held.submit(memory, () -> start(memory, epoch, register, value, ended));
+    new Write(memory, epoch, register, value, ended).submit();
   }
 
-  private void start(int memory, long epoch, int register, Value value, Consumer<Boolean> ended) {
-    if (status.epoch() != epoch || status.isStopped()) {
-      ended.accept(false);
-      return;
+  private final class Write {
+    private final int memory;
+    private final long epoch;
+    private final int register;
+    private final Value value;
+    private final Consumer<Boolean> ended;
+    private long pause = config.pauseNanos();
+
+    Write(int memory, long epoch, int register, Value value, Consumer<Boolean> ended) {
+      this.memory = memory;
+      this.epoch = epoch;
+      this.register = register;
+      this.value = value;
+      this.ended = ended;
     }
-    Memory tagged = rules.forWrites(memories.get(memory), epoch);
-    long started = held.started(memory);
-    tagged.write(
-        region,
-        register,
-        value,
-        outcome -> {
-          held.ended(memory, started, outcome == Outcome.ACK);
-          switch (outcome) {
-            case ACK -> ended.accept(true);
-            // The write took effect already or never will, so it may be repeated.
-            case UNKNOWN -> write(memory, epoch, register, value, ended);
-            // The memory is in another epoch, or does not count. A refusal is no answer.
-            case NAK -> later(memory, () -> write(memory, epoch, register, value, ended));
-          }
-        });
+
+    void submit() {
+      held.submit(memory, this::start);
+    }
+
+    private void start() {
+      if (status.epoch() != epoch || status.isStopped()) {
+        ended.accept(false);
+        return;
+      }
+      Memory tagged = rules.forWrites(memories.get(memory), epoch);
+      long started = held.started(memory);
+      tagged.write(
+          region,
+          register,
+          value,
+          outcome -> {
+            held.ended(memory, started, outcome == Outcome.ACK);
+            answered(outcome);
+          });
+    }
+
+    private void answered(Outcome outcome) {
+      if (outcome == Outcome.ACK) {
+        ended.accept(true);
+      } else if (outcome == Outcome.UNKNOWN && config.trustsMemories()) {
+        submit(); // The write took effect already or never will, so it may be repeated.
+      } else {
+        // The memory is in another epoch, does not count, or lies. A refusal is no answer.
+        refused.accept(memory);
+        clock.after(pause, this::submit);
+        if (!config.trustsMemories()) {
+          pause = Math.min(2 * pause, config.turnNanos()); // Else a liar fills the link.
+        }
+      }
+    }
   }
 
   /** Asks a memory that has refused an operation for its epoch, and runs the task after a pause. */

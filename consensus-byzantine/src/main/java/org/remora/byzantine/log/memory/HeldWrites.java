@@ -14,7 +14,8 @@ import org.remora.memory.Clock;
  * majority is then chosen anew, so a memory that stops delays decisions by about that time.
  *
  * <p>For safety this is only a slower connection. As with messages, nothing is held back until the
- * log {@linkplain Peers#servesClients serves clients}.
+ * log {@linkplain Peers#servesClients serves clients}. Nor is it if memories may lie: one could be
+ * the fastest whenever the choice is made, and then stall.
  */
 final class HeldWrites {
   private final Config config;
@@ -60,7 +61,7 @@ final class HeldWrites {
   void submit(int memory, Runnable write) {
     Connection connection = connections.get(memory - 1);
     boolean unmeasured = connection.took == 0 && connection.pending == 0;
-    if (!peers.holds() || !connection.spare || unmeasured) {
+    if (!holds() || !connection.spare || unmeasured) {
       write.run();
       return;
     }
@@ -74,7 +75,7 @@ final class HeldWrites {
 
   /** A write leaves for a memory. Returns the time, for {@link #ended}. */
   long started(int memory) {
-    if (!peers.holds()) {
+    if (!holds()) {
       return -1;
     }
     Connection connection = connections.get(memory - 1);
@@ -92,6 +93,10 @@ final class HeldWrites {
       connection.since = clock.now();
       connection.took = acknowledged ? connection.since - started : config.patienceNanos();
     }
+  }
+
+  private boolean holds() {
+    return peers.holds() && config.trustsMemories();
   }
 
   private void flush() {

@@ -1,15 +1,19 @@
 package org.remora.byzantine.log.memory;
 
+import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import org.remora.byzantine.MajorityReader;
+import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Memories;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.RingEntry;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.History;
@@ -66,6 +70,9 @@ public final class ReadIndex {
   private final int leader;
   private final CertificateReader marks;
   private final MajorityReader ring;
+
+  /** The highest index for which the leader's signature was found in its ring. */
+  private long verified;
 
   /** For looks in the current epoch, which must not be 0. */
   public ReadIndex(Context context, History history) {
@@ -134,7 +141,7 @@ public final class ReadIndex {
           config.ringRegister(leader, first),
           count,
           registers -> {
-            long written = rules.looksAtTheRing() ? highest(registers) : 0;
+            long written = rules.looksAtTheRing() ? highest(registers, after) : 0;
             if (!whole && written - after >= count) {
               readMore(written, wanted, certificates);
               return;
@@ -181,20 +188,41 @@ public final class ReadIndex {
     ring.cancel();
   }
 
-  /**
-   * The highest index of this epoch's entries. Signatures are not checked: a forged entry can delay
-   * the answer but not make it wrong.
-   */
-  private long highest(List<List<Value>> registers) {
-    long highest = 0;
+  /** The highest index of this epoch's entries, at least {@code known}. */
+  private long highest(List<List<Value>> registers, long known) {
+    List<RingEntry> later = new ArrayList<>();
     for (List<Value> register : registers) {
       for (Value value : register) {
         RingEntry entry = RingEntry.decode(value);
-        if (entry != null && entry.epoch() == epoch) {
-          highest = Math.max(highest, entry.index());
+        if (entry != null && entry.epoch() == epoch && entry.index() > known) {
+          later.add(entry);
         }
       }
     }
-    return highest;
+    later.sort(Comparator.comparingLong(RingEntry::index).reversed());
+    for (RingEntry entry : later) {
+      if (isOfTheLeader(entry)) {
+        return entry.index();
+      }
+    }
+    return known;
+  }
+
+  /**
+   * A forged entry cannot make an answer wrong, but delays it. The replicas can replace a leader
+   * that does so, but no memory.
+   */
+  private boolean isOfTheLeader(RingEntry entry) {
+    if (config.trustsMemories() || !rules.verifiesRingEntries() || entry.index() <= verified) {
+      return true;
+    }
+    boolean valid =
+        entry.hash().length() == Statement.DIGEST_BYTES
+            && proofs.isSigned(
+                leader, new LogHead(epoch, entry.index(), entry.hash()), entry.signature());
+    if (valid) {
+      verified = entry.index();
+    }
+    return valid;
   }
 }

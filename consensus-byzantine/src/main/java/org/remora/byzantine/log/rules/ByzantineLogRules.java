@@ -585,4 +585,65 @@ public class ByzantineLogRules {
   public boolean entersWithAMajority() {
     return true;
   }
+
+  /**
+   * Whether two quorums share b + 1 memories. Otherwise they may share only liars, which hide a
+   * decision.
+   */
+  public boolean countsQuorums() {
+    return true;
+  }
+
+  /**
+   * Whether an epoch needs the word of b + 1 memories. Otherwise a lying memory ends every epoch.
+   */
+  public boolean doubtsSingleMemories() {
+    return true;
+  }
+
+  /**
+   * Whether a restarted replica heeds an epoch that only one memory reports. Otherwise it signs
+   * twice in that epoch.
+   */
+  public boolean heedsTheHighestEpoch() {
+    return true;
+  }
+
+  /**
+   * Whether a replica checks the certificate of its own mark. Otherwise a lying memory makes it
+   * decide any proposal.
+   */
+  public boolean verifiesItsMark() {
+    return true;
+  }
+
+  /**
+   * Whether a read checks the leader's signature in the ring. Otherwise a lying memory delays every
+   * read.
+   */
+  public boolean verifiesRingEntries() {
+    return true;
+  }
+
+  /** Whether memories that may lie get only proven wishes. {@code SignedWishes} has the reason. */
+  public boolean provesWishes() {
+    return true;
+  }
+
+  /** Whether the proof of a wish outlives a restart, as the wish at a memory does. */
+  public boolean keepsWishes() {
+    return true;
+  }
+
+  /** Whether signed wishes are checked. Otherwise one liar ends every epoch. */
+  public boolean verifiesWishes() {
+    return true;
+  }
+
+  /**
+   * Whether the epochs for a memory's seat are limited. Otherwise a lying memory ends every epoch.
+   */
+  public boolean limitsRosterChanges() {
+    return true;
+  }
 }

@@ -3,7 +3,10 @@ package org.remora.byzantine.log.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
+import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Rig;
+import org.remora.byzantine.log.disk.Disk;
+import org.remora.memory.Archive;
 
 /** Tests {@link EpochVotes} alone. */
 class EpochVotesTest {
@@ -11,7 +14,10 @@ class EpochVotesTest {
   private long reached;
 
   private EpochVotes votes(int process) {
-    return new EpochVotes(rig.context(process), epoch -> reached = Math.max(reached, epoch));
+    Context context = rig.context(process);
+    Disk disk = new Disk(context, rig.history, Archive.NONE, () -> {});
+    return new EpochVotes(
+        context, new SignedWishes(context, disk), epoch -> reached = Math.max(reached, epoch));
   }
 
   @Test

@@ -1,0 +1,137 @@
+package org.remora.byzantine.log.memory;
+
+import java.util.Arrays;
+import org.remora.byzantine.Signatures;
+import org.remora.byzantine.Statement;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.disk.Disk;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * The highest signed wish of each replica, in a log whose memories may lie. Those of f + 1 replicas
+ * <em>prove</em> an epoch: every correct replica that sees them wishes for it, too.
+ *
+ * <p>A replica sends a wish to the memories only once it has that proof on its disk. Otherwise
+ * liars could add their wishes at one correct memory, which then leaves the epoch alone. Every
+ * quorum would need the lying memory, which can ignore one replica for good. The others cannot
+ * follow the word of that replica and one memory, because these two may be the liars.
+ *
+ * <p>Epoch 1 needs no proof. With trusted memories nothing is signed.
+ */
+public final class SignedWishes {
+  private final Context context;
+  private final Signatures signer;
+  private final Disk disk;
+
+  /** By replica, from 0. */
+  private final long[] epochs;
+
+  private final Value[] signatures;
+
+  /** The highest epoch whose proof is on the disk. */
+  private long kept = 1;
+
+  /** The highest epoch whose proof was given to the disk, and the number of its record. */
+  private long written = 1;
+
+  private long record;
+
+  /** Knows no wish yet. */
+  public SignedWishes(Context context, Disk disk) {
+    this.context = context;
+    this.disk = disk;
+    signer = context.proofs().signatures();
+    epochs = new long[context.config().processes()];
+    signatures = new Value[epochs.length];
+    Arrays.fill(signatures, Value.EMPTY);
+  }
+
+  boolean areNeeded() {
+    return !context.config().trustsMemories() && context.rules().provesWishes();
+  }
+
+  /** Takes the wishes that an earlier run has stored. */
+  void recover() {
+    if (context.rules().keepsWishes()) {
+      add(disk.wishes());
+    }
+  }
+
+  /** Adds this replica's wish. Returns all wishes, for {@link #add} at the others. */
+  Value sign(long epoch) {
+    if (!areNeeded() || epoch <= 1) {
+      return Value.EMPTY;
+    }
+    int self = context.self() - 1;
+    if (epoch > epochs[self]) {
+      epochs[self] = epoch;
+      signatures[self] = signer.sign(Statement.Kind.WISH, 0, epoch, Value.EMPTY);
+    }
+    return encode();
+  }
+
+  private Value encode() {
+    ValueWriter writer = new ValueWriter();
+    for (int i = 0; i < epochs.length; i++) {
+      writer.putLong(epochs[i]).putValue(signatures[i]);
+    }
+    return writer.toValue();
+  }
+
+  /**
+   * Takes the wishes that are higher than the known ones. False if no correct replica sends these
+   * bytes.
+   */
+  boolean add(Value wishes) {
+    if (!areNeeded() || wishes.length() == 0) {
+      return true;
+    }
+    try {
+      ValueReader reader = new ValueReader(wishes);
+      for (int i = 0; i < epochs.length; i++) {
+        long epoch = reader.takeLong();
+        Value signature = reader.takeValue();
+        if (epoch > epochs[i]) {
+          if (signature.isBottom()
+              || (context.rules().verifiesWishes()
+                  && !signer.verify(
+                      i + 1, Statement.Kind.WISH, 0, epoch, Value.EMPTY, signature))) {
+            return false;
+          }
+          epochs[i] = epoch;
+          signatures[i] = signature;
+        }
+      }
+      return true;
+    } catch (MalformedValueException garbage) {
+      return false;
+    }
+  }
+
+  /** The highest epoch that f + 1 replicas have signed wishes for, or for later ones. */
+  long proven() {
+    return EpochVotes.highestOf(context.config().faults() + 1, epochs);
+  }
+
+  /** Goes on writing the newest proof. Returns whether {@link #kept} has grown. */
+  boolean store() {
+    long before = kept;
+    while (areNeeded() && disk.has(record)) {
+      kept = written;
+      if (proven() <= written) {
+        break;
+      }
+      written = proven();
+      record = disk.keepWishes(encode());
+    }
+    return kept > before;
+  }
+
+  /** The highest epoch whose proof this replica can show also after a restart. */
+  long kept() {
+    return kept;
+  }
+}

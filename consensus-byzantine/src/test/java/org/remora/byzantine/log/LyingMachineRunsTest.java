@@ -1,0 +1,49 @@
+package org.remora.byzantine.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.sim.explore.Search;
+import org.remora.tests.support.Seeds;
+
+/** The random runs of the Byzantine log, with memories that lie and never stop. */
+class LyingMachineRunsTest {
+  private static Executions executions(int replicas) {
+    return new Executions(replicas, ByzantineLogRules.KEPT);
+  }
+
+  @ParameterizedTest(name = "{0} replicas")
+  @CsvSource({"3, 30", "5, 4"})
+  void theOthersAgreeAndAnswerWhileWholeMachinesLie(int replicas, int runs) {
+    assertThat(executions(replicas).withLyingMachines().run(Seeds.SEED, runs, System.out))
+        .isEmpty();
+  }
+
+  /** With six memories, correct ones also crash and restart empty. */
+  @Search
+  @ParameterizedTest(name = "{0} memories")
+  @ValueSource(ints = {4, 5, 6})
+  void anyMemoryMayLieBesideAnyReplica(int memories) {
+    assertThat(
+            executions(3)
+                .withLyingMemories(memories)
+                .run(Seeds.SEED, Integer.getInteger("remora.runs", 30), System.out))
+        .isEmpty();
+  }
+
+  /** Takes the properties of {@link RandomRunsTest#campaign}. */
+  @Search
+  @ParameterizedTest(name = "{0} replicas")
+  @CsvSource({"3, 50000", "5, 10000"})
+  void campaign(int replicas, int runs) {
+    assumeTrue(System.getProperty("remora.campaign.replicas", "3,5").contains("" + replicas));
+    int count =
+        Integer.getInteger("remora.runs", Integer.getInteger("remora.campaign.schedules", runs));
+    assertThat(executions(replicas).withLyingMachines().run(Seeds.SEED, count, System.out))
+        .isEmpty();
+  }
+}
