@@ -7,7 +7,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
-import org.remora.sim.explore.Search;
+import org.remora.tests.support.Search;
 import org.remora.tests.support.Seeds;
 
 /** The random runs of the Byzantine log, with memories that lie and never stop. */
