@@ -56,12 +56,23 @@ final class DiskScene {
   Consumer<LateDisk> opened = disk -> {};
 
   private final ByzantineLogRules rules;
+  private final ClientScene.Guise guise;
   private final InvariantChecker invariants = new InvariantChecker();
 
   DiskScene(ByzantineLog log, ByzantineLogRules rules, List<Fault> faults) {
+    this(log, rules, faults, 3, process -> process);
+  }
+
+  DiskScene(
+      ByzantineLog log,
+      ByzantineLogRules rules,
+      List<Fault> faults,
+      int memories,
+      ClientScene.Guise guise) {
+    this.guise = guise;
     this.log = log;
     this.rules = rules;
-    world = SimWorld.of(3, 3).faults(faults).build();
+    world = SimWorld.of(3, memories).faults(faults).build();
     world.defineEverywhere(log.region());
     for (int p = 1; p <= 3; p++) {
       start(world.process(p));
@@ -89,7 +100,7 @@ final class DiskScene {
     ProcessContext altered =
         new Delays(
             new MessageInterceptor(
-                process,
+                guise.of(process),
                 (from, to, message, send) -> loss.loses(from, to, message) ? null : message),
             new Delays.Script() {
               @Override
