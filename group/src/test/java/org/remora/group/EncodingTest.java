@@ -384,15 +384,7 @@ class EncodingTest {
             "would be restored as its superclass",
             state -> state.node = new Node() {},
             "State.nodes: a hash table has different keys with equal fields",
-            state -> state.nodes = new HashSet<>(List.of(new Node(), new Node())),
-            "nesting depth",
-            state -> {
-              for (int i = 0; i < 300; i++) {
-                Node first = new Node();
-                first.next = state.node;
-                state.node = first;
-              }
-            });
+            state -> state.nodes = new HashSet<>(List.of(new Node(), new Node())));
     cases.forEach(
         (message, change) ->
             assertThatThrownBy(() -> machineWith(change))

@@ -7,9 +7,6 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.StreamReadFeature;
-import com.fasterxml.jackson.core.StreamWriteConstraints;
 import com.fasterxml.jackson.core.util.JsonParserDelegate;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
@@ -20,7 +17,6 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
-import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
 import com.fasterxml.jackson.dataformat.cbor.CBORParser;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import java.io.ByteArrayOutputStream;
@@ -37,19 +33,15 @@ import org.remora.memory.Value;
  * classes are created: the bytes name no class. Thread-safe.
  */
 public final class Codec {
-  /** The nesting limit of messages. A stack overflow would not hit all replicas alike. */
-  static final int MESSAGE_DEPTH_MAX = 64;
-
-  /** The nesting limit of states. A state may hold a message at some depth. */
-  static final int STATE_DEPTH_MAX = 256;
-
   private static final int PROBLEM_CHARS_MAX = 400;
 
   private final JavaType type;
+  private final Nesting nesting;
   private final ObjectWriter writer;
   private final ObjectReader reader;
 
-  private Codec(ObjectMapper mapper, JavaType type) {
+  private Codec(ObjectMapper mapper, JavaType type, boolean state) {
+    nesting = new Nesting(state);
     this.type = type;
     writer = mapper.writerFor(type);
     reader = mapper.readerFor(type);
@@ -75,7 +67,7 @@ public final class Codec {
      */
     public Codec message(JavaType type, String where) {
       Types.check(type, where);
-      return new Codec(messages, type);
+      return new Codec(messages, type, false);
     }
 
     /**
@@ -86,25 +78,12 @@ public final class Codec {
      */
     public Codec state(JavaType type) {
       Types.check(type, type.getRawClass().getSimpleName());
-      return new Codec(states, type);
+      return new Codec(states, type, true);
     }
   }
 
   private static ObjectMapper mapper(boolean state, Map<String, Comparator<?>> comparators) {
-    int depth = state ? STATE_DEPTH_MAX : MESSAGE_DEPTH_MAX;
-    CBORFactory factory =
-        CBORFactory.builder()
-            // With the shared table of names, an earlier input could make a later one fail.
-            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-            .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-            .streamReadConstraints(
-                StreamReadConstraints.builder()
-                    .maxNestingDepth(depth)
-                    .maxStringLength(Integer.MAX_VALUE)
-                    .build())
-            .streamWriteConstraints(StreamWriteConstraints.builder().maxNestingDepth(depth).build())
-            .build();
-    return CBORMapper.builder(factory)
+    return CBORMapper.builder()
         .annotationIntrospector(new Names())
         .visibility(PropertyAccessor.ALL, Visibility.NONE)
         .visibility(PropertyAccessor.FIELD, Visibility.ANY)
@@ -132,12 +111,19 @@ public final class Codec {
    * @throws IllegalArgumentException if the value cannot be encoded; names the field
    */
   public Value encode(Value header, @Nullable Object value) {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream(header.length() + 64);
-    bytes.writeBytes(header.toBytes());
-    try (JsonGenerator out = new Output(writer.getFactory(), bytes)) {
-      writer.writeValue(out, value);
+    try {
+      return nesting.run(factory -> encode(factory, header, value));
     } catch (IOException | IllegalArgumentException e) {
       throw problem(e);
+    }
+  }
+
+  private Value encode(JsonFactory factory, Value header, @Nullable Object value)
+      throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream(header.length() + 64);
+    bytes.writeBytes(header.toBytes());
+    try (JsonGenerator out = new Output(factory, bytes)) {
+      writer.writeValue(out, value);
     }
     return Value.of(bytes.toByteArray());
   }
@@ -148,8 +134,13 @@ public final class Codec {
    * @throws IllegalArgumentException if the bytes are no value of the type; names the field
    */
   public @Nullable Object decode(Value bytes) {
-    try (JsonParser in = new WithoutTags(reader.createParser(bytes.toBytes()))) {
-      return reader.readValue(in);
+    try {
+      return nesting.run(
+          factory -> {
+            try (JsonParser in = new WithoutTags(factory.createParser(bytes.toBytes()))) {
+              return reader.readValue(in);
+            }
+          });
     } catch (IOException | RuntimeException e) {
       throw problem(e);
     }

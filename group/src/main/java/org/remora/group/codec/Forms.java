@@ -16,8 +16,10 @@ import com.fasterxml.jackson.databind.deser.Deserializers;
 import com.fasterxml.jackson.databind.jsontype.TypeDeserializer;
 import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
 import com.fasterxml.jackson.databind.ser.Serializers;
+import com.fasterxml.jackson.databind.type.ArrayType;
 import com.fasterxml.jackson.databind.type.CollectionType;
 import com.fasterxml.jackson.databind.type.MapType;
+import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.Map;
@@ -59,6 +61,9 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
     if (type.isCollectionLikeType() || type.isMapLikeType()) {
       return new ContainerForm(type, state, comparators);
     }
+    if (type.hasRawClass(char[].class)) {
+      return new Scalars.Letters();
+    }
     if (type.hasRawClass(Optional.class)) {
       return new OptionalForm(new Slot(type.containedTypeOrUnknown(0)));
     }
@@ -92,6 +97,11 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
           }
 
           @Override
+          public @Nullable Object getNullValue(DeserializationContext context) {
+            return type.isPrimitive() ? ClassUtil.defaultValue(type.getRawClass()) : null;
+          }
+
+          @Override
           public Class<?> handledType() {
             return type.getRawClass();
           }
@@ -104,6 +114,16 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
   }
 
   private final class Writers extends Serializers.Base {
+    @Override
+    public @Nullable JsonSerializer<?> findArraySerializer(
+        SerializationConfig config,
+        ArrayType type,
+        BeanDescription bean,
+        TypeSerializer types,
+        JsonSerializer<Object> elements) {
+      return writer(type);
+    }
+
     @Override
     public @Nullable JsonSerializer<?> findSerializer(
         SerializationConfig config, JavaType type, BeanDescription bean) {
@@ -133,6 +153,16 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
   }
 
   private final class Readers extends Deserializers.Base {
+    @Override
+    public @Nullable JsonDeserializer<?> findArrayDeserializer(
+        ArrayType type,
+        DeserializationConfig config,
+        BeanDescription bean,
+        TypeDeserializer types,
+        JsonDeserializer<?> elements) {
+      return reader(type);
+    }
+
     @Override
     public @Nullable JsonDeserializer<?> findBeanDeserializer(
         JavaType type, DeserializationConfig config, BeanDescription bean) {

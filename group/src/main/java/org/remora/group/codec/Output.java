@@ -38,6 +38,8 @@ final class Output extends JsonGeneratorDelegate {
     factory = outer.factory;
     open = outer.open;
     sorted = outer.sorted;
+    // The new generator counts from 0, but runs on the same stack.
+    factory.streamWriteConstraints().validateNestingDepth(open.size());
   }
 
   // Processors differ in the bits of the NaN that they compute.

@@ -65,6 +65,9 @@ final class Scalars {
     if (parser != null) {
       return new Parsed(parser, !state);
     }
+    if (type == char.class || type == Character.class) {
+      return new Letter();
+    }
     return type == String.class ? new Text() : type == Value.class ? new Bytes() : null;
   }
 
@@ -126,6 +129,36 @@ final class Scalars {
       }
       Form.expect(JsonToken.VALUE_STRING, in.currentToken());
       return in.getText();
+    }
+  }
+
+  /** A character as a string. It may be half of a surrogate pair. */
+  private record Letter() implements Form {
+    @Override
+    public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+      new Text().write(value.toString(), out, provider);
+    }
+
+    @Override
+    public Object read(JsonParser in, DeserializationContext context) throws IOException {
+      String text = (String) new Text().read(in, context);
+      if (text.length() != 1) {
+        throw new IllegalArgumentException("expected one character, but found " + text.length());
+      }
+      return text.charAt(0);
+    }
+  }
+
+  /** An array of characters as a string. */
+  record Letters() implements Form {
+    @Override
+    public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+      new Text().write(new String((char[]) value), out, provider);
+    }
+
+    @Override
+    public Object read(JsonParser in, DeserializationContext context) throws IOException {
+      return ((String) new Text().read(in, context)).toCharArray();
     }
   }
 

@@ -1,0 +1,97 @@
+package org.remora.group.codec;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.StreamReadFeature;
+import com.fasterxml.jackson.core.StreamWriteConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives Jackson's recursion the stack that a value needs. A message that nests too deep is refused,
+ * because a stack overflow would not hit all replicas alike. A state cannot be refused: any sender
+ * can make it deep. It is coded again on a thread with a larger stack. Thread-safe.
+ */
+final class Nesting {
+  private static final int MESSAGE_DEPTH_MAX = 64;
+
+  /** The depth up to which a state is coded on the caller's stack. */
+  private static final int STATE_DEPTH = 256;
+
+  private static final long STACK_BYTES_PER_LEVEL = 2048;
+  private static final int GROWTH = 4;
+
+  /** An encoding or decoding that can be repeated. */
+  interface Job<T extends @Nullable Object> {
+    T run(JsonFactory factory) throws IOException;
+  }
+
+  private final boolean state;
+  private final CBORFactory shallow;
+
+  Nesting(boolean state) {
+    this.state = state;
+    shallow = factory(state ? STATE_DEPTH : MESSAGE_DEPTH_MAX);
+  }
+
+  private static CBORFactory factory(int depth) {
+    return CBORFactory.builder()
+        // With the shared table of names, an earlier input could make a later one fail.
+        .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+        .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
+        .streamReadConstraints(
+            StreamReadConstraints.builder()
+                .maxNestingDepth(depth)
+                .maxStringLength(Integer.MAX_VALUE)
+                .build())
+        .streamWriteConstraints(StreamWriteConstraints.builder().maxNestingDepth(depth).build())
+        .build();
+  }
+
+  <T extends @Nullable Object> T run(Job<T> job) throws IOException {
+    for (int depth = STATE_DEPTH; ; depth = Math.multiplyExact(GROWTH, depth)) {
+      try {
+        return depth == STATE_DEPTH ? job.run(shallow) : runDeep(job, depth);
+      } catch (IOException e) {
+        if (!state || !isTooDeep(e)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static boolean isTooDeep(@Nullable Throwable e) {
+    return e instanceof StreamConstraintsException
+        ? String.valueOf(e.getMessage()).contains("nesting depth")
+        : e != null && isTooDeep(e.getCause());
+  }
+
+  private static <T extends @Nullable Object> T runDeep(Job<T> job, int depth) throws IOException {
+    Executor large =
+        task -> new Thread(null, task, "remora-deep-state", depth * STACK_BYTES_PER_LEVEL).start();
+    try {
+      return CompletableFuture.supplyAsync(
+              () -> {
+                try {
+                  return job.run(factory(depth));
+                } catch (IOException e) {
+                  throw new CompletionException(e);
+                }
+              },
+              large)
+          .join();
+    } catch (CompletionException e) {
+      if (e.getCause() instanceof IOException failure) {
+        throw failure;
+      } else if (e.getCause() instanceof Error error) {
+        throw error;
+      }
+      throw e.getCause() instanceof RuntimeException failure ? failure : e;
+    }
+  }
+}
