@@ -40,7 +40,7 @@ import org.remora.sim.SimWorld;
 class LyingMemoryTest {
   private static final ByzantineLog LOG = Scene.LOG.withLyingMemories(1);
   private static final ByzantineLogRules KEPT = ByzantineLogRules.KEPT;
-  private static final IntFunction<Delays.Script> PROMPT = replica -> new Delays.Script() {};
+  private static final Delays.Script PROMPT = new Delays.Script() {};
 
   private static DiskScene scene(
       ByzantineLogRules rules,
@@ -58,7 +58,7 @@ class LyingMemoryTest {
   }
 
   private static DiskScene scene(ByzantineLogRules rules, Face face, List<Fault> faults) {
-    return scene(rules, 4, replica -> face, PROMPT, faults);
+    return scene(rules, 4, replica -> face, replica -> PROMPT, faults);
   }
 
   private static Face face(Reads reads, Wishes wishes) {
@@ -312,7 +312,7 @@ class LyingMemoryTest {
         new Scene(
             LOG,
             SimWorld.of(3, 4).build(),
-            process -> new Delays(process, PROMPT.apply(0)),
+            process -> new Delays(process, PROMPT),
             process -> KEPT);
     scene.pass(40);
     long before = scene.world.now();
