@@ -4,7 +4,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -321,7 +321,7 @@ public final class HistoryFetcher {
     Value missing;
 
     /** The same entries, by the hash of the history that each completes. */
-    private final Map<Value, Link> links = new HashMap<>();
+    private final Map<Value, Link> links = new LinkedHashMap<>();
 
     /** The time since which {@link #missing} is unchanged. */
     private long since = clock.now();
