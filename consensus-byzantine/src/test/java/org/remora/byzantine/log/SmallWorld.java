@@ -1,5 +1,10 @@
 package org.remora.byzantine.log;
 
+import static org.remora.byzantine.log.SmallHistories.continues;
+import static org.remora.byzantine.log.SmallHistories.extended;
+import static org.remora.byzantine.log.SmallHistories.isAbove;
+import static org.remora.byzantine.log.SmallHistories.length;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -7,6 +12,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.IntUnaryOperator;
 import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 
@@ -25,11 +31,16 @@ import org.remora.byzantine.log.rules.ByzantineLogRules;
  *       has left an epoch has no writes of it under way. Such a write could as well have taken
  *       effect before the process left: the memory concerned was still in the old epoch, and
  *       processes in that epoch ignore everything from later ones.
+ *   <li>A memory may lie too, and a process may restart: see {@link SmallSetting}. The signatures
+ *       and reports of its earlier run stay valid. That run has no writes under way.
  * </ul>
  */
 final class SmallWorld {
   private static final int PROCESSES = 3;
   private static final int NONE = -1;
+
+  /** The place of the signatures and reports that a process made before its restart. */
+  private static final int EARLIER_RUN = PROCESSES + 1;
 
   /** The steps of a process in an epoch. */
   private static final int READS_MARKS = 0;
@@ -38,18 +49,16 @@ final class SmallWorld {
   private static final int ARRIVED = 2;
 
   private final int liar;
-  private final int memories;
+  private final SmallSetting setting;
+  private final int memories; // Only the correct ones.
   private final int epochs;
   private final int entries;
   private final ByzantineLogRules rules;
-  private final int majority;
+  private final int needed;
   private final ActiveSets sets = new ActiveSets(PROCESSES, 1);
 
   /** By epoch, from 1, its two actives. */
   private final int[][] actives;
-
-  // A history is a number: its entries in base 16. An entry is twice its epoch, plus 1 for the
-  // second entry that a lying leader signs at the same place.
 
   // Offsets in a state. Each process has these fields, followed by others for each epoch and
   // memory.
@@ -65,6 +74,7 @@ final class SmallWorld {
 
   private final int width;
   private final int decided;
+  private final int bound; // The new run signs above this epoch; NONE before the restart.
 
   private final Visited visited = new Visited();
   private final Deque<int[]> open = new ArrayDeque<>();
@@ -74,28 +84,30 @@ final class SmallWorld {
   /**
    * Describes a world.
    *
-   * @param liar the lying process; 0 for none
    * @param entries how many entries a leader may append in an epoch
    */
-  SmallWorld(int liar, int memories, int epochs, int entries, ByzantineLogRules rules) {
-    this.liar = liar;
-    this.memories = memories;
+  SmallWorld(SmallSetting setting, int epochs, int entries, ByzantineLogRules rules) {
+    this.setting = setting;
+    liar = setting.liar();
+    memories = setting.memories() - setting.lying();
     this.epochs = epochs;
     this.entries = entries;
     this.rules = rules;
-    majority = memories / 2 + 1;
+    needed = setting.needed(rules);
     actives = new int[epochs + 1][];
     for (int epoch = 1; epoch <= epochs; epoch++) {
       actives[epoch] = sets.actives(epoch).stream().toArray();
     }
     width = FIELDS + OF_EPOCH * epochs + OF_MEMORY * memories;
-    decided = memories + PROCESSES * width;
+    decided = of(EARLIER_RUN, epochs + 1);
+    bound = decided + 1;
   }
 
   /**
    * The result of an exploration.
    *
-   * @param violated whether two histories were decided that contradict each other
+   * @param violated whether two histories were decided that contradict each other, or a read was
+   *     stale
    * @param exhausted whether every execution was tried, of any length
    * @param decided the most entries that were decided in an execution
    */
@@ -107,8 +119,11 @@ final class SmallWorld {
    * one memory, or the move of one memory to the next epoch.
    */
   Result explore(int depth) {
-    int[] start = new int[decided + 1];
-    Arrays.fill(start, 0, memories, 1);
+    int[] start = new int[bound + 1];
+    // Only a restarted process can tell whether more than a quorum has reached epoch 1.
+    Arrays.fill(start, 0, setting.restarted() > 0 ? needed : memories, 1);
+    Arrays.fill(start, of(EARLIER_RUN, 1), decided, NONE);
+    start[bound] = NONE;
     for (int p = 1; p <= PROCESSES; p++) {
       for (int epoch = 1; epoch <= epochs; epoch++) {
         Arrays.fill(start, of(p, epoch), of(p, epoch) + OF_EPOCH, NONE);
@@ -126,7 +141,7 @@ final class SmallWorld {
         next(open.pollFirst());
       }
     }
-    return new Result(violated, open.isEmpty(), visited.size, decidedMost);
+    return new Result(violated, open.isEmpty(), visited.size(), decidedMost);
   }
 
   private boolean isActive(int process, int epoch) {
@@ -149,25 +164,9 @@ final class SmallWorld {
     return mark(process, memory) + 2;
   }
 
-  private static int length(int history) {
-    return (35 - Integer.numberOfLeadingZeros(history)) / 4;
-  }
-
-  private static int extended(int history, int epoch, int variant) {
-    return (history << 4) | (2 * epoch + variant);
-  }
-
-  private static boolean continues(int history, int other) {
-    int more = length(history) - length(other);
-    return more >= 0 && history >> (4 * more) == other;
-  }
-
-  private static boolean isAbove(int epoch, int history, int otherEpoch, int other) {
-    return epoch > otherEpoch || (epoch == otherEpoch && length(history) > length(other));
-  }
-
   /** Adds a state, with the memories in a canonical order: they are interchangeable. */
   private void add(int[] state) {
+
     int[] ordered = state;
     if (memories > 1) {
       Integer[] order = new Integer[memories];
@@ -215,8 +214,15 @@ final class SmallWorld {
       }
     }
     for (int p = 1; p <= PROCESSES; p++) {
+      if (p == setting.restarted() && state[bound] == NONE) {
+        restart(state, p);
+      }
       if (p != liar) {
         enter(state, p);
+      }
+      if (p != liar && state[at(p) + EPOCH] > 0) {
+        violated |= setting.reads() && readIndex(state, p) < length(state[decided]);
+        recall(state, p);
         arrive(state, p);
         sign(state, p);
         if (!rules.awaitsMarks()) {
@@ -237,21 +243,104 @@ final class SmallWorld {
     }
   }
 
+  private int[] ascending(IntUnaryOperator ofMemory) {
+    int[] values = new int[memories];
+    Arrays.setAll(values, ofMemory);
+    Arrays.sort(values);
+    return values;
+  }
+
   private void enter(int[] state, int p) {
-    for (int memory = 0; memory < memories; memory++) {
-      if (state[memory] > state[at(p) + EPOCH]) {
-        int[] next = state.clone();
-        Arrays.fill(next, at(p), at(p) + FIELDS, 0);
-        next[at(p) + EPOCH] = state[memory];
-        add(next);
+    int reached = ascending(memory -> state[memory])[memories - (setting.lying() > 0 ? needed : 1)];
+    for (int epoch = state[at(p) + EPOCH] + 1; epoch <= reached; epoch++) {
+      int[] next = state.clone();
+      Arrays.fill(next, at(p), at(p) + FIELDS, 0);
+      next[at(p) + EPOCH] = epoch;
+      add(next);
+    }
+  }
+
+  private void restart(int[] state, int p) {
+    int[] next = state.clone();
+    System.arraycopy(state, of(p, 1), next, of(EARLIER_RUN, 1), OF_EPOCH * epochs);
+    Arrays.fill(next, at(p), at(p) + FIELDS, 0);
+    Arrays.fill(next, of(p, 1), of(p, epochs + 1), NONE);
+    next[bound] = setting.bound(ascending(memory -> state[memory]), rules);
+    add(next);
+  }
+
+  private boolean isNewRun(int[] state, int p) {
+    return p == setting.restarted() && state[bound] != NONE;
+  }
+
+  private int processOf(int run) {
+    return run == EARLIER_RUN ? setting.restarted() : run;
+  }
+
+  /** The lying memory shows a new run any proposal as its own mark, which completes a quorum. */
+  private void recall(int[] state, int p) {
+    if (!isNewRun(state, p) || covered(state, p) < 1) {
+      return;
+    }
+    int epoch = state[at(p) + EPOCH];
+    Set<Integer> valid = certificates(state, epoch);
+    for (int history : valid) {
+      for (int shown : tails(state, epoch, history)) {
+        boolean believed = valid.contains(shown) || !rules.verifiesItsMark();
+        if (believed && length(shown) <= covered(state, p)) {
+          int[] next = state.clone();
+          decide(next, shown);
+          add(next);
+        }
       }
     }
+  }
+
+  /**
+   * The lowest index that a read can find if it begins now; the largest int if it cannot succeed.
+   * Registers only grow within an epoch, so later answers find no less. The liars show the epoch's
+   * first certificate, and hide all else.
+   */
+  private int readIndex(int[] state, int p) {
+    int epoch = state[at(p) + EPOCH];
+    int leader = sets.leader(epoch);
+    int signed = state[of(p, epoch) + 1];
+    Set<Integer> valid = certificates(state, epoch);
+    if (valid.isEmpty()) {
+      return Integer.MAX_VALUE;
+    }
+    boolean usesRing = rules.looksAtTheRing() && (p != leader || signed == NONE);
+    int index = lowest(state, epoch, memory -> ring(leader, memory));
+    index = usesRing || index == Integer.MAX_VALUE ? index : 0;
+    if (signed != NONE) {
+      return Math.max(index, p == leader || rules.looksAtItsSignatures() ? length(signed) : 0);
+    }
+    for (int q = 1; q <= PROCESSES; q++) {
+      int owner = q;
+      index = Math.max(index, lowest(state, epoch, memory -> mark(owner, memory)));
+    }
+    return Math.max(index, length(valid.iterator().next()));
+  }
+
+  /** The lowest index of an epoch that a quorum shows in a register. Later epochs refuse. */
+  private int lowest(int[] state, int epoch, IntUnaryOperator register) {
+    IntUnaryOperator shown =
+        memory -> {
+          int at = register.applyAsInt(memory);
+          int index = state[at] == epoch ? length(state[at + 1]) : 0;
+          return state[memory] > epoch ? Integer.MAX_VALUE : index;
+        };
+    return ascending(shown)[needed - 1];
   }
 
   private void arrive(int[] state, int p) {
     int step = state[at(p) + STEP];
     int epoch = state[at(p) + EPOCH];
     if (step == ARRIVED) {
+      return;
+    }
+    if (setting.lying() > 0 && Integer.bitCount(state[at(p) + READ]) == memories) {
+      found(state, p); // The lying memory answers last, when it can show the most.
       return;
     }
     for (int memory = 0; memory < memories; memory++) {
@@ -279,21 +368,30 @@ final class SmallWorld {
           next[at(p) + LONGEST] = state[ring + 1];
         }
       }
-      if (Integer.bitCount(next[at(p) + READ]) < rules.answers(majority)) {
+      if (Integer.bitCount(next[at(p) + READ]) < rules.answers(needed)) {
         add(next);
-      } else if (step == READS_MARKS) {
-        foundMarks(next, p);
+      } else if (setting.lying() > 0) {
+        next[at(p) + READ] = (1 << memories) - 1;
+        add(next);
       } else {
-        foundRing(next, p);
+        found(next, p);
       }
     }
   }
 
-  /** A process has read the marks of the others. The liar's may show any certificate. */
+  private void found(int[] state, int p) {
+    if (state[at(p) + STEP] == READS_MARKS) {
+      foundMarks(state, p);
+    } else {
+      foundRing(state, p);
+    }
+  }
+
+  /** A process has read the marks of the others. A liar may show any certificate. */
   private void foundMarks(int[] state, int p) {
     int epoch = state[at(p) + EPOCH];
     foundMark(state, p, state[at(p) + FOUND_EPOCH], state[at(p) + FOUND]);
-    for (int shown = 1; shown <= epoch && liar > 0; shown++) {
+    for (int shown = 1; shown <= epoch && liar + setting.lying() > 0; shown++) {
       for (int history : certificates(state, shown)) {
         if (isAbove(shown, history, state[at(p) + FOUND_EPOCH], state[at(p) + FOUND])) {
           foundMark(state, p, shown, history);
@@ -309,6 +407,9 @@ final class SmallWorld {
     next[at(p) + FOUND] = history;
     next[at(p) + LONGEST] = history;
     next[at(p) + STEP] = READS_RING;
+    if (isNewRun(state, p)) {
+      next[bound] = Math.min(next[bound], next[at(p) + EPOCH]);
+    }
     if (shown == 0) {
       report(next, p);
     } else if (shown == next[at(p) + EPOCH]) {
@@ -321,13 +422,26 @@ final class SmallWorld {
   private void foundRing(int[] state, int p) {
     report(state.clone(), p);
     int shown = state[at(p) + FOUND_EPOCH];
-    if (sets.leader(shown) == liar) {
-      for (int variant = 0; variant < 2; variant++) {
+    if (sets.leader(shown) == liar || setting.lying() > 0) {
+      for (int longer : tails(state, shown, state[at(p) + FOUND])) {
         int[] next = state.clone();
-        next[at(p) + LONGEST] = extended(next[at(p) + FOUND], shown, variant);
+        next[at(p) + LONGEST] = longer;
         report(next, p);
       }
     }
+  }
+
+  /** The histories with one more entry for which the liars have the leader's signature. */
+  private List<Integer> tails(int[] state, int epoch, int history) {
+    List<Integer> tails = new ArrayList<>();
+    int leader = sets.leader(epoch);
+    for (int variant = 0; variant < 2; variant++) {
+      int longer = extended(history, epoch, variant);
+      if (leader == liar || hasSigned(state, leader, epoch, longer)) {
+        tails.add(longer);
+      }
+    }
+    return tails;
   }
 
   private void report(int[] next, int p) {
@@ -344,15 +458,15 @@ final class SmallWorld {
   /** The histories that all correct actives of an epoch have signed in it. */
   private Set<Integer> certificates(int[] state, int epoch) {
     Set<Integer> all = new TreeSet<>();
-    int needed = rules.signers(2);
-    for (int p : actives[epoch]) {
-      int last = p == liar ? NONE : state[of(p, epoch) + 1];
+    int enough = rules.signers(2);
+    for (int p = 1; p <= EARLIER_RUN; p++) {
+      int last = state[of(p, epoch) + 1];
       for (int history = last; last != NONE; history >>= 4) {
         int signers = 0;
         for (int q : actives[epoch]) {
           signers += q == liar || hasSigned(state, q, epoch, history) ? 1 : 0;
         }
-        if (signers >= needed) {
+        if (signers >= enough) {
           all.add(history);
         }
         if (history == state[of(p, epoch)]) {
@@ -360,7 +474,7 @@ final class SmallWorld {
         }
       }
     }
-    if (needed == 1 && isActive(liar, epoch)) {
+    if (enough == 1 && isActive(liar, epoch)) {
       // The liar's signature is enough, whatever it signs.
       for (int beginning : beginnings(state, epoch)) {
         all.add(beginning);
@@ -373,14 +487,17 @@ final class SmallWorld {
 
   private boolean hasSigned(int[] state, int p, int epoch, int history) {
     int first = state[of(p, epoch)];
-    return first != NONE
-        && continues(history, first)
-        && continues(state[of(p, epoch) + 1], history);
+    return (first != NONE
+            && continues(history, first)
+            && continues(state[of(p, epoch) + 1], history))
+        || (p == setting.restarted() && hasSigned(state, EARLIER_RUN, epoch, history));
   }
 
   private void sign(int[] state, int p) {
     int epoch = state[at(p) + EPOCH];
-    if (state[at(p) + STEP] != ARRIVED || !isActive(p, epoch)) {
+    if (state[at(p) + STEP] != ARRIVED
+        || !isActive(p, epoch)
+        || (isNewRun(state, p) && epoch <= state[bound])) {
       return;
     }
     int leader = sets.leader(epoch);
@@ -390,8 +507,12 @@ final class SmallWorld {
       Set<Integer> beginnings = new TreeSet<>();
       if (p == leader || leader == liar) {
         beginnings = beginnings(state, epoch);
-      } else if (state[of(leader, epoch)] != NONE) {
-        beginnings.add(state[of(leader, epoch)]);
+      } else {
+        for (int run = 1; run <= EARLIER_RUN; run++) {
+          if (processOf(run) == leader && state[of(run, epoch)] != NONE) {
+            beginnings.add(state[of(run, epoch)]);
+          }
+        }
       }
       for (int beginning : beginnings) {
         int[] next = state.clone();
@@ -405,17 +526,10 @@ final class SmallWorld {
           (covered >= 0 || !rules.marksFirst())
               && (covered >= length(last) || !rules.keepsUncovered());
       if (may && length(last) - length(state[own]) < entries) {
-        extend(state, p, extended(last, epoch, 0));
-      }
-    } else if (leader != liar) {
-      int proposed = state[of(leader, epoch) + 1];
-      int more = length(proposed) - length(last);
-      if (more > 0) {
-        extend(state, p, proposed >> (4 * (more - 1)));
+        extend(state, p, extended(last, epoch, isNewRun(state, p) ? 1 : 0));
       }
     } else if (length(last) - length(state[own]) < entries) {
-      extend(state, p, extended(last, epoch, 0));
-      extend(state, p, extended(last, epoch, 1));
+      tails(state, epoch, last).forEach(longer -> extend(state, p, longer));
     }
   }
 
@@ -431,10 +545,10 @@ final class SmallWorld {
   /** The histories with which an epoch can begin. */
   private Set<Integer> beginnings(int[] state, int epoch) {
     List<Report> reports = new ArrayList<>();
-    for (int p = 1; p <= PROCESSES; p++) {
+    for (int p = 1; p <= EARLIER_RUN; p++) {
       int input = of(p, epoch) + 2;
       if (p != liar && state[input] != NONE) {
-        reports.add(new Report(p, state[input], state[input + 1], state[input + 2]));
+        reports.add(new Report(processOf(p), state[input], state[input + 1], state[input + 2]));
       }
     }
     if (liar > 0) {
@@ -442,12 +556,8 @@ final class SmallWorld {
       for (int shown = 1; shown < epoch; shown++) {
         for (int history : certificates(state, shown)) {
           reports.add(new Report(liar, shown, history, history));
-          int leader = sets.leader(shown);
-          for (int variant = 0; variant < 2; variant++) {
-            int longer = extended(history, shown, variant);
-            if (leader == liar || hasSigned(state, leader, shown, longer)) {
-              reports.add(new Report(liar, shown, history, longer));
-            }
+          for (int longer : tails(state, shown, history)) {
+            reports.add(new Report(liar, shown, history, longer));
           }
         }
       }
@@ -483,15 +593,11 @@ final class SmallWorld {
     return longest;
   }
 
-  /** The index up to which a process's marks cover its epoch at a majority; −1 if there is none. */
+  /** The index up to which a process's marks cover its epoch at a quorum; −1 if there is none. */
   private int covered(int[] state, int p) {
-    int[] lengths = new int[memories];
-    for (int memory = 0; memory < memories; memory++) {
-      int mark = mark(p, memory);
-      lengths[memory] = state[mark] == state[at(p) + EPOCH] ? length(state[mark + 1]) : -1;
-    }
-    Arrays.sort(lengths);
-    return lengths[memories - majority];
+    int epoch = state[at(p) + EPOCH];
+    int[] lengths = ascending(m -> state[mark(p, m)] == epoch ? length(state[mark(p, m) + 1]) : -1);
+    return lengths[memories - needed];
   }
 
   private void writeMark(int[] state, int p, int memory) {
@@ -534,7 +640,7 @@ final class SmallWorld {
           boolean held = next[ring(p, each)] == epoch && next[ring(p, each) + 1] == entry;
           holders += held || covered ? 1 : 0;
         }
-        if (holders >= majority) {
+        if (holders >= needed) {
           decide(next, entry);
         }
         add(next);
@@ -548,45 +654,6 @@ final class SmallWorld {
       decidedMost = Math.max(decidedMost, length(history));
     } else if (!continues(next[decided], history)) {
       violated = true;
-    }
-  }
-
-  /** The states that were seen, as 64-bit fingerprints. */
-  private static final class Visited {
-    private long[] table = new long[1 << 16];
-    private long size;
-
-    boolean add(int[] state) {
-      long print = 0x9E3779B97F4A7C15L;
-      for (int field : state) {
-        print = (print ^ field) * 0xBF58476D1CE4E5B9L;
-        print ^= print >>> 29;
-      }
-      if (!put(table, print == 0 ? 1 : print)) {
-        return false;
-      }
-      if (++size * 2 > table.length) {
-        long[] larger = new long[2 * table.length];
-        for (long each : table) {
-          if (each != 0) {
-            put(larger, each);
-          }
-        }
-        table = larger;
-      }
-      return true;
-    }
-
-    private static boolean put(long[] table, long print) {
-      int place = (int) (print >>> 20) & (table.length - 1);
-      while (table[place] != 0) {
-        if (table[place] == print) {
-          return false;
-        }
-        place = (place + 1) & (table.length - 1);
-      }
-      table[place] = print;
-      return true;
     }
   }
 }

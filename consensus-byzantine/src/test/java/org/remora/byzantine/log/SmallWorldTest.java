@@ -13,13 +13,13 @@ import org.remora.tests.support.Search;
  * Explores the model in {@link SmallWorld}, with two epochs and one entry in each: every execution
  * with one memory, and every execution up to a depth with three. With a safety rule turned off,
  * some execution must fail. The liar is a process, or 0 for none; process 1 leads the first epoch,
- * process 2 the second.
+ * process 2 the second. Where a memory lies, it is one of the given memories.
  */
 class SmallWorldTest {
   private static final int ANY_DEPTH = Integer.MAX_VALUE;
 
   private static Result explore(int liar, int memories, int depth, ByzantineLogRules rules) {
-    return new SmallWorld(liar, memories, 2, 1, rules).explore(depth);
+    return new SmallWorld(SmallSetting.trusted(liar, memories), 2, 1, rules).explore(depth);
   }
 
   @ParameterizedTest(name = "liar {0}")
@@ -64,5 +64,83 @@ class SmallWorldTest {
   @CsvSource({"READ_AT_A_MINORITY, 14", "READ_IN_ANY_EPOCH, 15", "COUNT_MARKS_WITH_ENTRIES, 18"})
   void aBrokenRuleIsFoundWithThreeMemories(BrokenRule rule, int depth) {
     assertThat(explore(2, 3, depth, rule.rules()).violated()).isTrue();
+  }
+
+  private static Result explore(SmallSetting setting, int depth, ByzantineLogRules rules) {
+    return new SmallWorld(setting, 2, 1, rules).explore(depth);
+  }
+
+  private static Result assertSafe(int liar, int memories, int restarted, int depth, long states) {
+    Result result =
+        explore(
+            new SmallSetting(liar, memories, 1, restarted, true), depth, ByzantineLogRules.KEPT);
+    assertThat(result.violated()).isFalse();
+    assertThat(result.states()).isGreaterThan(states);
+    assertThat(result.decided()).isPositive();
+    return result;
+  }
+
+  /** One memory lies. No execution has a fork or a stale read. */
+  @ParameterizedTest(name = "liar {0}, {1} memories, restart of {2}")
+  @CsvSource({
+    "0, 2, 0, 35000",
+    "1, 2, 2, 190000",
+    "2, 2, 1, 22000",
+    "2, 2, 3, 49000",
+    "3, 2, 1, 21000",
+    "2, 3, 0, 74000"
+  })
+  void everyExecutionWithALyingMemoryIsSafe(
+      int liar, int memories, int restarted, long statesAbove) {
+    assertThat(assertSafe(liar, memories, restarted, ANY_DEPTH, statesAbove).exhausted()).isTrue();
+  }
+
+  /** The same in larger worlds. */
+  @Nightly
+  @Search
+  @ParameterizedTest(name = "liar {0}, {1} memories, restart of {2}")
+  @CsvSource({"1, 2, 3, 200000", "3, 2, 2, 30000", "1, 4, 0, 3000000"})
+  void everyExecutionOfLargerWorldsIsSafe(int liar, int memories, int restarted, long statesAbove) {
+    everyExecutionWithALyingMemoryIsSafe(liar, memories, restarted, statesAbove);
+  }
+
+  /** One of four memories lies. No short execution has a fork or a stale read. */
+  @ParameterizedTest(name = "liar {0}, restart of {1}, {2} steps")
+  @CsvSource({"1, 2, 13, 140000", "2, 0, 16, 110000"})
+  void shortExecutionsWithFourMemoriesAreSafe(
+      int liar, int restarted, int depth, long statesAbove) {
+    assertSafe(liar, 4, restarted, depth, statesAbove);
+  }
+
+  /** The same for longer executions. */
+  @Nightly
+  @Search
+  @ParameterizedTest(name = "liar {0}, restart of {1}, {2} steps")
+  @CsvSource({"1, 2, 19, 1100000", "2, 1, 17, 440000", "2, 0, 20, 380000", "3, 0, 26, 1000000"})
+  void longerExecutionsWithFourMemoriesAreSafe(
+      int liar, int restarted, int depth, long statesAbove) {
+    assertSafe(liar, 4, restarted, depth, statesAbove);
+  }
+
+  /** One memory lies, and a broken rule causes a fork. */
+  @Search
+  @ParameterizedTest(name = "{0}: {2} memories")
+  @CsvSource({
+    "COUNT_MAJORITIES, 2, 3, 0, 16",
+    "COUNT_MAJORITIES, 2, 5, 0, 16",
+    "IGNORE_THE_HIGHEST_EPOCH, 1, 4, 2, 13",
+    "BELIEVE_OWN_MARK, 1, 4, 2, 13"
+  })
+  void aForkIsFound(BrokenRule rule, int liar, int memories, int restarted, int depth) {
+    SmallSetting setting = new SmallSetting(liar, memories, 1, restarted, false);
+    assertThat(explore(setting, depth, rule.rules()).violated()).isTrue();
+  }
+
+  /** One of four memories lies, and a broken rule causes a stale read. */
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({"OVERLOOK_THE_RING, 2, 14", "LOOK_PAST_OWN_SIGNATURES, 1, 14"})
+  void aStaleReadIsFound(BrokenRule rule, int liar, int depth) {
+    assertThat(explore(new SmallSetting(liar, 4, 1, 0, true), depth, rule.rules()).violated())
+        .isTrue();
   }
 }
