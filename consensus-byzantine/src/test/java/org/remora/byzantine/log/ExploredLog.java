@@ -80,7 +80,7 @@ record ExploredLog(int replicas, ByzantineLogRules rules) implements Program {
   }
 
   /** A process whose timers never expire. */
-  private static final class Patient extends ForwardingProcess implements Clock {
+  static class Patient extends ForwardingProcess implements Clock {
     Patient(ProcessContext process) {
       super(process);
     }
@@ -107,7 +107,7 @@ record ExploredLog(int replicas, ByzantineLogRules rules) implements Program {
   }
 
   /** Sends one wish for each epoch after {@code wished}, and repeats it until it has succeeded. */
-  private static final class FewWishes extends ForwardingMemory {
+  static final class FewWishes extends ForwardingMemory {
     private long wished;
 
     FewWishes(Memory memory, long wished) {
@@ -137,7 +137,7 @@ record ExploredLog(int replicas, ByzantineLogRules rules) implements Program {
     }
   }
 
-  private static final class FirstCommand implements StateMachine {
+  static final class FirstCommand implements StateMachine {
     private final Consumer<Value> decide;
     private boolean decided;
 
