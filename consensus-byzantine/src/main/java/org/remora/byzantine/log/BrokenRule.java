@@ -267,6 +267,42 @@ public enum BrokenRule {
           return 1;
         }
       }),
+  /** A client takes the highest session number from one replica. */
+  NUMBER_FROM_ONE(
+      new ByzantineLogRules() {
+        @Override
+        public int equalNumbers(int faults) {
+          return 1;
+        }
+      }),
+
+  /** A new session has the next number, without a random step. */
+  TAKE_THE_NEXT_NUMBER(
+      new ByzantineLogRules() {
+        @Override
+        public boolean stepsAtRandom() {
+          return false;
+        }
+      }),
+
+  /** A client repeats the commands of an ended session in its next one. */
+  REPEAT_ENDED_COMMANDS(
+      new ByzantineLogRules() {
+        @Override
+        public boolean failsEndedCommands() {
+          return false;
+        }
+      }),
+
+  /** Freeing the session numbers also frees the numbers of requests. */
+  FREE_REQUEST_NUMBERS(
+      new ByzantineLogRules() {
+        @Override
+        public boolean raisesTheBase() {
+          return false;
+        }
+      }),
+
   /** A client's session that has ended begins anew when an old request of it arrives. */
   REOPEN_SESSIONS(
       new ByzantineLogRules() {

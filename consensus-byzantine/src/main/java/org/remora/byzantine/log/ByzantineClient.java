@@ -1,6 +1,7 @@
 package org.remora.byzantine.log;
 
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -10,12 +11,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.client.Call;
 import org.remora.byzantine.log.client.Exchanges;
+import org.remora.byzantine.log.client.SessionNumbers;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.ClientChange;
 import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.Successor;
+import org.remora.byzantine.log.format.UsedNumbers;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.crash.log.SessionEndedException;
@@ -63,13 +66,28 @@ public final class ByzantineClient {
 
   private final ByzantineLog log;
   private final int self;
-  private final long session;
+
   private final Clock clock;
   private final Connections connections;
   private final ByzantineLogRules rules;
   private final Proofs proofs;
   private final Exchanges exchanges;
   private final Value ownGroup;
+  private final SessionNumbers numbers;
+
+  /** Null if the application has numbered the only session. */
+  private SessionNumbers.@Nullable Seed seed;
+
+  private long session;
+  private boolean hasSession = true;
+
+  /** The requests that wait for a session. None of them was sent. */
+  private final List<Pending> unnumbered = new ArrayList<>();
+
+  /** The clients with a new key whose session numbers are being checked. */
+  private final List<Rekeyed> rekeyed = new ArrayList<>();
+
+  private record Rekeyed(int client, CompletableFuture<Value> done) {}
 
   /** The number of the last request that is ordered in the log. */
   private long last;
@@ -79,6 +97,9 @@ public final class ByzantineClient {
 
   /** The questions that are not ordered in the log. */
   private final List<Pending> reads = new ArrayList<>();
+
+  /** The result of {@link #continueIn}; null before that. */
+  private @Nullable ByzantineClient heir;
 
   private boolean closed;
   private String closing = "the client was closed";
@@ -92,7 +113,37 @@ public final class ByzantineClient {
   private final CompletableFuture<Value> logEnded = new CompletableFuture<>();
 
   /**
-   * Creates a client.
+   * Creates a client that opens its sessions by itself: one before its first command, and another
+   * one whenever that has ended. Opening takes as long as a read. The other parameters are as for a
+   * client with one session.
+   *
+   * @throws IllegalArgumentException if the log cannot have such a client
+   */
+  public ByzantineClient(
+      ByzantineLog log,
+      int number,
+      Signer signer,
+      SessionSeed seed,
+      Clock clock,
+      Connections connections) {
+    this(log, number, signer, seed, clock, connections, ByzantineLogRules.KEPT);
+  }
+
+  ByzantineClient(
+      ByzantineLog log,
+      int number,
+      Signer signer,
+      SessionSeed seed,
+      Clock clock,
+      Connections connections,
+      ByzantineLogRules rules) {
+    this(log, number, signer, 0, clock, connections, rules);
+    this.seed = new SessionNumbers.Seed(seed.random(), seed.millis(), clock);
+    hasSession = false;
+  }
+
+  /**
+   * Creates a client with one session, which the application numbers. Prefer a {@link SessionSeed}.
    *
    * @param log as at the replicas
    * @param number the number of the client: from 1 to {@link ByzantineLog#clients}, or a result of
@@ -129,6 +180,7 @@ public final class ByzantineClient {
     this.connections = Objects.requireNonNull(connections);
     this.rules = rules;
     ownGroup = signer.group();
+    numbers = new SessionNumbers(log.config(), clock, rules, new Session(), this::rejected);
     exchanges =
         new Exchanges(
             log.config(),
@@ -213,14 +265,44 @@ public final class ByzantineClient {
   /**
    * Gives a client a new key, as the administrator. The old key ends as that of a {@linkplain
    * #removeClient removed} client. The client keeps its sessions: {@link #continueIn} with the same
-   * log and the new signer continues one. The administrator may replace its own key.
+   * log and the new signer continues one. The administrator may replace its own key. If another
+   * client's old key has used up the session numbers, its sessions end instead, and the numbers are
+   * free again for clients with a {@link SessionSeed}.
    *
    * @return fails as the result of {@link #addClient}, and if there is no such client, or another
    *     one has this key
    * @throws IllegalArgumentException if this client is not the administrator
    */
   public CompletableFuture<Void> rekeyClient(int number, Value key) {
-    return change(ClientChange.Kind.REKEY, number, key).thenAccept(keys -> {});
+    return change(ClientChange.Kind.REKEY, number, key)
+        .thenCompose(keys -> latest().free(new Rekeyed(number, new CompletableFuture<>())))
+        .thenAccept(outcome -> {});
+  }
+
+  private ByzantineClient latest() {
+    return heir == null ? this : heir.latest();
+  }
+
+  /** Frees session numbers only if needed, because earlier releases do not know that request. */
+  private CompletableFuture<Value> free(Rekeyed check) {
+    if (check.client == log.administrator()) {
+      return CompletableFuture.completedFuture(Value.EMPTY); // This client's key has just ended.
+    }
+    rekeyed.add(check);
+    numbers.ask(
+        check.client,
+        used -> !used.areScarce(),
+        used -> {
+          rekeyed.remove(check);
+          if (used != null && used.areScarce()) {
+            Value content =
+                new ClientChange(ClientChange.Kind.FREE, check.client, Value.EMPTY).encode();
+            order(new Operation(Operation.Kind.CLIENTS, content), check.done);
+          } else {
+            check.done.complete(Value.EMPTY);
+          }
+        });
+    return check.done;
   }
 
   /**
@@ -296,7 +378,6 @@ public final class ByzantineClient {
     CompletableFuture<Value> result = new CompletableFuture<>();
     if (isPossible(content, result)) {
       order(new Operation(Operation.Kind.END, content), result);
-      ending = ordered.get(last);
     }
     return result
         .thenCompose(
@@ -328,7 +409,8 @@ public final class ByzantineClient {
     if (part == 0 && end != null) {
       // The f + 1 replicas that have answered this request may include Byzantine ones. A correct
       // replica that has missed it must catch up: the state takes the signatures of n − f replicas.
-      connections.ask(replica, end.request(), ignored -> {});
+      Value sent = end.number > 0 ? end.request() : numbers.request(self - log.processes());
+      connections.ask(replica, sent, ignored -> {});
     }
     Operation operation =
         new Operation(Operation.Kind.FETCH, new ValueWriter(Integer.BYTES).putInt(part).toValue());
@@ -377,6 +459,14 @@ public final class ByzantineClient {
         new ByzantineClient(
             successor, self - log.processes(), signer, session, clock, connections, rules);
     next.last = last;
+    next.seed = seed == null ? null : seed.on(clock);
+    next.hasSession = hasSession;
+    heir = next;
+    numbers.stop();
+    take(unnumbered).forEach(call -> next.order(call.operation, call.result));
+    for (Rekeyed check : take(rekeyed)) {
+      var unused = next.free(check);
+    }
     for (Pending call : List.copyOf(ordered.values())) {
       call.end();
       next.exchanges.resubmit(next.open(call.number, call.operation, call.result));
@@ -399,6 +489,10 @@ public final class ByzantineClient {
     closed = true;
     List<Pending> open = new ArrayList<>(ordered.values());
     open.addAll(reads);
+    open.addAll(unnumbered);
+    numbers.stop();
+    take(rekeyed)
+        .forEach(check -> check.done.completeExceptionally(new IllegalStateException(why)));
     for (Pending call : open) {
       call.end();
       call.result.completeExceptionally(new IllegalStateException(why));
@@ -419,7 +513,7 @@ public final class ByzantineClient {
     // The replicas accept no numbers far beyond an unanswered one.
     if (closed) {
       result.completeExceptionally(new IllegalStateException(closing));
-    } else if (ordered.size() + reads.size() >= REQUESTS_MAX
+    } else if (ordered.size() + reads.size() + unnumbered.size() >= REQUESTS_MAX
         || (!ordered.isEmpty() && last - ordered.firstKey() >= REQUESTS_MAX)) {
       result.completeExceptionally(
           new IllegalStateException(
@@ -429,7 +523,55 @@ public final class ByzantineClient {
   }
 
   private void order(Operation operation, CompletableFuture<Value> result) {
-    exchanges.submit(open(++last, operation, result));
+    Pending call = open(hasSession ? ++last : -1, operation, result);
+    ending = operation.kind() == Operation.Kind.END ? call : ending;
+    if (hasSession) {
+      exchanges.submit(call);
+    } else if (unnumbered.size() == 1) {
+      numbers.open(self - log.processes(), Objects.requireNonNull(seed), this::opened);
+    }
+  }
+
+  private void opened(UsedNumbers chosen) {
+    session = chosen.session();
+    last = chosen.base();
+    hasSession = true;
+    take(unnumbered).forEach(call -> order(call.operation, call.result));
+  }
+
+  private void rejected(Reply reply) {
+    if (reply.kind() == Reply.Kind.SUCCEEDED) {
+      List.copyOf(unnumbered).forEach(call -> call.succeeded(reply.content()));
+      logEnded.complete(note(reply.content()));
+    } else {
+      close(reply.content().asText());
+    }
+  }
+
+  private static Value note(Value encoded) {
+    Successor successor = Successor.decode(encoded);
+    return successor == null ? Value.EMPTY : successor.note();
+  }
+
+  /** Only questions move to the next session. Any other request may have taken effect. */
+  private void sessionEnded() {
+    hasSession = false;
+    List<Pending> lost = new ArrayList<>();
+    for (Pending call : take(ordered.values())) {
+      call.stop();
+      if (call.operation.kind() == Operation.Kind.QUESTION || !rules.failsEndedCommands()) {
+        order(call.operation, call.result);
+      } else {
+        lost.add(call);
+      }
+    }
+    lost.forEach(call -> call.result.completeExceptionally(new SessionEndedException()));
+  }
+
+  private static <T> List<T> take(Collection<T> from) {
+    List<T> all = List.copyOf(from);
+    from.clear();
+    return all;
   }
 
   private void ask(Operation question, CompletableFuture<Value> result) {
@@ -440,6 +582,8 @@ public final class ByzantineClient {
     Pending call = new Pending(number, operation, result);
     if (number == 0) {
       reads.add(call);
+    } else if (number < 0) {
+      unnumbered.add(call);
     } else {
       ordered.put(number, call);
     }
@@ -462,7 +606,7 @@ public final class ByzantineClient {
     }
   }
 
-  /** An unanswered request. */
+  /** An unanswered request. Its number is −1 while it waits for a session. */
   private final class Pending extends Call {
     private final CompletableFuture<Value> result;
 
@@ -475,6 +619,8 @@ public final class ByzantineClient {
     protected void answered(Reply reply) {
       if (reply.kind() == Reply.Kind.SUCCEEDED) {
         succeeded(reply.content());
+      } else if (reply.kind() == Reply.Kind.ENDED && number > 0 && seed != null) {
+        sessionEnded();
       } else {
         end();
         complete(reply);
@@ -483,8 +629,7 @@ public final class ByzantineClient {
 
     /** The log has ended before this request. It waits for the successor. */
     private void succeeded(Value content) {
-      Successor successor = Successor.decode(content);
-      Value note = successor == null ? Value.EMPTY : successor.note();
+      Value note = note(content);
       if (operation.kind() == Operation.Kind.END) {
         end();
         result.complete(note);
@@ -503,6 +648,8 @@ public final class ByzantineClient {
       stop();
       if (number == 0) {
         reads.remove(this);
+      } else if (number < 0) {
+        unnumbered.remove(this);
       } else {
         ordered.remove(number);
       }

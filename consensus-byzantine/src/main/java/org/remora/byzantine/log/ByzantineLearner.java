@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.client.SessionNumbers;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.learner.Learner;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
@@ -36,7 +37,7 @@ import org.remora.memory.Value;
  *   <li>A learner keeps nothing on disk, and never leads. It fetches the state when it starts, and
  *       when it is far behind.
  *   <li>It stops with a {@link #failure} when the log ends, when its key is removed, and when
- *       another learner starts with its key and a higher session number.
+ *       another learner starts with its key.
  * </ul>
  *
  * <p>Thread-safe, as {@link Log} describes.
@@ -63,7 +64,31 @@ public final class ByzantineLearner implements Log, Backups {
   private volatile @Nullable Learner learner;
 
   /**
-   * Starts a learner.
+   * Starts a learner that opens its sessions by itself, as a {@link ByzantineClient} does. If a
+   * session ends, its unanswered commands fail with a {@link
+   * org.remora.crash.log.SessionEndedException}. The other parameters are as for a learner with one
+   * session.
+   */
+  public ByzantineLearner(
+      ByzantineLog log,
+      int number,
+      ProcessContext process,
+      SessionSeed seed,
+      ByzantineClient.Connections connections,
+      StateMachine machine) {
+    this(
+        log,
+        number,
+        process,
+        0,
+        Objects.requireNonNull(seed),
+        connections,
+        machine,
+        ByzantineLogRules.KEPT);
+  }
+
+  /**
+   * Starts a learner with one session, which the application numbers. Prefer a {@link SessionSeed}.
    *
    * @param log as at the replicas
    * @param number the number of a client that no other process uses
@@ -95,6 +120,18 @@ public final class ByzantineLearner implements Log, Backups {
       ByzantineClient.Connections connections,
       StateMachine machine,
       ByzantineLogRules rules) {
+    this(log, number, process, session, null, connections, machine, rules);
+  }
+
+  private ByzantineLearner(
+      ByzantineLog log,
+      int number,
+      ProcessContext process,
+      long session,
+      @Nullable SessionSeed seed,
+      ByzantineClient.Connections connections,
+      StateMachine machine,
+      ByzantineLogRules rules) {
     Objects.requireNonNull(connections);
     Proofs proofs = ByzantineClient.proofs(log, number, process.signer(), rules);
     this.log = log;
@@ -105,6 +142,10 @@ public final class ByzantineLearner implements Log, Backups {
     calls = new Calls(process, this::processEnded, why -> Learner.stopped(text(why)));
     process.execute(
         () -> {
+          SessionNumbers.Seed own =
+              seed == null
+                  ? null
+                  : new SessionNumbers.Seed(seed.random(), seed.millis(), process.clock());
           Learner made =
               new Learner(
                   log.config(),
@@ -112,11 +153,14 @@ public final class ByzantineLearner implements Log, Backups {
                   rules,
                   process,
                   log.processes() + number,
-                  session,
+                  own == null ? session : own.byTime(),
                   log.predecessor().length() > 0,
                   connections::ask,
                   machine,
                   this::changed);
+          if (own != null) {
+            made.openSessionsBy(own);
+          }
           learner = made;
           made.begin();
         });

@@ -29,6 +29,9 @@ abstract class ClientsProgram extends ServiceProgram {
   private final InvariantChecker invariants = new InvariantChecker();
   private ByzantineLog log;
 
+  /** The state machine of each correct replica's newest run. */
+  final Map<Integer, Journal> journals = new TreeMap<>();
+
   /** {@code beginning} is the final state of the log's predecessor; null if it has none. */
   ClientsProgram(Workload workload, ByzantineLogRules rules, @Nullable FinalState beginning) {
     super(workload, RESTLESS_EVENTS);
@@ -62,6 +65,7 @@ abstract class ClientsProgram extends ServiceProgram {
     Journal journal = new Journal();
     ByzantineReplica replica = join(ClientLinks.member(process, log.processes()), journal);
     invariants.watch(replica);
+    journals.put(process.self(), journal);
     check(process.self(), journal.applied);
     ClientLinks.serve(process, replica::answer);
   }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Reply.Kind;
+import org.remora.byzantine.log.format.UsedNumbers;
 import org.remora.memory.Coin;
 import org.remora.memory.Value;
 
@@ -18,6 +19,10 @@ final class LyingMouth {
 
   Value answer(Value answer) {
     heard.add(answer);
+    Reply reply = Reply.decode(answer);
+    if (reply != null && UsedNumbers.of(reply) != null && coin.flip()) {
+      return new UsedNumbers(coin.flip() ? 0 : Long.MAX_VALUE, 0).reply().encode();
+    }
     return switch ((int) coin.below(6)) {
       case 0 -> answer;
       case 1 -> heard.get((int) coin.below(heard.size()));

@@ -30,6 +30,7 @@ import org.remora.byzantine.log.ByzantineReplica;
 import org.remora.byzantine.log.FinalState;
 import org.remora.byzantine.log.Liar;
 import org.remora.byzantine.log.ReplicaBuilder;
+import org.remora.byzantine.log.SessionSeed;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
@@ -62,9 +63,6 @@ public final class ByzantineGroup {
   static final Set<String> KEYS =
       Stream.concat(OWN_KEYS.stream(), ByzantineSettings.KEYS.stream())
           .collect(Collectors.toUnmodifiableSet());
-
-  /** The bits below the time in the number of a session, as for other clients. */
-  private static final int SESSION_RANDOM_BITS = 20;
 
   private final YamlMap settings;
   private final Membership members;
@@ -420,9 +418,9 @@ public final class ByzantineGroup {
       SocketGuest guest,
       StateMachine machine,
       Consumer<Supplier<Optional<String>>> watch) {
-    long session =
-        Platform.current().currentTimeMillis() << SESSION_RANDOM_BITS
-            | Platform.current().random().nextLong(1L << SESSION_RANDOM_BITS);
+    SessionSeed session =
+        new SessionSeed(
+            Platform.current().random().nextLong(), Platform.current().currentTimeMillis());
     ByzantineLearner learner =
         new ByzantineLearner(log, client, guest, session, guest::ask, machine);
     watch.accept(learner::failure);

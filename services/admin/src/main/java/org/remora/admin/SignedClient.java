@@ -9,6 +9,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,7 +23,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,6 +39,7 @@ import org.remora.byzantine.keys.PublicKey;
 import org.remora.byzantine.log.ByzantineClient;
 import org.remora.byzantine.log.ByzantineLog;
 import org.remora.byzantine.log.FinalState;
+import org.remora.byzantine.log.SessionSeed;
 import org.remora.crash.log.OverloadedException;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
@@ -59,9 +60,6 @@ public final class SignedClient implements AutoCloseable {
    * adds a second for each kB.
    */
   public static final Duration ANSWER_MAX = Duration.ofSeconds(4);
-
-  /** The bits below the time in the number of a session, for clients that start together. */
-  private static final int RANDOM_BITS = 20;
 
   /** The most that an answer adds to a chunk of the final state. */
   private static final int CHUNK_HEADER_BYTES_MAX = 1_024;
@@ -157,15 +155,8 @@ public final class SignedClient implements AutoCloseable {
     first = log;
     commandBytes = log.clientBytes() - signer.key().length(); // a request may carry the key
     replicas.forEach(replica -> exchanges.add(ConcurrentHashMap.newKeySet()));
-    long random = ThreadLocalRandom.current().nextLong(1L << RANDOM_BITS);
-    client =
-        new ByzantineClient(
-            log,
-            number,
-            signer,
-            System.currentTimeMillis() << RANDOM_BITS | random,
-            thread,
-            this::ask);
+    SessionSeed seed = new SessionSeed(new SecureRandom().nextLong(), System.currentTimeMillis());
+    client = new ByzantineClient(log, number, signer, seed, thread, this::ask);
     var unused = client.ended().thenAcceptAsync(this::ended, thread);
   }
 

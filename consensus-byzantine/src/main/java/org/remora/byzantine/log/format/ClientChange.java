@@ -12,7 +12,7 @@ import org.remora.memory.ValueWriter;
  *
  * @param client the number of the client; 0 for {@link Kind#ADD}, and the number after which the
  *     list begins for {@link Kind#LIST}
- * @param key the new public key; empty for {@link Kind#REMOVE} and {@link Kind#LIST}
+ * @param key the new public key; empty except for {@link Kind#ADD} and {@link Kind#REKEY}
  */
 public record ClientChange(Kind kind, int client, Value key) {
   /** The actions. */
@@ -24,7 +24,12 @@ public record ClientChange(Kind kind, int client, Value key) {
     /** Replaces the key of a client. */
     REKEY(2),
     /** Reads a page of the table. */
-    LIST(3);
+    LIST(3),
+    /**
+     * Ends all sessions of a client and frees their numbers, if those are {@linkplain
+     * UsedNumbers#areScarce scarce}.
+     */
+    FREE(4);
 
     private final int code;
 

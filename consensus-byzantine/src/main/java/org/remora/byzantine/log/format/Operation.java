@@ -28,6 +28,11 @@ public record Operation(Kind kind, Value content) {
      * Reads or changes the table of clients by a {@link ClientChange}. Only for the administrator.
      */
     CLIENTS(4),
+    /**
+     * Asks for the {@link UsedNumbers} of the client whose number is the word in {@code content}.
+     * Only for that client and the administrator, and not ordered in the log.
+     */
+    SESSIONS(5),
     /** Several commands or questions; see {@link Batch}. */
     BATCH(9);
 

@@ -8,6 +8,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.client.Exchanges;
+import org.remora.byzantine.log.client.SessionNumbers;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Poll;
@@ -59,7 +60,8 @@ public final class Learner {
   private final Config config;
   private final Clock clock;
   private final int self;
-  private final long session;
+  private final SessionNumbers numbers;
+  private long session;
   private final Proofs proofs;
   private final Sources sources;
   private final Reports reports;
@@ -122,7 +124,21 @@ public final class Learner {
     reports = new Reports(config, rules, sources, proofs.identity());
     entries = new EntryFetcher(config, clock, rules, sources, reports, this::received);
     states = new StateFetcher(config, clock, rules, proofs, sources, reports, this::install);
+    numbers = new SessionNumbers(config, clock, rules, carrier, this::rejected);
     reported = new long[config.processes() + 1];
+  }
+
+  /** Lets the learner number its sessions, before {@link #begin}. Tickets keep the given number. */
+  public void openSessionsBy(SessionNumbers.Seed seed) {
+    submissions.openSessionsBy(
+        () ->
+            numbers.open(
+                self - config.processes(),
+                seed,
+                chosen -> {
+                  session = chosen.session();
+                  submissions.opened(chosen.base());
+                }));
   }
 
   private final class Session implements Exchanges.Carrier {
@@ -311,7 +327,7 @@ public final class Learner {
       stop(
           "the replicas have ended its session, because its key has opened "
               + RequestExecutor.SESSIONS_MAX
-              + " with higher numbers. Give each learner a key of its own, and check its clock");
+              + " with higher numbers. Give each learner a key of its own");
     }
   }
 
@@ -328,6 +344,7 @@ public final class Learner {
       return;
     }
     sources.close();
+    numbers.stop();
     if (timer != null) {
       timer.cancel();
     }

@@ -2,6 +2,7 @@ package org.remora.byzantine.log.learner;
 
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -20,6 +21,7 @@ import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.byzantine.log.state.RequestExecutor.Answer;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.OverloadedException;
+import org.remora.crash.log.SessionEndedException;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 
@@ -57,6 +59,12 @@ public final class Submissions {
   private final Set<CompletableFuture<Value>> nextReads = new LinkedHashSet<>();
   private boolean hasBarrier;
   private long last;
+
+  /** Asks for a new session; null if the application has numbered the only one. */
+  private @Nullable Runnable opener;
+
+  private boolean hasSession = true;
+  private boolean isOpening;
 
   /** Whether requests are held back, because the learner has no state to apply them to. */
   private boolean holds;
@@ -187,9 +195,51 @@ public final class Submissions {
     send();
   }
 
+  /** From now on {@code open} runs whenever a session is needed. It leads to {@link #opened}. */
+  void openSessionsBy(Runnable open) {
+    opener = open;
+    hasSession = false;
+  }
+
+  /** Whether there is a session. Otherwise one is being opened. */
+  private boolean ensureSession() {
+    if (!hasSession && !isOpening) {
+      isOpening = true;
+      Objects.requireNonNull(opener).run();
+    }
+    return hasSession;
+  }
+
+  /** A new session has its number. Its requests are numbered after {@code base}. */
+  void opened(long base) {
+    hasSession = true;
+    isOpening = false;
+    last = base;
+    fill(isFilled);
+    send();
+  }
+
+  /** Only a barrier moves to the next session. A command may have taken effect. */
+  private void sessionEnded() {
+    hasSession = false;
+    if (filler != null) {
+      filler.stop();
+      filler = null;
+    }
+    List<Submission> ended = List.copyOf(sent.values());
+    sent.clear();
+    ended.forEach(Submission::stop);
+    ended.stream().filter(each -> each.operation.equals(BARRIER)).forEach(waiting::add);
+    ended.stream()
+        .filter(each -> !each.operation.equals(BARRIER))
+        .forEach(each -> each.result.completeExceptionally(new SessionEndedException()));
+    send();
+  }
+
   private void send() {
     while (!holds
         && !waiting.isEmpty()
+        && ensureSession()
         && (sent.isEmpty() || last - sent.firstKey() + 1 < Request.UNANSWERED_MAX)) {
       Submission first = waiting.iterator().next();
       waiting.remove(first);
@@ -209,7 +259,13 @@ public final class Submissions {
               // A correct replica that still runs the predecessor refuses, too. The polls tell
               // whether this learner is refused for good.
               case REFUSED -> resendLater(number, submission);
-              default -> rejected.accept(reply);
+              default -> {
+                if (reply.kind() == Reply.Kind.ENDED && opener != null) {
+                  sessionEnded();
+                } else {
+                  rejected.accept(reply);
+                }
+              }
             }
           }
 
@@ -320,7 +376,7 @@ public final class Submissions {
   /** Appends empty requests, one after the other, until {@code enough}. Only while it holds. */
   void fill(BooleanSupplier enough) {
     isFilled = enough;
-    if (holds && filler == null && !enough.getAsBoolean()) {
+    if (holds && filler == null && !enough.getAsBoolean() && ensureSession()) {
       filler = new Submission(BARRIER, new CompletableFuture<>());
       exchanges.submit(call(++last, filler));
     }

@@ -16,6 +16,7 @@ import org.remora.byzantine.log.format.Poll;
 import org.remora.byzantine.log.format.Replies;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.MalformedValueException;
@@ -146,6 +147,12 @@ public final class Clients {
       case QUESTION -> true;
       case COMMAND, END, CLIENTS -> number > 0;
       case FETCH -> number == 0;
+      case SESSIONS -> {
+        int client = request.client() - config.processes();
+        yield number == 0
+            && operation.content().length() == Long.BYTES
+            && (operation.content().word() == client || client == config.administrator());
+      }
       case BATCH -> {
         List<Request> parts = Batch.parts(request, config);
         yield parts.size() > 1
@@ -183,6 +190,11 @@ public final class Clients {
         found.whenComplete(
             (nothing, thrown) -> {
               reading.remove(client, bytes);
+              Successor successor = executor.successor();
+              if (successor != null && operation.kind() == Kind.SESSIONS) {
+                reply.complete(new Reply(Reply.Kind.SUCCEEDED, successor.encode()).encode());
+                return;
+              }
               boolean answers =
                   thrown == null && (executor.knows(request) || !rules.readsForClientsOnly());
               // If the log has ended or the key is removed, the client gets the same from all
@@ -199,8 +211,12 @@ public final class Clients {
   }
 
   private Reply query(Request question) {
+    Operation operation = operation(question);
+    if (operation.kind() == Kind.SESSIONS) {
+      return executor.used(config.processes() + (int) operation.content().word()).reply();
+    }
     CompletableFuture<Value> result = new CompletableFuture<>();
-    executor.query(operation(question).content(), result);
+    executor.query(operation.content(), result);
     // The exception may differ between replicas. Its class is the answer of an ordered question.
     return result.isCompletedExceptionally()
         ? Reply.LATER

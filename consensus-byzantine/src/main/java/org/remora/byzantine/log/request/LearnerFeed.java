@@ -131,7 +131,10 @@ public final class LearnerFeed {
       reply.complete(executor.successor() == null ? Reply.refused(why).encode() : LATER);
     } else if (!mayLearn(ticket)) {
       strangers.received(ticket, reply);
-    } else if (known != null && known.ticket.run() > ticket.run() && !isGone(known)) {
+    } else if (known != null
+        && known.ticket.run() > ticket.run()
+        && !isGone(known)
+        && mayLearn(known.ticket)) {
       String why = "another learner with the same key has started after this one";
       reply.complete(Reply.refused(why).encode());
     } else if (known == null && !hasRoom()) {

@@ -392,6 +392,32 @@ public class ByzantineLogRules {
     return true;
   }
 
+  /** The equal answers that name a client's highest session. One liar could use up the numbers. */
+  public int equalNumbers(int faults) {
+    return faults + 1;
+  }
+
+  /**
+   * Whether a new session's number has a random part. Otherwise two processes that ask at once
+   * share a session, and get each other's answers.
+   */
+  public boolean stepsAtRandom() {
+    return true;
+  }
+
+  /** Whether the unanswered commands of an ended session fail. They may have taken effect. */
+  public boolean failsEndedCommands() {
+    return true;
+  }
+
+  /**
+   * Whether requests get higher numbers once session numbers are freed. Otherwise an old request
+   * takes effect again, if the new key signs it or its key is given back.
+   */
+  public boolean raisesTheBase() {
+    return true;
+  }
+
   /**
    * Whether the proof of a request is independent of the table of clients. Replicas in different
    * states must find the same entries of a leader valid. Otherwise a new epoch could drop an entry

@@ -89,6 +89,7 @@ public final class ClientTable {
       case REKEY -> contains(client) ? rekey(client, change.key()) : missing(client);
       case REMOVE -> contains(client) ? remove(client) : missing(client);
       case LIST -> list(client);
+      case FREE -> contains(client) ? Outcome.of(client, Value.EMPTY) : missing(client);
     };
   }
 

@@ -21,6 +21,7 @@ import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.RequestId;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.format.Successor;
+import org.remora.byzantine.log.format.UsedNumbers;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
@@ -50,6 +51,9 @@ public final class RequestExecutor {
 
   /** The {@link Answer#failure} of a result that was discarded. No class has this name. */
   public static final String DISCARDED = "-";
+
+  /** The distance between two values of {@link #base}. No session has so many requests. */
+  private static final long BASE_STEP = 1L << 48;
 
   /** The measurements of this replica. */
   public final Meters meters = new Meters();
@@ -325,6 +329,30 @@ public final class RequestExecutor {
     return sender <= config.processes() ? AHEAD_MAX : AHEAD_MAX / SESSIONS_MAX;
   }
 
+  /** The numbers that the sessions of a client have used. */
+  public UsedNumbers used(int sender) {
+    NavigableMap<Long, Applied> sessions = bySender.get(sender);
+    boolean hasNone = sessions == null || sessions.isEmpty();
+    return new UsedNumbers(hasNone ? 0 : Math.max(0, sessions(sender).lastKey()), base(sender));
+  }
+
+  /**
+   * The number after which a sender's requests begin. Each of its sessions has it in the high bits
+   * of {@code all}, so a snapshot needs no field for it.
+   */
+  private long base(int sender) {
+    NavigableMap<Long, Applied> sessions = bySender.get(sender);
+    return sessions == null || sessions.isEmpty()
+        ? 0
+        : sessions.firstEntry().getValue().all & -BASE_STEP;
+  }
+
+  private Applied newSession(int sender, long base) {
+    Applied session = new Applied(aheadMax(sender));
+    session.all = base;
+    return session;
+  }
+
   private @Nullable Applied applied(RequestId id) {
     NavigableMap<Long, Applied> sessions = bySender.get(id.sender());
     return sessions == null ? null : sessions.get(id.session());
@@ -367,8 +395,8 @@ public final class RequestExecutor {
     NavigableMap<Long, Applied> sessions = bySender.get(id.sender());
     return rules.endsSessionsForGood()
         && sessions != null
-        && sessions.size() >= SESSIONS_MAX
-        && id.session() < sessions.firstKey();
+        && ((sessions.size() >= SESSIONS_MAX && id.session() < sessions.firstKey())
+            || id.number() <= base(id.sender()));
   }
 
   /**
@@ -384,7 +412,7 @@ public final class RequestExecutor {
     }
     Applied applied = applied(id);
     return applied == null
-        ? id.number() <= aheadMax(id.sender())
+        ? id.number() <= base(id.sender()) + aheadMax(id.sender())
         : !applied.contains(id.number()) && id.number() <= applied.all + applied.aheadMax;
   }
 
@@ -441,7 +469,8 @@ public final class RequestExecutor {
     NavigableMap<Long, Applied> sessions = sessions(id.sender());
     boolean opens = !sessions.containsKey(id.session());
     Applied applied =
-        sessions.computeIfAbsent(id.session(), session -> new Applied(aheadMax(id.sender())));
+        sessions.computeIfAbsent(
+            id.session(), session -> newSession(id.sender(), base(id.sender())));
     keep(request, id, applied, new Answer(request.run(), result, failure), unsent);
     if (sessions.size() > SESSIONS_MAX) {
       endLowest(id.sender(), sessions);
@@ -518,10 +547,11 @@ public final class RequestExecutor {
       case END -> end(index, client, operation.content());
       case CLIENTS -> change(client, operation.content());
       case BATCH -> throw new MalformedValueException("a client has signed a malformed batch");
-      case FETCH ->
+      case FETCH, SESSIONS ->
           throw new MalformedValueException(
-              "invalid log entry: it contains a FETCH request, and such requests must never be"
-                  + " written to the log");
+              "invalid log entry: it contains a "
+                  + operation.kind()
+                  + " request, and such requests must never be written to the log");
     };
   }
 
@@ -542,18 +572,30 @@ public final class RequestExecutor {
     ClientChange.Outcome outcome = clients.apply(change);
     int sender = config.processes() + change.client();
     if (outcome.refusal().isEmpty() && change.kind() == ClientChange.Kind.REMOVE) {
-      NavigableMap<Long, Applied> sessions = sessions(sender);
-      while (!sessions.isEmpty()) {
-        endLowest(sender, sessions);
-      }
-      bySender.remove(sender);
+      endSessions(sender);
+    } else if (outcome.refusal().isEmpty()
+        && change.kind() == ClientChange.Kind.FREE
+        && change.client() != client
+        && used(sender).areScarce()) {
+      // All earlier requests have numbers below the new base, whichever key has signed them.
+      long base = Math.addExact(base(sender), rules.raisesTheBase() ? BASE_STEP : 0);
+      endSessions(sender);
+      sessions(sender).put(0L, newSession(sender, base));
     } else if (outcome.refusal().isEmpty()
         && change.kind() == ClientChange.Kind.REKEY
         && !rules.keepsSessionsWithANewKey()) {
       bySender.remove(sender);
     }
-    closes = change.kind() == ClientChange.Kind.REMOVE || change.kind() == ClientChange.Kind.REKEY;
+    closes = change.kind() != ClientChange.Kind.ADD && change.kind() != ClientChange.Kind.LIST;
     return outcome.encode();
+  }
+
+  private void endSessions(int sender) {
+    NavigableMap<Long, Applied> sessions = sessions(sender);
+    while (!sessions.isEmpty()) {
+      endLowest(sender, sessions);
+    }
+    bySender.remove(sender);
   }
 
   private Value end(long index, int client, Value content) {
