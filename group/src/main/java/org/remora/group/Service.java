@@ -1,5 +1,8 @@
 package org.remora.group;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -10,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.codec.Schema;
 import org.remora.group.codec.ServiceMachine;
+import org.remora.log.Origin;
 import org.remora.memory.Value;
+import org.remora.memory.disk.StateFile;
 
 /**
  * The definition of a replicated service: its initial state, its commands and its queries. The
@@ -46,12 +51,35 @@ public final class Service<S> {
   private final Supplier<? extends S> initial;
   private final List<Class<?>> requests;
   private final Map<String, Comparator<?>> comparators;
+  private final Senders<S> senders;
+
+  /** The snapshot with which a new group begins; null for the initial state. */
+  private final @Nullable Value restored;
+
   private volatile @Nullable Schema schema;
+
+  /**
+   * Says whose commands a service takes.
+   *
+   * @param <S> the type of the state
+   */
+  @FunctionalInterface
+  public interface Senders<S> {
+    /**
+     * Whether a replica or client may give this command now. The answer must depend only on the
+     * arguments, and they must stay unchanged.
+     */
+    boolean allow(Origin sender, Command<S, ?> command, S state);
+  }
 
   private Service(
       Supplier<? extends S> initial,
       List<Class<?>> requests,
-      Map<String, Comparator<?>> comparators) {
+      Map<String, Comparator<?>> comparators,
+      Senders<S> senders,
+      @Nullable Value restored) {
+    this.senders = senders;
+    this.restored = restored;
     this.initial = initial;
     this.requests = requests;
     this.comparators = comparators;
@@ -65,7 +93,12 @@ public final class Service<S> {
    *     subtypes. Their order has no effect
    */
   public static <S> Service<S> of(Supplier<? extends S> initial, Class<?>... requests) {
-    return new Service<>(Objects.requireNonNull(initial), List.of(requests), Map.of());
+    return new Service<>(
+        Objects.requireNonNull(initial),
+        List.of(requests),
+        Map.of(),
+        (sender, command, state) -> true,
+        null);
   }
 
   /**
@@ -81,7 +114,48 @@ public final class Service<S> {
       throw new IllegalArgumentException(
           "each comparator needs a name of its own, not \"" + name + "\"");
     }
-    return new Service<>(initial, requests, more);
+    return new Service<>(initial, requests, more, senders, restored);
+  }
+
+  /**
+   * This service with a further rule about senders. Without one, a lying member of a Byzantine log
+   * can give any command. A command that a rule does not allow fails, and changes nothing. The
+   * crash log trusts all members, and asks no rule.
+   *
+   * <p>All replicas and learners need the same rules. Stored commands are applied again after a
+   * restart, so a rule must keep its answers for them.
+   */
+  public Service<S> withSenders(Senders<S> rule) {
+    Objects.requireNonNull(rule);
+    Senders<S> both =
+        (sender, command, state) ->
+            senders.allow(sender, command, state) && rule.allow(sender, command, state);
+    return new Service<>(initial, requests, comparators, both, restored);
+  }
+
+  /** This service with the {@linkplain #withSenders rule} that only clients and learners write. */
+  public Service<S> forClientsOnly() {
+    return withSenders((sender, command, state) -> sender.kind() == Origin.Kind.CLIENT);
+  }
+
+  /**
+   * This service with a backup as the state of a new group. Every replica and learner of that group
+   * needs the same backup at every start. Name all comparators before this call.
+   *
+   * @throws IOException if the file is damaged, or no backup of this service
+   */
+  public Service<S> restoredFrom(Path backup) throws IOException {
+    StateFile file = StateFile.open(backup);
+    file.check();
+    StateMachine machine = machine();
+    try (StateFile.Parts parts = file.parts()) {
+      machine.restore(parts);
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    } catch (RuntimeException e) {
+      throw new IOException(backup + " is not a backup of this service: " + e.getMessage(), e);
+    }
+    return new Service<>(initial, requests, comparators, senders, machine.snapshot());
   }
 
   /**
@@ -92,7 +166,11 @@ public final class Service<S> {
    *     cannot be encoded. The message names the field
    */
   public StateMachine machine() {
-    return new ServiceMachine(schema());
+    StateMachine machine = new ServiceMachine(schema(), senders);
+    if (restored != null) {
+      machine.restore(restored);
+    }
+    return machine;
   }
 
   /**

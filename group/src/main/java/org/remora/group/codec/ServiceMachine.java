@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Command;
 import org.remora.group.Query;
+import org.remora.group.Service;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
 
@@ -23,6 +24,7 @@ public final class ServiceMachine implements StateMachine {
   private static final int TESTED_BYTES_MAX = 256 * 1024;
 
   private final Schema schema;
+  private final Service.Senders<?> senders;
   private final Map<String, Integer> uses = new HashMap<>();
   private Object state;
 
@@ -30,7 +32,8 @@ public final class ServiceMachine implements StateMachine {
   private int stateBytes;
 
   /** A machine in the initial state. */
-  public ServiceMachine(Schema schema) {
+  public ServiceMachine(Schema schema, Service.Senders<?> senders) {
+    this.senders = senders;
     this.schema = schema;
     // A new replica begins as a restored one does, and shares no object with another one.
     state = schema.restore(schema.initial());
@@ -63,6 +66,13 @@ public final class ServiceMachine implements StateMachine {
 
   @SuppressWarnings("unchecked") // The schema has checked the type of the state.
   private Value apply(Origin origin, long index, Schema.Request request) {
+    if (!origin.equals(Origin.TRUSTED)
+        && request.value() instanceof Command<?, ?> command
+        && !((Service.Senders<Object>) senders)
+            .allow(origin, (Command<Object, ?>) command, state)) {
+      throw new SecurityException(
+          "this service does not take this " + request.kind().name() + " from " + origin);
+    }
     Object result;
     if (request.value() instanceof Command.WithOrigin<?, ?> command) {
       result = ((Command.WithOrigin<Object, ?>) command).applyTo(state, origin, index);
