@@ -195,7 +195,7 @@ public record StoreReport(
     }
   }
 
-  private static void read(StoreCheck check, Archive.Recovery recovery) {
+  static void read(StoreCheck check, Archive.Recovery recovery) {
     try {
       check.read(recovery);
     } catch (IOException e) {

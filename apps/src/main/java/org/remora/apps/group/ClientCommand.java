@@ -2,7 +2,6 @@ package org.remora.apps.group;
 
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,16 +19,12 @@ import org.remora.admin.SignedClient;
 import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
-import org.remora.apps.common.OutputFile;
-import org.remora.apps.common.Terminal;
 import org.remora.crash.log.LossReport;
 import org.remora.group.Group;
-import org.remora.memory.disk.StateFile;
 import org.remora.store.KeyValueClient;
 import org.remora.store.StoreClient;
 import org.remora.store.StoreSecurity;
 import org.remora.store.backup.Restoration;
-import org.remora.store.backup.StoreBackup;
 import org.remora.store.byzantine.ByzantineStoreClient;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -50,6 +45,7 @@ import picocli.CommandLine.Spec;
     usageHelpWidth = 100,
     synopsisSubcommandLabel = "ACTION",
     subcommands = {
+      BackupAction.class,
       ClientKeys.Add.class,
       ClientKeys.Remove.class,
       ClientKeys.Rekey.class,
@@ -151,7 +147,7 @@ public final class ClientCommand implements Runnable {
     return Group.readAsWritten(file, null);
   }
 
-  private interface Action {
+  interface Action {
     int act(AdminClient client) throws AdminException, InterruptedException;
   }
 
@@ -200,12 +196,12 @@ public final class ClientCommand implements Runnable {
       OrderingLimits.refuseSuccessor(file);
       throw new BadInputException(
           "a Byzantine group has no members, resize and accept-loss: 'hand-over' continues it with"
-              + " other members or sizes");
+              + " other members or sizes, and 'backup FILE --from-stores' saves its data if the memories are lost");
     }
     return ask(file, action);
   }
 
-  private int ask(Group file, Action action) {
+  int ask(Group file, Action action) {
     AdminClient client =
         new AdminClient(
             file.admins(), first(file), timeout(), Access.ofClient(file), file.toleratesLies());
@@ -438,97 +434,6 @@ public final class ClientCommand implements Runnable {
     if (value != null) {
       settings.put(name, value);
     }
-  }
-
-  @Command(
-      name = "backup",
-      description =
-          "Writes a consistent snapshot of the service's whole state to a file. To fill a new store"
-              + " from it, use 'remora replica --restore', or in a Byzantine group 'restore'.",
-      footer = {"", "Examples:", "  remora client --group demo/group.yaml backup monday.backup"})
-  int backup(
-      @Parameters(paramLabel = "FILE") Path file,
-      @Option(names = "--force", description = "Overwrites FILE if it exists.") boolean force) {
-    OrderingLimits.refuseBackup(group());
-    Path target = new OutputFile("FILE", file).path();
-    refuseToReplace(target, force);
-    return ask(
-        newest(),
-        client -> {
-          try {
-            return backup(client, target, force);
-          } catch (IOException e) {
-            throw OutputFile.notWritable("FILE", file, OutputFile.reason(e));
-          }
-        });
-  }
-
-  private static void refuseToReplace(Path file, boolean force) {
-    if (Files.exists(file) && !force) {
-      throw new BadInputException(file + " exists; --force replaces it");
-    }
-  }
-
-  /**
-   * Writes a temporary file next to the target, checks it and renames it. So there is a complete
-   * backup or none.
-   */
-  private int backup(AdminClient client, Path target, boolean force)
-      throws IOException, AdminException, InterruptedException {
-    PrintWriter err = spec.commandLine().getErr();
-    Path unfinished =
-        Files.createTempFile(
-            target.toAbsolutePath().getParent(), target.getFileName() + ".", ".part");
-    unfinished.toFile().deleteOnExit(); // also if a signal ends the command
-    try {
-      client.backup(unfinished, bytes -> Terminal.progress(err, "%,d MB", bytes / 1_000_000));
-      Terminal.clear(err);
-      StateFile backup;
-      Optional<Long> keys;
-      try {
-        backup = StateFile.open(unfinished);
-        keys = check(backup);
-      } catch (IOException e) {
-        err.println("remora client: the replica sent an unusable backup: " + e.getMessage());
-        return ExitCode.FAILS;
-      }
-      refuseToReplace(target, force); // it may have been created meanwhile
-      backup.moveTo(target);
-      if (json) {
-        print(
-            object -> {
-              object.writeStringField("file", target.toString());
-              object.writeStringField("log", backup.log());
-              object.writeNumberField("entry", backup.number());
-              if (keys.isPresent()) {
-                object.writeNumberField("keys", keys.get());
-              }
-              object.writeNumberField("bytes", backup.bytes());
-            });
-      } else {
-        out()
-            .printf(
-                "%s holds %s (%,d bytes), and includes all changes up to log entry %,d%n",
-                target,
-                keys.map("%,d keys"::formatted).orElse("the whole state"),
-                backup.bytes(),
-                backup.number());
-      }
-      return ExitCode.HOLDS;
-    } finally {
-      Files.deleteIfExists(unfinished);
-    }
-  }
-
-  /** Reads the whole backup. Returns the number of its keys if the group runs the store. */
-  private Optional<Long> check(StateFile backup) throws IOException {
-    Group file = group();
-    // Without 'service', only the store has its admin port at the address for clients.
-    if (file.service().map("store"::equals).orElse(file.admin(1).equals(file.clients(1)))) {
-      return Optional.of(StoreBackup.open(backup.path()).check().keys());
-    }
-    backup.check();
-    return Optional.empty();
   }
 
   @Command(

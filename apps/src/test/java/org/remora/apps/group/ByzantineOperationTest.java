@@ -173,4 +173,42 @@ class ByzantineOperationTest {
     memories.get(1).close();
     awaitPage("/health", "503 CUT_OFF");
   }
+
+  @Integration
+  @Test
+  @Timeout(600)
+  void aBackupFromTheStoresNeedsNoMemory() throws Exception {
+    init("old", "ring: 8");
+    start();
+    client(0, "put colour red");
+    Path backup = directory.resolve("rescue.backup");
+    String rescue = "backup " + backup + " --force --from-stores";
+    assertThat(client(2, rescue)).contains("stop its replica first");
+    stop();
+    Group group = Group.read(file);
+    Files.delete(group.journalOf(1));
+    Files.delete(group.journalOf(2));
+    assertThat(client(2, rescue + " " + group.storeOf(1) + " " + group.storeOf(1)))
+        .contains("only 1 can be used");
+    assertThat(backup).doesNotExist();
+    assertThat(
+            client(
+                0,
+                rescue
+                    + " "
+                    + group.storeOf(1)
+                    + " "
+                    + group.storeOf(2)
+                    + " "
+                    + directory
+                    + " --json"))
+        .contains("\"unread\":1", "is not a replica's store");
+    assertThat(client(0, rescue)).contains("holds 1 keys", "(replica 3) ends at entry");
+
+    init("new", "ring: 8");
+    assertThat(client(2, rescue + " " + group.storeOf(1))).contains("belongs to another log");
+    start();
+    client(0, "restore " + backup);
+    assertThat(client(0, "get colour")).isEqualTo("red\n");
+  }
 }

@@ -343,7 +343,7 @@ public final class ByzantineGroup {
    *
    * @throws IOException if that store names another log; it is unchanged
    */
-  Path storeAt(Path configured) throws IOException {
+  public Path storeAt(Path configured) throws IOException {
     Path store =
         predecessor == null
             ? configured

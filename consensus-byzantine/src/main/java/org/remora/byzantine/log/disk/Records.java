@@ -3,7 +3,9 @@ package org.remora.byzantine.log.disk;
 import java.util.Objects;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.state.History.Node;
+import org.remora.memory.MalformedValueException;
 import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
 
 /**
@@ -47,6 +49,23 @@ final class Records {
         .putValue(identity)
         .putInt(replica)
         .toValue();
+  }
+
+  /** Reads the first record after its kind, and returns the replica. Throws for another log. */
+  static int replica(int kind, ValueReader reader, Value identity) {
+    if (kind != HEAD) {
+      throw new MalformedValueException("it was not written by a Byzantine log");
+    }
+    int version = reader.takeInt();
+    if (version != VERSION) {
+      throw new MalformedValueException(
+          "it has format " + version + ", and this release reads format " + VERSION);
+    }
+    if (!reader.takeValue().equals(identity)) {
+      throw new MalformedValueException(
+          "it belongs to another log, which has other keys, other settings or another name");
+    }
+    return reader.takeInt();
   }
 
   static Value state(Checkpoint checkpoint, Value proof) {

@@ -129,19 +129,7 @@ public final class Replay implements Archive.Recovery {
   }
 
   private void head(int kind, ValueReader reader) {
-    if (kind != Records.HEAD) {
-      throw new MalformedValueException("it was not written by a Byzantine log");
-    }
-    int version = reader.takeInt();
-    if (version != Records.VERSION) {
-      throw new MalformedValueException(
-          "it has format " + version + ", and this release reads format " + Records.VERSION);
-    }
-    if (!reader.takeValue().equals(history.identity())) {
-      throw new MalformedValueException(
-          "it belongs to another log, which has other keys, other settings or another name");
-    }
-    int replica = reader.takeInt();
+    int replica = Records.replica(kind, reader, history.identity());
     if (replica != context.self()) {
       throw new MalformedValueException("it belongs to replica " + replica);
     }

@@ -1,0 +1,198 @@
+package org.remora.apps.group;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import org.remora.admin.AdminClient;
+import org.remora.admin.AdminException;
+import org.remora.apps.common.BadInputException;
+import org.remora.apps.common.OutputFile;
+import org.remora.apps.common.Terminal;
+import org.remora.byzantine.log.ByzantineLog;
+import org.remora.coordination.CoordinationState;
+import org.remora.crash.log.StateMachine;
+import org.remora.group.Group;
+import org.remora.group.OfflineBackup;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.memory.disk.StateFile;
+import org.remora.store.KeyValueStore;
+import org.remora.store.backup.StoreBackup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** The action {@code backup} of {@code remora client}. */
+@Command(
+    name = "backup",
+    description =
+        "Writes a consistent snapshot of the service's whole state to a file. To fill a new store"
+            + " from it, use 'remora replica --restore', or in a Byzantine group 'restore'.",
+    footer = {"", "Examples:", "  remora client --group demo/group.yaml backup monday.backup"})
+final class BackupAction implements Callable<Integer> {
+  @ParentCommand private ClientCommand parent;
+  @Spec private CommandSpec spec;
+
+  @Parameters(paramLabel = "FILE")
+  private Path file = Path.of("");
+
+  @Option(names = "--force", description = "Overwrites FILE if it exists.")
+  private boolean force;
+
+  @Option(
+      names = "--from-stores",
+      arity = "0..*",
+      paramLabel = "DIR",
+      description =
+          "For a stopped Byzantine group whose memories are lost: reads one store of each replica,"
+              + " by default those that the group file names. The backup has the entries that f+1 of them share.")
+  private @Nullable List<Path> stores;
+
+  /** The report on the stores; null for a backup of a running group. */
+  private @Nullable OfflineBackup offline;
+
+  private interface Source {
+    void copyTo(Path unfinished) throws IOException, AdminException, InterruptedException;
+  }
+
+  @Override
+  public Integer call() {
+    OrderingLimits.refuseBackup(parent.group());
+    Path target = new OutputFile("FILE", file).path();
+    refuseToReplace(target);
+    Group group = parent.newest();
+    List<Path> named = stores;
+    return named == null
+        ? parent.ask(group, client -> backup(to -> download(group, client, to), target))
+        : parent.answered(() -> backup(to -> rebuild(group, named, to), target));
+  }
+
+  private void download(Group group, AdminClient client, Path to)
+      throws IOException, AdminException, InterruptedException {
+    PrintWriter err = spec.commandLine().getErr();
+    try {
+      client.backup(to, bytes -> Terminal.progress(err, "%,d MB", bytes / 1_000_000));
+    } catch (AdminException e) {
+      throw group.toleratesLies()
+          ? new AdminException(
+              e.getMessage()
+                  + ". If the memories are lost, stop the replicas and add --from-stores")
+          : e;
+    }
+    Terminal.clear(err);
+  }
+
+  private void rebuild(Group group, List<Path> named, Path to) throws IOException {
+    if (!group.toleratesLies()) {
+      throw new BadInputException("--from-stores: this group is not Byzantine; use 'accept-loss'");
+    }
+    StateMachine machine;
+    if (isStore()) {
+      machine = KeyValueStore.forClientsOnly();
+    } else if (group.service().orElse("").equals("coordination")) {
+      ByzantineLog log = ByzantineGroup.of(group).log();
+      machine = new CoordinationState(log.processes(), log.administrator(), log.number());
+    } else {
+      throw new BadInputException(
+          "--from-stores needs 'service: store' or 'service: coordination' in the group file."
+              + " For another service, call OfflineBackup.write with its state machine");
+    }
+    try (OutputStream out = Files.newOutputStream(to)) {
+      offline = OfflineBackup.write(group, machine, named, out);
+    }
+  }
+
+  private void refuseToReplace(Path target) {
+    if (Files.exists(target) && !force) {
+      throw new BadInputException(target + " exists; --force replaces it");
+    }
+  }
+
+  /**
+   * Writes a temporary file next to the target, checks it and renames it. So there is a complete
+   * backup or none.
+   */
+  private int backup(Source source, Path target) throws AdminException, InterruptedException {
+    try {
+      Path unfinished =
+          Files.createTempFile(
+              target.toAbsolutePath().getParent(), target.getFileName() + ".", ".part");
+      unfinished.toFile().deleteOnExit(); // also if a signal ends the command
+      try {
+        source.copyTo(unfinished);
+        return finish(unfinished, target);
+      } finally {
+        Files.deleteIfExists(unfinished);
+      }
+    } catch (IOException e) {
+      throw OutputFile.notWritable("FILE", file, OutputFile.reason(e));
+    }
+  }
+
+  private int finish(Path unfinished, Path target) throws IOException, AdminException {
+    StateFile backup;
+    Optional<Long> keys;
+    try {
+      backup = StateFile.open(unfinished);
+      keys = check(backup);
+    } catch (IOException e) {
+      throw new AdminException(
+          (offline == null ? "the replica sent" : "the stores gave")
+              + " an unusable backup: "
+              + e.getMessage());
+    }
+    refuseToReplace(target); // it may have been created meanwhile
+    backup.moveTo(target);
+    OfflineBackup report = offline;
+    List<String> lines = new ArrayList<>(report == null ? List.of() : report.notes());
+    lines.add(
+        0,
+        "%s holds %s (%,d bytes), and includes all changes up to log entry %,d"
+            .formatted(
+                target,
+                keys.map("%,d keys"::formatted).orElse("the whole state"),
+                backup.bytes(),
+                backup.number()));
+    return parent.print(
+        object -> {
+          object.writeStringField("file", target.toString());
+          object.writeStringField("log", backup.log());
+          object.writeNumberField("entry", backup.number());
+          if (keys.isPresent()) {
+            object.writeNumberField("keys", keys.get());
+          }
+          object.writeNumberField("bytes", backup.bytes());
+          if (report != null) {
+            object.writeBooleanField("hasMore", report.hasMore());
+            object.writeNumberField("unread", report.unread());
+            object.writeFieldName("notes");
+            object.writeArray(report.notes().toArray(String[]::new), 0, report.notes().size());
+          }
+        },
+        String.join(System.lineSeparator(), lines));
+  }
+
+  /** Reads the whole backup. Returns the number of its keys if the group runs the store. */
+  private Optional<Long> check(StateFile backup) throws IOException {
+    if (isStore()) {
+      return Optional.of(StoreBackup.open(backup.path()).check().keys());
+    }
+    backup.check();
+    return Optional.empty();
+  }
+
+  private boolean isStore() {
+    Group group = parent.group();
+    // Without 'service', only the store has its admin port at the address for clients.
+    return group.service().map("store"::equals).orElse(group.admin(1).equals(group.clients(1)));
+  }
+}

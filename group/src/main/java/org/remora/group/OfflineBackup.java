@@ -1,0 +1,126 @@
+package org.remora.group;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
+import org.remora.byzantine.log.SharedHistory;
+import org.remora.crash.log.StateMachine;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.disk.StateFile;
+import org.remora.memory.disk.StoreCheck;
+
+/**
+ * A backup of a stopped Byzantine group, made from the stores of its replicas. It needs no memory
+ * and no private key, trusts no single store, and changes none.
+ *
+ * @param entry the last entry that f + 1 stores share. The backup is the state after it
+ * @param hasMore whether a store has entries that the backup lacks, or the log has a successor.
+ *     Answered commands may be among them
+ * @param unread the number of replicas whose stores were missing, unusable or damaged. They may
+ *     have had more
+ * @param notes lines for users, about each store and about what may be missing
+ */
+public record OfflineBackup(long entry, boolean hasMore, int unread, List<String> notes) {
+  /** Copies the list. */
+  public OfflineBackup {
+    notes = List.copyOf(notes);
+  }
+
+  /**
+   * Writes a backup, in the format of {@link StateFile}.
+   *
+   * @param machine as at the replicas, in its initial state. It has the state of the backup
+   *     afterwards
+   * @param stores one directory from each replica; empty for those that the group names on this
+   *     machine
+   * @param out gets the backup, and stays open
+   * @throws GroupException if the group is not Byzantine, or fewer than f + 1 stores can be used
+   * @throws IOException if writing fails
+   */
+  public static OfflineBackup write(
+      Group group, StateMachine machine, List<Path> stores, OutputStream out) throws IOException {
+    ByzantineGroup keys = ByzantineGroup.of(group);
+    int replicas = group.replicas().size();
+    SharedHistory history = new SharedHistory(keys.log(), keys.verifier());
+    List<String> notes = new ArrayList<>();
+    List<Read> used = new ArrayList<>();
+    List<Path> named =
+        stores.isEmpty()
+            ? IntStream.rangeClosed(1, replicas)
+                .mapToObj(group::storeOf)
+                .filter(Objects::nonNull)
+                .toList()
+            : stores;
+    for (Path path : named) {
+      try {
+        Path store = stores.isEmpty() ? keys.storeAt(path) : path;
+        StoreCheck check = StoreCheck.of(store);
+        notes.addAll(check.damage());
+        history.add(recovery -> StoreReport.read(check, recovery));
+        used.add(new Read(store, check.damage().isEmpty()));
+      } catch (IOException | UncheckedIOException | MalformedValueException e) {
+        notes.add("skipped " + path + ": " + e.getMessage());
+      }
+    }
+    SharedHistory.Result result;
+    try {
+      result = history.applyTo(StateLimit.amongLiars(machine, replicas), keys.beginning());
+    } catch (IllegalStateException
+        | IllegalArgumentException
+        | UncheckedIOException
+        | MalformedValueException e) {
+      notes.add(0, String.valueOf(e.getMessage()));
+      throw new GroupException(String.join("; ", notes));
+    }
+    StateFile.write(out, keys.log().region().name(), result.entry(), machine.capture());
+    return report(result, used, replicas, notes);
+  }
+
+  private record Read(Path store, boolean isIntact) {}
+
+  private static OfflineBackup report(
+      SharedHistory.Result result, List<Read> used, int replicas, List<String> notes) {
+    Set<Integer> unread = new TreeSet<>(IntStream.rangeClosed(1, replicas).boxed().toList());
+    boolean hasMore = false;
+    for (int i = 0; i < used.size(); i++) {
+      SharedHistory.Holding held = result.holdings().get(i);
+      hasMore |= held.more() > 0;
+      if (used.get(i).isIntact) {
+        unread.remove(held.replica());
+      }
+      notes.add(
+          used.get(i).store
+              + " (replica "
+              + held.replica()
+              + ") ends at entry "
+              + held.last()
+              + (held.more() == 0
+                  ? ""
+                  : "; the backup lacks "
+                      + held.more()
+                      + " of its entries, "
+                      + held.moreDecided()
+                      + " of them noted as decided"));
+    }
+    notes.add(
+        hasMore
+            ? "A store has more than the backup, so answered commands may be missing."
+            : "No store that was read has more than the backup.");
+    if (!unread.isEmpty()) {
+      notes.add("The stores of replicas " + unread + " were not read in full, and may have more.");
+    }
+    if (result.hasSuccessor()) {
+      notes.add("This log has ended. Later commands are in the stores of its successor.");
+    }
+    return new OfflineBackup(
+        result.entry(), hasMore || result.hasSuccessor(), unread.size(), notes);
+  }
+}
