@@ -50,6 +50,11 @@ public class ForwardingProcess implements ProcessContext {
   }
 
   @Override
+  public void distrustMemories(int lying) {
+    process.distrustMemories(lying);
+  }
+
+  @Override
   public Links links(int channel, Function<Value, String> notation) {
     return process.links(channel, notation);
   }

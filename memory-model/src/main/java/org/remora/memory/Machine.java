@@ -58,10 +58,22 @@ public interface Machine {
    *     first refusal, as soon as too many memories have refused
    */
   default CompletableFuture<Void> defineAtMajority(Region region) {
+    return defineAtQuorum(region, 0);
+  }
+
+  /**
+   * As {@link #defineAtMajority}, if up to {@code lying} of the m memories may lie. A quorum is
+   * more than (m + {@code lying}) / 2 memories.
+   *
+   * @return completes when a quorum has the region; exceptionally, with the first refusal, when no
+   *     quorum remains even if {@code lying} refusals are false. So after one call has succeeded,
+   *     liars cannot make a later one fail. Between these bounds it does not complete
+   */
+  default CompletableFuture<Void> defineAtQuorum(Region region, int lying) {
     CompletableFuture<Void> defined = new CompletableFuture<>();
-    int needed = memories() == 0 ? 0 : memories() / 2 + 1;
+    int needed = memories() == 0 ? 0 : (memories() + lying) / 2 + 1;
     AtomicInteger missing = new AtomicInteger(needed);
-    AtomicInteger spare = new AtomicInteger(memories() - needed);
+    AtomicInteger spare = new AtomicInteger(memories() - needed + lying);
     AtomicReference<@Nullable Throwable> first = new AtomicReference<>();
     for (int memory = 1; memory <= memories(); memory++) {
       var unused =

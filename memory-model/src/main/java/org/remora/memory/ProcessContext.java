@@ -47,6 +47,14 @@ public interface ProcessContext {
   }
 
   /**
+   * Declares how many hosts of memories may lie. From then on, only more hosts than that can end
+   * this {@link Run} or raise its epoch. The Byzantine log calls this when it joins. Before that, a
+   * process with a signer assumes (m − 1) / 3 of its m memories, and any other process none.
+   * Without effect on backends without hosts.
+   */
+  default void distrustMemories(int lying) {}
+
+  /**
    * This process's end of channel {@code channel}; the same object at every call.
    *
    * @param notation the text form of this channel's messages, for traces

@@ -46,6 +46,10 @@ import java.util.Comparator;
  *       smaller one.
  * </ul>
  *
+ * <p><b>Hosts that lie.</b> If b hosts may lie ({@link ProcessContext#distrustMemories}), the run
+ * waits for more than (m + b) / 2 hosts. It acts only on b + 1 refusals, and on the (b + 1)-th
+ * largest of their epochs, so a correct host has recorded at least that one.
+ *
  * @param epoch a number that is normally larger than the epoch of every previous run; 0 if the
  *     process runs an old Remora release that has no epochs
  * @param session a random number that is unique to the run
@@ -78,7 +82,7 @@ public record Run(long epoch, long session) implements Comparable<Run> {
 
   /** This run, with an epoch above {@code known}. */
   public Run above(long known) {
-    return new Run(Math.min(EPOCH_MAX, Math.max(epoch, known) + 1), session);
+    return new Run(Math.min(EPOCH_MAX - 1, Math.max(epoch, known)) + 1, session);
   }
 
   /**

@@ -16,6 +16,12 @@ import org.slf4j.LoggerFactory;
 abstract class Connection extends Frames implements Sockets.Ready {
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
+  /**
+   * The most reads in one turn. A TLS peer can keep input unread for ever: it asks for a key
+   * update, and does not take the answer.
+   */
+  private static final int READS_MAX = 8;
+
   final Sockets sockets;
   private final SelectionKey key;
   private boolean dirty;
@@ -102,7 +108,7 @@ abstract class Connection extends Frames implements Sockets.Ready {
       if (!closed && readyKey.isValid() && readyKey.isWritable()) {
         flush();
       }
-      if (!closed && readyKey.isValid() && readyKey.isReadable()) {
+      if (!closed && readyKey.isValid() && (readyKey.isReadable() || pipe.hasUnread())) {
         receive();
       }
     } catch (IOException e) {
@@ -114,6 +120,7 @@ abstract class Connection extends Frames implements Sockets.Ready {
 
   private void receive() throws IOException {
     boolean before = pipe.isEstablished();
+    int reads = 0;
     do {
       int count = fill();
       if (count < 0) {
@@ -121,7 +128,7 @@ abstract class Connection extends Frames implements Sockets.Ready {
         return;
       }
       take();
-    } while (!closed && pipe.hasUnread() && hasRoom());
+    } while (!closed && pipe.hasUnread() && hasRoom() && ++reads < READS_MAX);
     if (!closed) {
       taken();
     }
@@ -138,7 +145,8 @@ abstract class Connection extends Frames implements Sockets.Ready {
 
   private void interest() {
     int operations = SelectionKey.OP_READ;
-    if (pipe.hasUnsent() || (unsentBytes() > 0 && pipe.isEstablished())) {
+    // The selector cannot see input that waits in the pipe, so room to write resumes that too.
+    if (pipe.hasUnsent() || pipe.hasUnread() || (unsentBytes() > 0 && pipe.isEstablished())) {
       operations |= SelectionKey.OP_WRITE;
     }
     if (key.interestOps() != operations) {

@@ -101,11 +101,10 @@ final class LinkReceiver extends Connection {
       }
       return;
     }
-    LOG.warn(
-        "process {}: {} sent {}; closing the connection",
-        process.self(),
-        from == null ? "an unauthenticated peer" : "process " + from.number,
-        what);
+    String sender = from == null ? "an unauthenticated peer" : "process " + from.number;
+    if (process.throttle().isDue("frames of " + sender)) {
+      LOG.warn("process {}: {} sent {}; closing the connection", process.self(), sender, what);
+    }
   }
 
   @Override
@@ -269,6 +268,9 @@ final class LinkReceiver extends Connection {
   }
 
   private void confirm(Peer sender) {
+    if (unsentBytes() >= KEPT_BYTES_MAX) {
+      return; // The sender does not read, and its confirmations must not pile up.
+    }
     confirmed();
     begin(Wire.RECEIVED, 0, Long.BYTES).putLong(sender.inbox.acknowledge());
   }

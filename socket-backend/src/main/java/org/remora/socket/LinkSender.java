@@ -188,7 +188,9 @@ final class LinkSender implements Network.Ticking {
 
     @Override
     protected void malformed(String what) {
-      LOG.warn("process {}: process {} sent {}", process.self(), to, what);
+      if (process.throttle().isDue("frames of process " + to)) {
+        LOG.warn("process {}: process {} sent {}", process.self(), to, what);
+      }
     }
 
     @Override

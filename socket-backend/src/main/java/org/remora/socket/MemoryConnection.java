@@ -261,7 +261,9 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
 
   @Override
   protected void malformed(String what) {
-    LOG.warn("process {}: memory {} sent {}", process.self(), memory.number(), what);
+    if (transport.isWarningDue("frames of memory " + memory.number())) {
+      LOG.warn("process {}: memory {} sent {}", process.self(), memory.number(), what);
+    }
   }
 
   @Override
@@ -305,6 +307,8 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
         close("the host has not proven that it is memory " + memory.number(), null);
       } else if (handshake.isMistrusted()) {
         mistrusted();
+      } else if (handshake.incarnation() == 0) {
+        return false; // It stands for "not known yet", and would pass for any incarnation.
       } else if (!handshake.isOfOtherLog()) { // a foreign memory is no new incarnation of ours
         var unused = memory.admits(handshake.incarnation()); // closes this connection if not
       }
@@ -359,7 +363,7 @@ final class MemoryConnection extends OutgoingConnection implements RemoteConnect
     if (refusal == Handshake.Refusal.REPLACED
         && handshake.isChallenged() // otherwise anybody could end this process
         && to - from == Long.BYTES) {
-      process.remotes().refused(in.getLong(from));
+      process.remotes().refused(memory.number(), in.getLong(from));
     }
     if (refusal == Handshake.Refusal.NOT_PROVEN) {
       mistrusted();

@@ -193,6 +193,11 @@ public final class SocketProcess implements Node {
   }
 
   @Override
+  public void distrustMemories(int lying) {
+    execute(() -> memories.distrust(lying));
+  }
+
+  @Override
   public Links links(int channel, Function<Value, String> notation) {
     return channels.channel(channel);
   }
@@ -484,7 +489,7 @@ public final class SocketProcess implements Node {
 
   private void begin() {
     network.add(transport);
-    memories.start();
+    memories.start(signer != null);
     network.tick(loop);
   }
 

@@ -9,6 +9,11 @@ import org.jspecify.annotations.Nullable;
  * arrays, because a map would allocate an {@link Integer} for each lookup of a number above 127.
  */
 final class Geometries {
+  /**
+   * Beyond so many regions, only answers are kept. An operation asks for a region that is missing.
+   */
+  static final int UNASKED_MAX = 4096;
+
   /** The first {@link #size} are in use, sorted. */
   private int[] numbers = new int[2];
 
@@ -19,6 +24,26 @@ final class Geometries {
   @Nullable Geometry get(int region) {
     int at = Arrays.binarySearch(numbers, 0, size, region);
     return at < 0 ? null : geometries[at];
+  }
+
+  /**
+   * Takes a description from the host.
+   *
+   * @throws IllegalArgumentException if it changes a region's size. A read of several steps relies
+   *     on that size
+   */
+  void told(Geometry geometry, boolean asked) {
+    Geometry known = get(geometry.region());
+    if (known != null
+        && known.registers() > 0
+        && (known.registers() != geometry.registers()
+            || known.registerBytes() != geometry.registerBytes())) {
+      throw new IllegalArgumentException(
+          "the host has changed the size of region " + known.region());
+    }
+    if (known != null || asked || size < UNASKED_MAX) {
+      put(geometry);
+    }
   }
 
   /** Adds a description, or replaces that of the same region. */

@@ -12,6 +12,7 @@ import org.remora.memory.Value;
 import org.remora.memory.remote.Operation;
 import org.remora.memory.remote.RegionCodec;
 import org.remora.verbs.access.LocalRegions;
+import org.remora.verbs.access.OperationBuffers;
 
 /**
  * The messages between a process and a memory's host. Messages are needed only to connect, to
@@ -212,6 +213,8 @@ final class HostMessages {
             region, registers, registerBytes, words, address, key, registration, rights, fence);
     if (taken.registers() < 0
         || taken.registerBytes() < 0
+        || registerBytes > OperationBuffers.LARGEST
+        || (words && registerBytes != Long.BYTES)
         || (taken.registers() > 0 && taken.registerBytes() == 0)) {
       throw new IllegalArgumentException(taken.toString());
     }

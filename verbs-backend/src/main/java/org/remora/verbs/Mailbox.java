@@ -24,6 +24,15 @@ final class Mailbox implements AutoCloseable {
   /** The number of buffers in each direction. */
   static final int SLOTS = 16;
 
+  /**
+   * The most bytes that wait at a process. Only a host that answers messages without receiving them
+   * makes so many wait.
+   */
+  private static final int WAITING_BYTES_MAX = 16 << 20;
+
+  /** The approximate size of a waiting message besides its content. */
+  private static final int MESSAGE_BYTES = 64;
+
   private final QueuePair pair;
   private final RegisteredMemory memory;
   private final ReceiveRequest[] receives = new ReceiveRequest[SLOTS];
@@ -42,6 +51,7 @@ final class Mailbox implements AutoCloseable {
    */
   private final ArrayDeque<Integer> withheld = new ArrayDeque<>();
 
+  private long waitingBytes;
   private long messages;
 
   Mailbox(ProtectionDomain domain, QueuePair pair, int owner, int generation, boolean ofHost)
@@ -98,10 +108,13 @@ final class Mailbox implements AutoCloseable {
     messages++;
     if (free > 0) {
       post(freeSlots[--free], message);
+    } else if (!ofHost && waitingBytes >= WAITING_BYTES_MAX) {
+      throw new IOException("the memory's host takes no messages");
     } else {
       ByteBuffer copy = ByteBuffer.allocate(message.remaining());
       copy.put(message).flip();
       waiting.add(copy);
+      waitingBytes += MESSAGE_BYTES + copy.capacity();
     }
   }
 
@@ -111,6 +124,7 @@ final class Mailbox implements AutoCloseable {
     if (next == null) {
       freeSlots[free++] = slot;
     } else {
+      waitingBytes -= MESSAGE_BYTES + next.capacity();
       post(slot, next);
     }
     if (waiting.size() <= SLOTS) {

@@ -512,8 +512,10 @@ final class VerbsConnection implements RemoteConnection {
     try {
       way.proven(in);
     } catch (WayConnection.ReplacedException e) {
-      long epoch = e.epoch;
-      return () -> transport.refused(epoch);
+      return () -> {
+        transport.refused(client.number(), e.epoch);
+        close(String.valueOf(e.getMessage()));
+      };
     }
     long incarnation = way.incarnation();
     if (incarnation == 0) {
@@ -604,8 +606,8 @@ final class VerbsConnection implements RemoteConnection {
     int ticket = in.getInt();
     boolean changed = in.get() != 0;
     Geometry geometry = known(HostMessages.takeGeometry(in));
-    regions.put(geometry);
     VerbsOperation operation = requests.remove(ticket);
+    regions.told(geometry, operation != null);
     if (operation == null) {
       return () -> {};
     }

@@ -3,6 +3,7 @@ package org.remora.verbs;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Frame;
+import org.remora.memory.Region;
 import org.remora.memory.RegionTable;
 import org.remora.memory.Value;
 import org.remora.memory.remote.Operation;
@@ -93,8 +94,15 @@ final class VerbsOperation extends Operation {
                   ? written.length() == Long.BYTES
                   : written.length() <= geometry.registerBytes() - Frame.HEADER_BYTES);
       case COMPARE_AND_SWAP -> geometry.words();
-      default -> true;
+      default -> !isRead() || fitsRegion(geometry);
     };
+  }
+
+  /** Whether all values of such registers fit the region as this process has defined it. */
+  private boolean fitsRegion(Geometry geometry) {
+    Region own = Objects.requireNonNull(region);
+    return geometry.words() == own.words()
+        && geometry.registerBytes() - Frame.HEADER_BYTES <= own.registerBytes();
   }
 
   /**

@@ -244,7 +244,7 @@ final class VerbsProcess implements ProcessContext {
     loop.put(
         () -> {
           this.whenBegun = whenBegun;
-          memories.start();
+          memories.start(signer != null);
         });
   }
 
@@ -374,6 +374,11 @@ final class VerbsProcess implements ProcessContext {
   public Memory memory(int number, long incarnation) {
     loop.check();
     return memories.memory(number, incarnation);
+  }
+
+  @Override
+  public void distrustMemories(int lying) {
+    execute(() -> memories.distrust(lying));
   }
 
   @Override

@@ -17,6 +17,7 @@ import org.remora.memory.Permission;
 import org.remora.memory.Region;
 import org.remora.memory.Run;
 import org.remora.memory.Value;
+import org.remora.memory.remote.LogThrottle;
 import org.remora.memory.remote.Operation;
 import org.remora.memory.remote.OperationGate;
 import org.remora.memory.remote.RemoteConnection;
@@ -33,6 +34,7 @@ final class VerbsTransport implements Transport {
 
   final LogCheck logCheck;
   private final VerbsProcess process;
+  private final LogThrottle throttle = new LogThrottle();
   private final SplittableRandom jitter = new SplittableRandom();
 
   /**
@@ -188,7 +190,7 @@ final class VerbsTransport implements Transport {
 
   @Override
   public boolean isWarningDue(String subject) {
-    return true;
+    return throttle.isDue(subject);
   }
 
   // Called by the connections.
@@ -223,8 +225,8 @@ final class VerbsTransport implements Transport {
   }
 
   /** Called when a host refuses this run because it has admitted one of that epoch. */
-  void refused(long epoch) {
-    process.remotes().refused(epoch);
+  void refused(int memory, long epoch) {
+    process.remotes().refused(memory, epoch);
   }
 
   void close(VerbsConnection connection, WayConnection way, String why) {

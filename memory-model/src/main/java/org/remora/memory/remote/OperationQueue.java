@@ -66,7 +66,7 @@ final class OperationQueue {
     boolean fits =
         waitingBytes == 0 || bytes <= bytesMax - waitingBytes || kind == Operation.Kind.DEFINE;
     if (count() >= OPERATIONS_MAX || !fits) {
-      if (!overflowed) {
+      if (!overflowed && transport.isWarningDue("queue of memory " + memory)) {
         overflowed = true;
         transport.error(
             "process "

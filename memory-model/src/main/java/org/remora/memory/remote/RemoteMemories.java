@@ -21,7 +21,8 @@ import org.remora.memory.Run;
  * <p>At first, the process holds back its operations and messages. It begins to send them when a
  * majority of the memories have accepted its id, or after a timeout. If a memory refuses the id
  * before then, the process chooses a higher id and reconnects. If a memory refuses the id later,
- * the process stops, because a newer run has replaced it.
+ * the process stops, because a newer run has replaced it. If hosts may lie, both take more refusals
+ * than there are liars.
  *
  * <p>A process may use only some memories of its group. It never connects to the others, and the
  * majority above is one of those that it uses.
@@ -34,6 +35,9 @@ public final class RemoteMemories {
    * forgotten.
    */
   private static final int REBORN_MAX = 64;
+
+  /** So many incarnations of a memory in quick succession get a connection at once. */
+  private static final int PROMPT_INCARNATIONS = 8;
 
   private final Transport transport;
   private final long bytesMax;
@@ -51,6 +55,15 @@ public final class RemoteMemories {
 
   /** Whether the process sends operations and messages yet. */
   private boolean begun;
+
+  /** The most hosts that lie. */
+  private int lying;
+
+  /** By memory, the epoch in its refusal of this run. */
+  private final Map<Integer, Long> refusals = new LinkedHashMap<>();
+
+  /** By memory, the time at which its recent incarnations stop delaying the next one. */
+  private final Map<Integer, Long> calmAt = new LinkedHashMap<>();
 
   /**
    * Creates the clients of memories 1 to {@code count}; {@link #start} connects them.
@@ -107,6 +120,25 @@ public final class RemoteMemories {
     }
   }
 
+  /**
+   * As {@link #start()}. Hosts can answer before a log has declared how many of them may lie, so a
+   * process that {@code signs} begins with the most that any log tolerates.
+   */
+  public void start(boolean signs) {
+    lying = signs ? (first.size() - 1) / 3 : 0;
+    start();
+  }
+
+  /** See {@link org.remora.memory.ProcessContext#distrustMemories}. */
+  public void distrust(int hosts) {
+    if (hosts < 0) {
+      throw new IllegalArgumentException("the number of lying memories is negative: " + hosts);
+    }
+    lying = hosts;
+    weighRefusals();
+    admitted();
+  }
+
   /** The number of memories. */
   public int count() {
     return count;
@@ -153,12 +185,28 @@ public final class RemoteMemories {
     }
     reborn.add(made);
     earliest.defineAgain(made);
-    made.connect();
+    connectPaced(made);
     return made;
+  }
+
+  /** A host that names a new incarnation in each handshake must not keep the event loop busy. */
+  private void connectPaced(RemoteMemory client) {
+    long now = transport.clock().now();
+    long pause = RemoteMemory.RETRY_NANOS_MAX;
+    long owed = Math.max(0, calmAt.getOrDefault(client.number(), now) - now);
+    if (owed < PROMPT_INCARNATIONS * pause) {
+      owed += pause;
+      client.connect();
+    } else {
+      owed = (PROMPT_INCARNATIONS + 1) * pause;
+      var unused = transport.clock().after(pause, client::connect);
+    }
+    calmAt.put(client.number(), now + owed);
   }
 
   /** Called when a memory has proven to be of an incarnation: all others are lost. */
   void established(int number, long incarnation) {
+    refusals.remove(number);
     for (RemoteMemory known : all().toList()) {
       if (known.number() == number && !known.isCrashed() && known.incarnation() != incarnation) {
         known.crash(incarnation);
@@ -184,7 +232,7 @@ public final class RemoteMemories {
     first(number).define(region, defined);
     for (RemoteMemory known : List.copyOf(reborn)) {
       if (known.number() == number) {
-        known.define(region, new CompletableFuture<>());
+        known.define(region, null);
       }
     }
   }
@@ -215,7 +263,7 @@ public final class RemoteMemories {
     // Each memory counts once: one that has lost its contents is reached by another client.
     long admitting =
         all().filter(RemoteMemory::isReachable).map(RemoteMemory::number).distinct().count();
-    if (admitting > first.size() / 2) {
+    if (admitting > (first.size() + lying) / 2) {
       begin();
     }
   }
@@ -234,11 +282,24 @@ public final class RemoteMemories {
    * known}. Before this run has sent anything it may take a larger epoch, because it might as well
    * have been started just now. Later it must end: two runs would write with the same rights.
    */
-  public void refused(long known) {
+  public void refused(int memory, long known) {
+    refusals.put(memory, known);
+    weighRefusals();
+  }
+
+  private void weighRefusals() {
+    if (refusals.size() <= lying) {
+      return;
+    }
     if (begun) {
       transport.replaced();
     } else {
-      run = run.above(known);
+      // A liar's far epoch would be recorded by the correct hosts, and lock out all later runs.
+      List<Long> ascending = refusals.values().stream().sorted().toList();
+      long believed = ascending.get(ascending.size() - 1 - lying);
+      run = run.above(believed);
+      // The higher ones stay, or a liar's low epochs could keep two correct ones from meeting.
+      refusals.values().removeIf(known -> known <= believed || known < run.epoch());
       all().toList().forEach(RemoteMemory::greetAgain);
     }
   }

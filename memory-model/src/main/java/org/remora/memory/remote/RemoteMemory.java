@@ -8,7 +8,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
@@ -85,7 +84,18 @@ public final class RemoteMemory implements Memory {
   /** The word that a definition ends with if another region has its id. */
   private static final long CONFLICT = 1;
 
-  private record Definition(Region region, CompletableFuture<Void> defined) {}
+  private static final int REASON_MAX = 512;
+
+  /** A region, and the callers that wait for its definition. */
+  private static final class Definition {
+    final Region region;
+    final List<CompletableFuture<Void>> waiting = new ArrayList<>();
+    boolean accepted;
+
+    Definition(Region region) {
+      this.region = region;
+    }
+  }
 
   RemoteMemory(
       RemoteMemories all, Transport transport, int number, long bytesMax, long incarnation) {
@@ -197,7 +207,7 @@ public final class RemoteMemory implements Memory {
     readRange(least, region, first, count, false, 0, completion);
   }
 
-  private void readRange(
+  void readRange(
       long least,
       Region region,
       int first,
@@ -233,7 +243,7 @@ public final class RemoteMemory implements Memory {
     write(region, register, value, false, 0, completion);
   }
 
-  private void write(
+  void write(
       Region region, int register, Value value, boolean tagged, long epoch, Completion completion) {
     if (!gate.admitsWrite(region, register, value, completion)) {
       return;
@@ -300,7 +310,7 @@ public final class RemoteMemory implements Memory {
 
   @Override
   public Memory at(long epoch) {
-    return new Tagged(epoch);
+    return new TaggedMemory(this, epoch);
   }
 
   @Override
@@ -308,50 +318,13 @@ public final class RemoteMemory implements Memory {
     return true;
   }
 
-  /** This memory, for operations tagged with one epoch. */
-  private final class Tagged extends ForwardingMemory {
-    private final long epoch;
-
-    Tagged(long epoch) {
-      super(RemoteMemory.this);
-      this.epoch = epoch;
-    }
-
-    @Override
-    public @Nullable Memory successor() {
-      Memory next = super.successor();
-      return next == null ? null : next.at(epoch);
-    }
-
-    @Override
-    public void read(Region region, int register, ReadCompletion completion) {
-      Objects.requireNonNull(completion);
-      readRange(
-          region,
-          register,
-          1,
-          (outcome, values) ->
-              completion.completed(outcome, values.isEmpty() ? Value.BOTTOM : values.get(0)));
-    }
-
-    @Override
-    public void readRange(Region region, int first, int count, RangeCompletion completion) {
-      RemoteMemory.this.readRange(0, region, first, count, true, epoch, completion);
-    }
-
-    @Override
-    public void write(Region region, int register, Value value, Completion completion) {
-      RemoteMemory.this.write(region, register, value, true, epoch, completion);
-    }
-  }
-
   /**
    * Defines a region, before any operation on it that is submitted later. If this incarnation is
    * lost, {@code defined} reports the answer of the one in its place.
    */
-  void define(Region region, CompletableFuture<Void> defined) {
+  void define(Region region, @Nullable CompletableFuture<Void> defined) {
     if (crashed) {
-      if (definitions.putIfAbsent(region.id(), new Definition(region, defined)) != null) {
+      if (definitions.putIfAbsent(region.id(), new Definition(region)) != null) {
         refused.put(transport.encode(region), region); // for defineAgain()
       }
       all.memory(number, other).define(region, defined);
@@ -360,20 +333,20 @@ public final class RemoteMemory implements Memory {
     Value descriptor = transport.encode(region);
     Definition known = definitions.get(region.id());
     if (known != null && transport.encode(known.region).equals(descriptor)) {
-      var unused =
-          known.defined.whenComplete(
-              (done, refusal) -> {
-                if (refusal != null) {
-                  defined.completeExceptionally(refusal);
-                } else {
-                  defined.complete(null);
-                }
-              });
+      if (defined != null && known.accepted) {
+        defined.complete(null);
+      } else if (defined != null) {
+        known.waiting.add(defined);
+      }
       return;
     }
-    Definition definition = new Definition(region, defined);
+    Definition definition = new Definition(region);
+    if (defined != null) {
+      definition.waiting.add(defined);
+    }
     if (add(Operation.Kind.DEFINE, region, definition, descriptor) == null) {
-      defined.completeExceptionally(
+      fail(
+          definition,
           new IllegalStateException(
               "cannot define the region: too many operations are queued for the host of memory "
                   + number));
@@ -391,10 +364,8 @@ public final class RemoteMemory implements Memory {
    * the other one may accept them. If it refuses them as well, they must not be used there either.
    */
   void defineAgain(RemoteMemory there) {
-    definitions
-        .values()
-        .forEach(definition -> there.define(definition.region, new CompletableFuture<>()));
-    refused.values().forEach(region -> there.define(region, new CompletableFuture<>()));
+    definitions.values().forEach(definition -> there.define(definition.region, null));
+    refused.values().forEach(region -> there.define(region, null));
   }
 
   /** Adds an operation to the queue; null if it will never end. */
@@ -482,7 +453,10 @@ public final class RemoteMemory implements Memory {
    * @param conflict whether the host has another region with that id
    */
   public void definitionRefused(Operation definition, boolean conflict, String reason) {
-    ended(definition, Outcome.NAK, Value.BOTTOM, List.of(), conflict ? CONFLICT : 0, reason);
+    // The host has chosen the text. It must not fill the log, or forge lines there.
+    String line =
+        reason.substring(0, Math.min(reason.length(), REASON_MAX)).replaceAll("\\p{C}", "?");
+    ended(definition, Outcome.NAK, Value.BOTTOM, List.of(), conflict ? CONFLICT : 0, line);
   }
 
   private void complete(
@@ -512,26 +486,34 @@ public final class RemoteMemory implements Memory {
     if (outcome == Outcome.ACK) {
       refused.remove(descriptor);
       definitions.putIfAbsent(region, definition);
+      definition.accepted = true;
       send();
-      definition.defined.complete(null);
+      definition.waiting.forEach(each -> each.complete(null));
     } else {
       refused.put(descriptor, definition.region);
       definitions.remove(region, definition);
       send();
       String name = definition.region.name();
-      transport.error(
-          "memory "
-              + number
-              + " did not allow process "
-              + transport.self()
-              + " to define region "
-              + name
-              + ": "
-              + reason);
+      if (!definition.waiting.isEmpty() || transport.isWarningDue("regions of memory " + number)) {
+        transport.error(
+            "memory "
+                + number
+                + " did not allow process "
+                + transport.self()
+                + " to define region "
+                + name
+                + ": "
+                + reason);
+      }
       String message = "memory " + number + " refuses region " + name + ": " + reason;
-      definition.defined.completeExceptionally(
+      fail(
+          definition,
           conflict ? new RegionConflictException(message) : new IllegalArgumentException(message));
     }
+  }
+
+  private static void fail(Definition definition, RuntimeException why) {
+    definition.waiting.forEach(each -> each.completeExceptionally(why));
   }
 
   /**
@@ -543,15 +525,17 @@ public final class RemoteMemory implements Memory {
     if (incarnation == 0 || incarnation == proven) {
       return true;
     }
-    transport.warn(
-        "memory "
-            + number
-            + " at "
-            + transport.address(number)
-            + " has restarted without its contents: process "
-            + transport.self()
-            + " treats the old memory as crashed,"
-            + " and the restarted one as a new, empty memory");
+    if (transport.isWarningDue("incarnation of memory " + number)) {
+      transport.warn(
+          "memory "
+              + number
+              + " at "
+              + transport.address(number)
+              + " has restarted without its contents: process "
+              + transport.self()
+              + " treats the old memory as crashed,"
+              + " and the restarted one as a new, empty memory");
+    }
     crash(proven);
     return false;
   }
@@ -572,7 +556,7 @@ public final class RemoteMemory implements Memory {
     // at the present one, because a failure here would look like a refusal.
     for (Object completion : unanswered) {
       if (completion instanceof Definition each) {
-        all.memory(number, other).define(each.region, each.defined);
+        each.waiting.forEach(caller -> all.memory(number, other).define(each.region, caller));
       }
     }
   }
@@ -635,7 +619,7 @@ public final class RemoteMemory implements Memory {
 
   /** Called when the next warning would only repeat what the transport has logged. */
   public void explained() {
-    complained = true;
+    complained = complained || transport.isWarningDue("silence of memory " + number);
   }
 
   // Connections.

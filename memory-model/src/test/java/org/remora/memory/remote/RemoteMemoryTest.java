@@ -455,7 +455,7 @@ final class RemoteMemoryTest {
   void aRunThatHasNotSentTakesALargerEpochAndGreetsAllAgain() {
     RemoteMemories memories = memories(3);
     transport.connections.get(0).establish(1);
-    memories.refused(20);
+    memories.refused(1, 20);
     assertThat(memories.run()).isEqualTo(new Run(21, 1));
     assertThat(transport.connections).hasSize(3).allMatch(each -> each.closed);
     transport.pass(RemoteMemory.RETRY_NANOS_MIN);
@@ -468,7 +468,7 @@ final class RemoteMemoryTest {
   void aRunThatHasSentEndsWhenANewerOneIsAdmitted() {
     RemoteMemories memories = memories(1);
     transport.last().establish(1);
-    memories.refused(20);
+    memories.refused(1, 20);
     assertThat(transport.isReplaced).isTrue();
     assertThat(memories.run()).isEqualTo(RUN);
   }
