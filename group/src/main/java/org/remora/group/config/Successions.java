@@ -228,7 +228,7 @@ public final class Successions {
   }
 
   /**
-   * Whether a majority of the memories serves this group's log. Memories follow a replacement by
+   * Whether a quorum of the memories serves this group's log. Memories follow a replacement by
    * themselves, and a replica must not start before them: it would stop, as at memories of another
    * log. The replica must not be running. Takes a few seconds at most.
    *
@@ -241,7 +241,9 @@ public final class Successions {
     ByzantineGroup keys = keys(group);
     long seconds = Math.min(attempt * PROBE_SECONDS, PROBE_SECONDS_MAX);
     try (Node probe = Starts.process(group, replica, keys.verifier(), false)) {
-      probe.defineAtMajority(keys.region()).get(seconds, TimeUnit.SECONDS);
+      int lying = keys.log().lyingMemories();
+      probe.distrustMemories(lying);
+      probe.defineAtQuorum(keys.region(), lying).get(seconds, TimeUnit.SECONDS);
       for (int memory = 1; all && memory <= probe.memories(); memory++) {
         probe
             .defineAt(memory, keys.region())

@@ -119,10 +119,11 @@ public final class Memories {
    * then executes nothing for this replica. If too many refuse, the replica stops.
    */
   public void compareRegions() {
+    process.distrustMemories(config.lyingMemories());
     if (config.isNamed() && process instanceof Machine machine) {
       var unused =
           machine
-              .defineAtMajority(config.region())
+              .defineAtQuorum(config.region(), config.lyingMemories())
               .exceptionally(
                   refusal -> {
                     // Other failures report the end of the process, which stops the replica anyway.
