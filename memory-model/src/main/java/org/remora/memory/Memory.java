@@ -96,7 +96,8 @@ public interface Memory {
    * keeps its contents, but begins a new incarnation, so that no process relies on the old one any
    * more ({@link #successor}). The call has no answer. It has no effect if the connection breaks,
    * if the host keeps nothing on disk or runs an earlier release, or if this process may neither
-   * acquire the region's write permission nor define regions.
+   * acquire the region's write permission nor define regions. For a region with a fence, the
+   * reports of more processes than may lie have that effect together.
    */
   default void retire(Region region) {}
 

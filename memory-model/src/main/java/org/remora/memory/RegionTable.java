@@ -268,6 +268,21 @@ public final class RegionTable {
     }
   }
 
+  /**
+   * Records that a process misses earlier contents of a region with a fence ({@link
+   * Memory#retire}). Returns whether more processes have done so than may lie; the count then
+   * begins again. Fewer must not suffice, or a liar could retire every memory.
+   */
+  public boolean confirmsRollback(int process, int region) {
+    State state = find(region, 0, 1);
+    if (state == null) {
+      return false;
+    }
+    synchronized (state) {
+      return state.fence != null && state.fence.confirmsRollback(process);
+    }
+  }
+
   /** The highest epoch that a process has wished for; 0 if the region has no fence for it. */
   public long wished(int process, int region) {
     State state = find(region, 0, 1);
@@ -426,9 +441,22 @@ public final class RegionTable {
 
     long epoch;
 
+    /** The processes that have reported a rollback. */
+    private ProcessSet witnesses = ProcessSet.none();
+
     Fence(LegalChange.Fenced policy) {
       this.policy = policy;
       wishes = new long[policy.processes() + 1];
+    }
+
+    boolean confirmsRollback(int process) {
+      if (process < 1 || process > policy.processes()) {
+        return false;
+      }
+      ProcessSet all = witnesses.union(ProcessSet.of(process));
+      boolean confirmed = all.size() > policy.faults();
+      witnesses = confirmed ? ProcessSet.none() : all;
+      return confirmed;
     }
 
     long wished(int process) {

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
+import org.remora.memory.LegalChange;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
@@ -61,7 +62,11 @@ final class SimMemoryClient implements Memory {
       world.after(
           world.memoryArrival(memory.number) - world.now(),
           () -> {
-            if (!isSilent() && !isFenced() && memory.next == null) {
+            if (!isSilent()
+                && !isFenced()
+                && memory.next == null
+                && (!(region.legalChange() instanceof LegalChange.Fenced)
+                    || memory.table.confirmsRollback(process.self(), region.id()))) {
               memory.retire();
             }
           });

@@ -128,6 +128,7 @@ public final class MemoryHost implements Host {
         new HostState(
             number,
             incarnation,
+            settings.firstStartFile != null,
             memory,
             settings.connectionsMax,
             settings.frameBytesMax,

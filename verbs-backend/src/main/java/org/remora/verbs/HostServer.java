@@ -69,6 +69,8 @@ final class HostServer {
    */
   volatile long incarnation;
 
+  private final boolean reportsRestarts;
+
   private final int localProcess;
 
   private final Connections connections = Connections.open();
@@ -128,6 +130,7 @@ final class HostServer {
     tuning = settings.tuning;
     connections.use(tuning.path());
     number = settings.number;
+    reportsRestarts = settings.firstStartFile != null;
     processes = Math.max(settings.processes, settings.growsTo);
     // A group that grows has regions with room for processes that it may never have.
     namedMax = settings.growsTo == 0 ? processes : Math.max(processes, RegionCodec.PROCESSES_MAX);
@@ -503,7 +506,9 @@ final class HostServer {
    * back.
    */
   private void retire(int process, int region, long retired) throws IOException {
-    if (retired == incarnation && regions.mayRetire(process, region)) {
+    if (retired == incarnation
+        && (regions.mayRetire(process, region)
+            || regions.fences.confirmsRollback(process, region))) {
       journal.record(
           store -> {
             LOG.warn(
@@ -512,7 +517,8 @@ final class HostServer {
                 number,
                 process);
             List.copyOf(peersById.values()).forEach(this::drop);
-            incarnation = store.renew();
+            long renewed = store.renew();
+            incarnation = reportsRestarts ? IncarnationFile.restarted(renewed) : renewed;
           });
     }
   }

@@ -495,6 +495,14 @@ public enum BrokenRule {
           return false;
         }
       }),
+  /** A memory counts although it has restarted from an older copy. */
+  COUNT_THE_RESTORED(
+      new ByzantineLogRules() {
+        @Override
+        public boolean checksRestartedMemories() {
+          return false;
+        }
+      }),
   /** Without a certificate, memories count even if they are known to have restarted. */
   BEGIN_ON_THE_EMPTIED(
       new ByzantineLogRules() {

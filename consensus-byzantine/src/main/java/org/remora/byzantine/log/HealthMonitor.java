@@ -348,9 +348,18 @@ final class HealthMonitor {
     if (!silentMemories().isEmpty()) {
       all.add("memories " + silentMemories() + " do not answer");
     }
-    List<Integer> emptied = core.context.memories().emptied();
+    List<Integer> back = core.context.memories().wentBack();
+    if (!back.isEmpty()) {
+      all.add(
+          "memories " + back + " went back to an older copy: restart them without their stores");
+    }
+    List<Integer> emptied = new ArrayList<>(core.context.memories().emptied());
+    emptied.removeAll(back);
     if (!emptied.isEmpty()) {
-      all.add("memories " + emptied + " have restarted empty, and do not count again yet");
+      all.add(
+          "memories "
+              + emptied
+              + " have restarted empty or from an older copy, and do not count again yet");
     }
     if (!status.hasRejoined()) {
       all.add(

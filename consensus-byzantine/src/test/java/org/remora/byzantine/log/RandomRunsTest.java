@@ -109,6 +109,7 @@ class RandomRunsTest {
         "ADMIT_UNCOMMITTED",
         "SIGN_ANY_ROSTER",
         "BEGIN_ON_THE_EMPTIED",
+        "COUNT_THE_RESTORED",
         "BELIEVE_AN_EMPTIED_EPOCH",
         "LOOK_AT_THE_MARKS_FIRST",
         "LOOK_PAST_OWN_SIGNATURES",

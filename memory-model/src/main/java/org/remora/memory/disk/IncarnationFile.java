@@ -60,9 +60,12 @@ public final class IncarnationFile {
    * @throws IOException if the file has other contents, or cannot be read or written
    */
   public static long reported(Path file, int memory, long incarnation) throws IOException {
-    return isFirst(file, memory, incarnation)
-        ? incarnation
-        : 2 + Long.remainderUnsigned(incarnation, Memory.RESTARTED_MAX - 1);
+    return isFirst(file, memory, incarnation) ? incarnation : restarted(incarnation);
+  }
+
+  /** The number that {@link #reported} gives to an incarnation that is not the first. */
+  public static long restarted(long incarnation) {
+    return 2 + Long.remainderUnsigned(incarnation, Memory.RESTARTED_MAX - 1);
   }
 
   private static boolean isFirst(Path file, int memory, long incarnation) throws IOException {

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Run;
+import org.remora.memory.disk.IncarnationFile;
 import org.remora.memory.platform.Platform;
 import org.remora.memory.platform.Worker;
 import org.remora.memory.remote.AwakeClock;
@@ -38,6 +39,7 @@ public final class HostState {
 
   final int number;
   private volatile long incarnation;
+  private final boolean reportsRestarts;
   final HostMemory memory;
   final int frameBytesMax;
 
@@ -69,6 +71,7 @@ public final class HostState {
   public HostState(
       int number,
       long incarnation,
+      boolean reportsRestarts,
       HostMemory memory,
       int connectionsMax,
       int frameBytesMax,
@@ -76,6 +79,7 @@ public final class HostState {
       LogThrottle throttle) {
     this.number = number;
     this.incarnation = incarnation;
+    this.reportsRestarts = reportsRestarts;
     this.memory = memory;
     this.connectionsMax = connectionsMax;
     this.frameBytesMax = frameBytesMax;
@@ -91,7 +95,8 @@ public final class HostState {
   /**
    * Begins a new incarnation with the same contents, because a process has found that the present
    * one went back, and closes all connections. The process must be trusted not to lie: it may
-   * define regions, or may acquire this region and could destroy its contents anyway.
+   * define regions, or may acquire this region and could destroy its contents anyway. Otherwise f +
+   * 1 processes of a fence must ask.
    *
    * @return false if the request is refused
    */
@@ -99,7 +104,9 @@ public final class HostState {
     Journal journal = memory.journal;
     boolean trusted =
         definers == null || definers.contains(process) || memory.mayAcquire(process, region);
-    if (journal == null || retired != incarnation || !trusted) {
+    if (journal == null
+        || retired != incarnation
+        || !(trusted || memory.confirmsRollback(process, region))) {
       return false;
     }
     LOG.warn(
@@ -107,7 +114,8 @@ public final class HostState {
             + " older copy, or its disk lost writes. It continues as a new incarnation",
         number,
         process);
-    incarnation = journal.renew();
+    long renewed = journal.renew();
+    incarnation = reportsRestarts ? IncarnationFile.restarted(renewed) : renewed;
     all().forEach(connection -> connection.close("the incarnation was retired", null));
     return true;
   }

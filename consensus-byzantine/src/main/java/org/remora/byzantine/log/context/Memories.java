@@ -97,8 +97,12 @@ public final class Memories {
     this.status = status;
     this.history = history;
     for (int memory = 1; memory <= process.memories(); memory++) {
-      clients.add(new MemoryClient(process, process.memory(memory), status, this));
       budgets.add(new SeatBudget(process.clock(), config.patienceNanos(), sets.cycle()));
+      Memory first = process.memory(memory);
+      if (first.connection() != 0 && rules.checksRestartedMemories()) {
+        first = new WatchedMemory(config, process, first);
+      }
+      clients.add(new MemoryClient(process, first, status, this));
     }
   }
 
@@ -157,6 +161,9 @@ public final class Memories {
   /** Whether the newest known incarnation of a memory counts. */
   public boolean counts(int memory) {
     MemoryClient client = client(memory);
+    if (client.wentBack()) {
+      return false;
+    }
     Seat seat = roster.seat(memory);
     if (seat.pending() || seat.incarnation() != 0) {
       return !seat.pending() && seat.incarnation() == client.incarnation();
@@ -320,6 +327,11 @@ public final class Memories {
             + " have lost their contents, and the others are no majority. The log decides nothing"
             + " more, because it could miss an answered command. Start these memories with their"
             + " stores again, or restore a backup into a log with another 'run'";
+  }
+
+  /** The memories that lack earlier contents, and have not begun a new incarnation yet. */
+  public List<Integer> wentBack() {
+    return those(memory -> client(memory).wentBack());
   }
 
   private List<Integer> those(IntPredicate memories) {

@@ -44,6 +44,10 @@ final class MemoryClient {
     return current.incarnation();
   }
 
+  boolean wentBack() {
+    return current instanceof WatchedMemory watched && watched.wentBack();
+  }
+
   /** Whether the incarnation is known not to be the memory's first. */
   boolean hasRestarted() {
     return followed || current.hasRestarted();

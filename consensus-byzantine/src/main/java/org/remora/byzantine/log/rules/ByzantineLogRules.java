@@ -184,6 +184,14 @@ public class ByzantineLogRules {
   }
 
   /**
+   * Whether a replica checks after each new connection that the memory has not gone back. Otherwise
+   * a memory that restarts from an older copy hides decided entries from the next epoch.
+   */
+  public boolean checksRestartedMemories() {
+    return true;
+  }
+
+  /**
    * Whether only first incarnations count while no certificate names others. Otherwise a replica
    * that starts late would take emptied memories for those of a new log.
    */

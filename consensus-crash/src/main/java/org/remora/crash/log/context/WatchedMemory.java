@@ -1,13 +1,12 @@
 package org.remora.crash.log.context;
 
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
+import org.remora.log.internal.RollbackWatch;
 import org.remora.memory.Forgettable;
-import org.remora.memory.ForwardingMemory;
 import org.remora.memory.Memory;
 import org.remora.memory.Outcome;
 import org.remora.memory.Permission;
@@ -31,27 +30,16 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A retired incarnation is lost for every replica, also for later leaders and for those of
  * earlier releases. The log then replaces it like one that restarted empty ({@link Memories}).
- *
- * <p>The held answers are not passed on as they are. They are not part of the evidence yet, so a
- * second rollback during the check could undo them unnoticed.
  */
-final class WatchedMemory extends ForwardingMemory {
+final class WatchedMemory extends RollbackWatch {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
-
-  /** Further answers are dropped, as by a client whose memory is silent. */
-  private static final int HELD_MAX = 65_536;
 
   private final LogContext core;
   private final Evidence evidence;
-  private final List<Runnable> held = new ArrayList<>();
+
   @Forgettable private final ArrayDeque<Write> spare = new ArrayDeque<>();
 
-  /** The last connection that passed the check, and the last whose check began; 0 for none. */
-  private long trusted;
-
-  private long examined;
-
-  /** How many reads the check of {@link #examined} still needs; negative if it has failed. */
+  /** How many reads the last check still needs; negative if it has failed. */
   private int unread;
 
   WatchedMemory(LogContext core, Memory memory, Evidence evidence) {
@@ -148,26 +136,15 @@ final class WatchedMemory extends ForwardingMemory {
         });
   }
 
-  private void hold(Runnable answer) {
-    if (held.size() < HELD_MAX) {
-      held.add(answer);
+  @Override
+  protected boolean examine(long connection) {
+    List<Evidence.Question> questions = evidence.questions();
+    if (questions.isEmpty() || !core.rules().checksRestartedMemories()) {
+      return false;
     }
-  }
-
-  /** Whether the present connection has passed the check. Begins the check if that is due. */
-  boolean isTrusted() {
-    long connection = memory.connection();
-    if (connection != trusted && connection != examined) {
-      examined = connection;
-      List<Evidence.Question> questions = evidence.questions();
-      if (questions.isEmpty() || !core.rules().checksRestartedMemories()) {
-        trusted = connection;
-      } else {
-        unread = questions.size();
-        questions.forEach(question -> ask(question, connection));
-      }
-    }
-    return connection == trusted;
+    unread = questions.size();
+    questions.forEach(question -> ask(question, connection));
+    return true;
   }
 
   private void ask(Evidence.Question question, long connection) {
@@ -204,10 +181,7 @@ final class WatchedMemory extends ForwardingMemory {
         memory.retire(question.region());
       }
     } else if (--unread == 0) {
-      trusted = examined;
-      List<Runnable> answers = List.copyOf(held);
-      held.clear();
-      answers.forEach(Runnable::run);
+      release();
     }
   }
 }
