@@ -221,6 +221,22 @@ public class StoredMemoryTest {
     assertThat(read(OPEN, 0)).isEqualTo(RED);
   }
 
+  @Test
+  void moreProcessesThanMayLieRetireAnIncarnation() throws Exception {
+    start(settings -> settings.firstStartFile(directory.resolve("started")));
+    long incarnation = host.incarnation();
+    for (int process : new int[] {1, 1, 2}) {
+      wish(process, 0);
+      assertThat(host.incarnation()).isEqualTo(incarnation);
+      machine.process(process).execute(() -> machine.process(process).memory(1).retire(FENCED));
+    }
+    await(() -> host.incarnation() != incarnation);
+    long renewed = host.incarnation();
+    stop();
+    start(settings -> settings.firstStartFile(directory.resolve("started")));
+    assertThat(host.incarnation()).isEqualTo(renewed);
+  }
+
   /** Without a restart, the log's check for lost writes could only take a torn register for one. */
   @Test
   void onlyARestartOfTheHostCallsForACheck() throws Exception {

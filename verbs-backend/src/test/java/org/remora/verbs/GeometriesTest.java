@@ -23,4 +23,15 @@ class GeometriesTest {
       }
     }
   }
+
+  @Test
+  void aHostCannotFillItUnasked() {
+    Geometries geometries = new Geometries();
+    for (int region = 0; region <= Geometries.UNASKED_MAX; region++) {
+      geometries.told(Geometry.none(region), false);
+    }
+    assertThat(geometries.get(Geometries.UNASKED_MAX)).isNull();
+    geometries.told(Geometry.none(Geometries.UNASKED_MAX), true);
+    assertThat(geometries.get(Geometries.UNASKED_MAX)).isNotNull();
+  }
 }

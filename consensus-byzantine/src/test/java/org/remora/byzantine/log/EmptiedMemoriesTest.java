@@ -162,7 +162,7 @@ class EmptiedMemoriesTest {
   }
 
   /** Only the leader can decide in epoch 1, and without memory 3. Epoch 2 cannot read memory 2. */
-  private static final class NarrowMajorities implements Delays.Script {
+  static final class NarrowMajorities implements Delays.Script {
     @Override
     public boolean delaysWrite(int memory, long epoch, int register, Value value) {
       return epoch == 1
@@ -178,7 +178,7 @@ class EmptiedMemoriesTest {
   }
 
   /** Ends epoch 1, and returns whether replicas 1 and 3 then decide the same first entry. */
-  private static boolean agreeAfterwards(Scene scene) {
+  static boolean agreeAfterwards(Scene scene) {
     scene.replica(2).core.votes.leave();
     scene.replica(3).core.votes.leave();
     scene.pass(5);

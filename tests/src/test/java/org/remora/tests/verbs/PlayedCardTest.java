@@ -13,6 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.tests.support.Integration;
+import org.remora.verbs.LyingCardHost;
 import org.remora.verbs.StoredConformance;
 import org.remora.verbs.StoredMemoryTest;
 
@@ -72,6 +73,12 @@ class PlayedCardTest {
   @Test
   void writesAreCheapAndEveryErrorIsSurvivedOrReported() throws Exception {
     PlayedCard.Ran ran = tests("keys=1 reads=1 resets=0", CardCosts.class, CardFaults.class);
+    assertThat(ran.code()).as(ran.said()).isZero();
+  }
+
+  @Test
+  void aLyingHostDoesNoHarm() throws Exception {
+    PlayedCard.Ran ran = tests("keys=1", LyingCardHost.class);
     assertThat(ran.code()).as(ran.said()).isZero();
   }
 
