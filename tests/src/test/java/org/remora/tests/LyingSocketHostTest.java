@@ -173,15 +173,18 @@ class LyingSocketHostTest {
 
   @Test
   void aHostThatUpdatesKeysAndReadsNothingDoesNotHoldTheEventLoop() throws Exception {
-    Region large = Region.fenced(0, "large", 1, 0, 1, 12 << 20);
+    Region large = Region.fenced(0, "large", 1, 0, 1, 1 << 16);
     try (ServerSocket host = withCertificateOf(Identity.memory(1));
         SocketProcess process = start(host, SocketTransport.certified(Identity.process(1)));
         SSLSocket socket = (SSLSocket) host.accept()) {
-      process.execute(
-          () ->
-              process.memory(1).at(1).write(large, 0, Value.of(new byte[12 << 20]), outcome -> {}));
       admit(socket, 7);
-      for (int round = 0; round < 50; round++) {
+      for (int round = 0; round < 150; round++) {
+        process.execute(
+            () ->
+                process
+                    .memory(1)
+                    .at(1)
+                    .write(large, 0, Value.of(new byte[1 << 16]), outcome -> {}));
         socket.startHandshake(); // in TLS 1.3, a request for a key update
         CompletableFuture<Boolean> turned = new CompletableFuture<>();
         process.execute(() -> process.clock().after(1_000_000, () -> turned.complete(true)));

@@ -345,22 +345,7 @@ final class HealthMonitor {
     if (!silent().isEmpty()) {
       all.add("replicas " + silent() + " do not answer");
     }
-    if (!silentMemories().isEmpty()) {
-      all.add("memories " + silentMemories() + " do not answer");
-    }
-    List<Integer> back = core.context.memories().wentBack();
-    if (!back.isEmpty()) {
-      all.add(
-          "memories " + back + " went back to an older copy: restart them without their stores");
-    }
-    List<Integer> emptied = new ArrayList<>(core.context.memories().emptied());
-    emptied.removeAll(back);
-    if (!emptied.isEmpty()) {
-      all.add(
-          "memories "
-              + emptied
-              + " have restarted empty or from an older copy, and do not count again yet");
-    }
+    all.addAll(weakMemories());
     if (!status.hasRejoined()) {
       all.add(
           status.countsAsFaulty()
@@ -408,6 +393,27 @@ final class HealthMonitor {
     return lacksMemories || !status.hasReadMemories() ? Health.CUT_OFF : Health.NO_LEADER;
   }
 
+  private List<String> weakMemories() {
+    List<String> all = new ArrayList<>();
+    if (!silentMemories().isEmpty()) {
+      all.add("memories " + silentMemories() + " do not answer");
+    }
+    List<Integer> back = core.context.memories().wentBack();
+    if (!back.isEmpty()) {
+      all.add(
+          "memories " + back + " went back to an older copy: restart them without their stores");
+    }
+    List<Integer> emptied = new ArrayList<>(core.context.memories().emptied());
+    emptied.removeAll(back);
+    if (!emptied.isEmpty()) {
+      all.add(
+          "memories "
+              + emptied
+              + " have restarted empty or from an older copy, and do not count again yet");
+    }
+    return all;
+  }
+
   private String detail(Health health) {
     String silent = "replicas " + silent() + " do not answer";
     Successor successor = core.executor.successor();
@@ -423,7 +429,10 @@ final class HealthMonitor {
           hasSigners()
               ? Objects.requireNonNullElse(
                   core.context.memories().loss(),
-                  "it reaches no majority of the memories in its epoch")
+                  "it reaches no majority of the memories in its epoch"
+                      + (core.context.memories().emptied().isEmpty()
+                          ? ""
+                          : ": " + String.join("; ", weakMemories())))
               : silent + ", and the log needs " + (config.faults() + 1) + " replicas";
       case NO_LEADER ->
           "replica "
