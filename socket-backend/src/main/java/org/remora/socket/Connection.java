@@ -16,10 +16,7 @@ import org.slf4j.LoggerFactory;
 abstract class Connection extends Frames implements Sockets.Ready {
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
-  /**
-   * The most reads in one turn. A TLS peer can keep input unread for ever: it asks for a key
-   * update, and does not take the answer.
-   */
+  /** The most reads in one turn, so that a flood of TLS records cannot hold the event loop. */
   private static final int READS_MAX = 8;
 
   final Sockets sockets;

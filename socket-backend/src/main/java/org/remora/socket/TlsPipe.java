@@ -21,6 +21,12 @@ final class TlsPipe extends Pipe {
   /** A limit for the steps of one call, far above what any handshake takes. */
   private static final int STEPS_MAX = 1_000;
 
+  /**
+   * The most records without data that are taken while an answer waits. The engine keeps an answer
+   * to each key update on the heap, for as long as the peer does not read.
+   */
+  private static final int UNANSWERED_MAX = 64;
+
   private final SSLEngine engine;
 
   /** Encrypted bytes received, from 0 to the position. */
@@ -34,6 +40,7 @@ final class TlsPipe extends Pipe {
 
   private boolean established;
   private boolean needsMore;
+  private int unanswered;
 
   TlsPipe(SocketChannel channel, ByteBuffer scratch, SSLEngine engine) throws IOException {
     super(channel, scratch);
@@ -96,6 +103,13 @@ final class TlsPipe extends Pipe {
         case OK -> {}
       }
       shakeHands();
+      if (engine.getHandshakeStatus() != HandshakeStatus.NEED_WRAP) {
+        unanswered = 0;
+      } else if (result.bytesConsumed() > 0
+          && result.bytesProduced() == 0
+          && ++unanswered > UNANSWERED_MAX) {
+        throw new IOException("the peer asks for TLS key updates, and reads no answer");
+      }
       if (result.getStatus() == SSLEngineResult.Status.OK
           && result.bytesConsumed() == 0
           && engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP) {

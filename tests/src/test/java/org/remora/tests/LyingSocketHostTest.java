@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.io.DataInputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
@@ -47,7 +48,7 @@ class LyingSocketHostTest {
   private static SocketProcess start(ServerSocket host, Security security) throws IOException {
     host.setSoTimeout(MILLIS_MAX);
     host.setReceiveBufferSize(4_096);
-    host.bind(new InetSocketAddress("127.0.0.1", 0));
+    host.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
     var group =
         new SocketProcess.Group(
             List.of(Endpoint.tcp("127.0.0.1", 0)),
@@ -172,24 +173,30 @@ class LyingSocketHostTest {
   }
 
   @Test
-  void aHostThatUpdatesKeysAndReadsNothingDoesNotHoldTheEventLoop() throws Exception {
+  void aHostThatUpdatesKeysAndReadsNothingIsLeft() throws Exception {
     Region large = Region.fenced(0, "large", 1, 0, 1, 1 << 16);
     try (ServerSocket host = withCertificateOf(Identity.memory(1));
         SocketProcess process = start(host, SocketTransport.certified(Identity.process(1)));
         SSLSocket socket = (SSLSocket) host.accept()) {
       admit(socket, 7);
-      for (int round = 0; round < 150; round++) {
-        process.execute(
-            () ->
-                process
-                    .memory(1)
-                    .at(1)
-                    .write(large, 0, Value.of(new byte[1 << 16]), outcome -> {}));
-        socket.startHandshake(); // in TLS 1.3, a request for a key update
-        CompletableFuture<Boolean> turned = new CompletableFuture<>();
-        process.execute(() -> process.clock().after(1_000_000, () -> turned.complete(true)));
-        assertThat(turned).succeedsWithin(Duration.ofMillis(MILLIS_MAX));
-      }
+      assertThatThrownBy(
+              () -> {
+                for (int round = 0; round < 1_000; round++) {
+                  process.execute(
+                      () ->
+                          process
+                              .memory(1)
+                              .at(1)
+                              .write(large, 0, Value.of(new byte[1 << 16]), outcome -> {}));
+                  socket.startHandshake(); // in TLS 1.3, a request for a key update
+                  CompletableFuture<Boolean> turned = new CompletableFuture<>();
+                  process.execute(
+                      () -> process.clock().after(1_000_000, () -> turned.complete(true)));
+                  assertThat(turned).succeedsWithin(Duration.ofMillis(MILLIS_MAX));
+                }
+              })
+          .isInstanceOf(IOException.class);
+      assertThat(process.failure()).isEmpty();
     }
   }
 }

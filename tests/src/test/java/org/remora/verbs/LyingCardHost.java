@@ -135,7 +135,7 @@ public class LyingCardHost {
             }
           }
         }
-        Thread.yield();
+        Thread.onSpinWait();
       }
     }
 
