@@ -9,6 +9,7 @@ import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Configuration;
 import org.remora.crash.log.LogSettings;
+import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Starts;
 import org.remora.group.config.Transport;
@@ -160,6 +161,19 @@ public interface Group {
 
   /** Whether the group runs the Byzantine log, on which fewer than half of the replicas may lie. */
   boolean toleratesLies();
+
+  /** How many memories may lie: the setting {@code lying-memories}. With 0, all are trusted. */
+  default int lyingMemories() {
+    return toleratesLies() ? ByzantineGroup.of(this).log().lyingMemories() : 0;
+  }
+
+  /**
+   * One line for people that continues "The group trusts". It names each host that has more
+   * replicas or memories than may lie.
+   */
+  default String trusts() {
+    return Trust.of(this);
+  }
 
   /** The settings with which the crash log begins. */
   LogSettings settings();

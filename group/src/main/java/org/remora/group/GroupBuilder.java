@@ -109,6 +109,14 @@ public final class GroupBuilder {
   }
 
   /**
+   * Lets so many memories of a Byzantine group lie. It needs 3·count + 1 memories. By default all
+   * are trusted.
+   */
+  public GroupBuilder lyingMemories(int count) {
+    return set("byzantine.lying-memories", count);
+  }
+
+  /**
    * Gives any setting of the group file. {@link #build} checks its name and its value.
    *
    * @param name with a dot after each section, such as {@code log.ring}, {@code tls.stores} or

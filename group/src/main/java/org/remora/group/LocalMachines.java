@@ -13,11 +13,13 @@ import org.remora.group.relay.Network;
 
 /** Runs the members of a test group on threads, with Unix-domain sockets and temporary files. */
 final class LocalMachines implements TestMachines {
+  private final int replicas;
   private final int size;
   private final Path temporary = Files.createTempDirectory("remora");
   private final Network network;
 
-  LocalMachines(int size) throws IOException {
+  LocalMachines(int replicas, int size) throws IOException {
+    this.replicas = replicas;
     this.size = size;
     try {
       network = new Network(temporary, size);
@@ -31,7 +33,10 @@ final class LocalMachines implements TestMachines {
   public <M> M start(int number, Start<M> start) throws IOException {
     GroupBuilder group = Group.builder();
     for (int other = 1; other <= size; other++) {
-      group.member(network.replica(number, other), network.memory(number, other));
+      if (other <= replicas) {
+        group.replica(network.replica(number, other));
+      }
+      group.memory(network.memory(number, other));
       group.set("memories." + other + ".fsync", "none"); // no test can cut this power
     }
     return start.with(group, temporary);

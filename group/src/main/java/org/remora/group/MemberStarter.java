@@ -52,6 +52,13 @@ public final class MemberStarter {
 
   MemberStarter(GroupFile group, int number) {
     this.group = group;
+    if (number > group.replicas().size()
+        && number <= group.memories().size()
+        && group.lyingMemories() > 0) {
+      throw new GroupException(
+          "machine %d of %s has only a memory: start it with Group.startMemory(%d) or 'remora memory'"
+              .formatted(number, group, number));
+    }
     self = group.number("the number of the member", number, group.replicas().size());
     withMemory = group.hasMemoryBeside(self);
     heartbeatNanos = group.heartbeats().periodNanos();
@@ -273,10 +280,12 @@ public final class MemberStarter {
           self,
           group);
     }
-    if (withMemory && !forTests) {
+    if (group.lyingMemories() > 0 && !forTests && !Trust.crowdedHosts(group).isEmpty()) {
+      LOG.warn("replica {}: use this group for trials only. It trusts {}", self, group.trusts());
+    } else if (group.lyingMemories() == 0 && withMemory && !forTests) {
       LOG.warn(
           "replica {} runs in one process with its memory. Use this for trials only: an intruder in"
-              + " the replica also controls the memory, and memories must not lie",
+              + " the replica also controls the memory, and this group trusts its memories",
           self);
     }
     ByzantineGroup.Joiner joiner = liar == null ? byzantine.joiner() : liar.apply(group);

@@ -11,8 +11,8 @@ import org.remora.sim.disk.SimDisk;
 import org.remora.socket.Endpoint;
 
 /** Runs the members of a test group in the simulator, which is an optional dependency. */
-record SimulatedMachines(int size, SimCluster cluster) implements TestMachines {
-  static TestMachines of(int size, long seed, boolean byzantine) throws IOException {
+record SimulatedMachines(int replicas, int size, SimCluster cluster) implements TestMachines {
+  static TestMachines of(int replicas, int size, long seed, boolean byzantine) throws IOException {
     SimCluster cluster;
     try {
       cluster = new SimCluster(seed);
@@ -23,10 +23,10 @@ record SimulatedMachines(int size, SimCluster cluster) implements TestMachines {
     }
     for (int number = 1; byzantine && number <= size; number++) {
       SimDisk disk = cluster.machine(number).disk();
-      ByzantineGroup.createKeys(disk.path("/data/keys"), size, 1, new Random(seed));
+      ByzantineGroup.createKeys(disk.path("/data/keys"), replicas, 1, new Random(seed));
       disk.sync();
     }
-    return new SimulatedMachines(size, cluster);
+    return new SimulatedMachines(replicas, size, cluster);
   }
 
   @Override
@@ -34,7 +34,10 @@ record SimulatedMachines(int size, SimCluster cluster) implements TestMachines {
     GroupBuilder group = Group.builder().set("id", "5eeded01");
     for (int other = 1; other <= size; other++) {
       String host = cluster.machine(other).name();
-      group.member(Endpoint.tcp(host, 7200), Endpoint.tcp(host, 7100));
+      if (other <= replicas) {
+        group.replica(Endpoint.tcp(host, 7200));
+      }
+      group.memory(Endpoint.tcp(host, 7100));
     }
     SimMachine machine = cluster.machine(number);
     return machine.run(() -> start.with(group, machine.disk().path("/")));

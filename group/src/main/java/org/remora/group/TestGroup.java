@@ -22,11 +22,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.LogStatus;
+import org.remora.memory.Host;
 import org.remora.sim.cluster.SimCluster;
 
 /**
  * A whole group in this JVM, for tests with any framework. Each member hosts one memory, so a
- * majority of them must be reachable.
+ * majority of them must be reachable, or more with {@linkplain Builder#lyingMemories lying
+ * memories}.
  *
  * <pre>{@code
  * try (var group = TestGroup.of(3, JOBS).seed(1).start()) {
@@ -62,10 +64,13 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
   private final Map<String, Object> settings;
   private final @Nullable Path directory;
   private final boolean byzantine;
+  private final int lyingMemories;
+  private final int memories;
   private final boolean productionSizes;
   private final TestMachines machines;
   private final byte[] key = new byte[32];
   private final Map<Integer, M> running = new TreeMap<>();
+  private final Map<Integer, Host> loneMemories = new TreeMap<>();
   private final Set<Integer> isolated = new TreeSet<>();
   private int turn;
   private boolean closed;
@@ -80,6 +85,8 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     settings = new LinkedHashMap<>(from.settings);
     directory = from.directory;
     byzantine = from.byzantine;
+    lyingMemories = from.lyingMemories;
+    memories = from.memories();
     productionSizes = from.productionSizes;
     this.machines = machines;
     (from.seed == null ? new SecureRandom() : new Random(from.seed)).nextBytes(key);
@@ -113,6 +120,7 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     private @Nullable Path directory;
     private @Nullable Long seed;
     private boolean byzantine;
+    private int lyingMemories;
     private boolean productionSizes;
 
     private Builder(int size, Launcher<M> launcher) {
@@ -149,6 +157,24 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
       }
       byzantine = true;
       return this;
+    }
+
+    /**
+     * Runs the {@linkplain #byzantine Byzantine log}, on which so many memories may lie. If the
+     * group has fewer than 3·count + 1 members, further machines with the next numbers hold only a
+     * memory. Those can be killed, isolated and {@linkplain TestGroup#restartMemory restarted}.
+     */
+    public Builder<M> lyingMemories(int count) {
+      if (count < 0 || count > MEMBERS_MAX / 2) {
+        throw new IllegalArgumentException(
+            "a test group has 0 to " + MEMBERS_MAX / 2 + " lying memories, not " + count);
+      }
+      lyingMemories = count;
+      return byzantine();
+    }
+
+    private int memories() {
+      return Math.max(size, 3 * lyingMemories + 1);
     }
 
     /** Uses the ring and the rare snapshots of a group from {@code remora init}. */
@@ -198,7 +224,9 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
       }
       return new TestGroup<>(
           this,
-          seed == null ? new LocalMachines(size) : SimulatedMachines.of(size, seed, byzantine));
+          seed == null
+              ? new LocalMachines(size, memories())
+              : SimulatedMachines.of(size, memories(), seed, byzantine));
     }
   }
 
@@ -238,7 +266,7 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
    */
   public M member(int number) {
     forgetCrashed();
-    M member = running.get(checked(number));
+    M member = running.get(checkedMember(number));
     if (member == null) {
       throw new IllegalStateException("member " + number + " was killed; restart it first");
     }
@@ -286,6 +314,10 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     if (member != null) {
       member.abort();
     }
+    Host memory = loneMemories.remove(number);
+    if (memory != null) {
+      memory.close();
+    }
   }
 
   /** Stops a member in good order, as {@link Member#close} does. It then counts as killed. */
@@ -316,17 +348,32 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
    * @return the new member, which replaces the former object
    */
   public M restart(int number) throws IOException {
-    kill(number);
+    kill(checkedMember(number));
     M member = machines.start(number, (group, home) -> launch(number, group, home));
     running.put(number, member);
     return member;
   }
 
+  /** As {@link #restart}, for a machine that holds only a memory. */
+  public void restartMemory(int number) throws IOException {
+    if (checked(number) <= size) {
+      throw new IllegalArgumentException("memory " + number + " restarts with its member");
+    }
+    kill(number);
+    loneMemories.put(
+        number, machines.start(number, (group, home) -> complete(group, home).startMemory(number)));
+  }
+
   private M launch(int number, GroupBuilder group, Path home) throws IOException {
+    MemberStarter starter = complete(group, home).member(number).withMemory(true);
+    return launcher.start(productionSizes ? starter : starter.forTests());
+  }
+
+  private Group complete(GroupBuilder group, Path home) throws IOException {
     Path data = directory == null ? home.resolve("data") : directory;
     group.key(key).directory(data);
     if (byzantine) {
-      group.byzantineTrial(data.resolve("keys"), 1);
+      group.byzantineTrial(data.resolve("keys"), 1).lyingMemories(lyingMemories);
     }
     if (byzantine && !productionSizes) {
       group.set("byzantine.checkpoint-entries", 8);
@@ -334,8 +381,7 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
       group.set("log.ring", 16).set("log.window", 4);
     }
     settings.forEach(group::set);
-    MemberStarter starter = group.build(home.getFileSystem()).member(number).withMemory(true);
-    return launcher.start(productionSizes ? starter : starter.forTests());
+    return group.build(home.getFileSystem());
   }
 
   /**
@@ -343,6 +389,9 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
    */
   public void restartAll() throws IOException, InterruptedException {
     List.copyOf(running.keySet()).forEach(this::kill);
+    for (int number = size + 1; number <= memories; number++) {
+      restartMemory(number);
+    }
     for (int number = 1; number <= size; number++) {
       restart(number);
     }
@@ -372,17 +421,25 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
   private void release() {
     if (!closed) {
       List.copyOf(running.keySet()).forEach(this::kill);
+      List.copyOf(loneMemories.keySet()).forEach(this::kill);
       closed = true;
       machines.close();
     }
+  }
+
+  private int checkedMember(int number) {
+    if (checked(number) > size) {
+      throw new IllegalArgumentException("machine " + number + " holds only a memory");
+    }
+    return number;
   }
 
   private int checked(int number) {
     if (closed) {
       throw new IllegalStateException("the test group is closed");
     }
-    if (number < 1 || number > size) {
-      throw new IllegalArgumentException("the members are 1 to " + size + ", not " + number);
+    if (number < 1 || number > memories) {
+      throw new IllegalArgumentException("the members are 1 to " + memories + ", not " + number);
     }
     return number;
   }

@@ -82,6 +82,7 @@ public final class ByzantineGroup {
   ByzantineGroup(
       YamlMap settings,
       int replicas,
+      int memories,
       @Nullable ByzantineGroup predecessor,
       Successions.@Nullable Step step) {
     this.step = step;
@@ -115,7 +116,7 @@ public final class ByzantineGroup {
               + " replicas, then those of the clients: "
               + e.getMessage());
     }
-    made = ByzantineSettings.apply(settings, made);
+    made = ByzantineSettings.apply(settings, made, memories);
     if (settings.has("administrator")) {
       int client = settings.number("administrator", 0);
       if (client < 1 || client > made.clients()) {
@@ -352,7 +353,7 @@ public final class ByzantineGroup {
     if (owner.isPresent() && !owner.get().equals(region().name())) {
       throw new IOException(
           ("the store %s belongs to log %s, but the group file describes %s. If 'members', 'run',"
-                  + " 'administrator' or a size was changed, undo that: only a successor can have"
+                  + " 'administrator', 'lying-memories' or a size was changed, undo that: only a successor can have"
                   + " other ones. To add a client, run 'remora client add-client'. If the store is"
                   + " of another group, move it away")
               .formatted(store, owner.get(), region().name()));

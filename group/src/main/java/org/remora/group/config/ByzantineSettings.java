@@ -4,10 +4,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.remora.byzantine.log.ByzantineLog;
 
-/** The timeout and the sizes of the Byzantine log in the section {@code byzantine}. */
+/**
+ * The bound on lying memories, the timeout and the sizes of the Byzantine log in the section {@code
+ * byzantine}.
+ */
 final class ByzantineSettings {
   static final List<String> KEYS =
       List.of(
+          "lying-memories",
           "timeout-millis",
           "ring",
           "entry-bytes",
@@ -38,17 +42,33 @@ final class ByzantineSettings {
    *
    * @throws org.remora.group.GroupException that names the line of a setting that is out of range
    */
-  static ByzantineLog apply(YamlMap part, ByzantineLog log) {
+  static ByzantineLog apply(YamlMap part, ByzantineLog log, int memories) {
+    int lying =
+        part.has("lying-memories") ? part.value("lying-memories", ByzantineSettings::lying) : 0;
+    if (memories <= 3 * lying) {
+      throw part.mistake(
+          "lying-memories",
+          "b = %d needs at least %d memories (3b + 1), but the group has %d"
+              .formatted(lying, 3 * lying + 1, memories));
+    }
     int standard = (int) TimeUnit.NANOSECONDS.toMillis(log.patienceNanos());
     int millis = number(part, "timeout-millis", standard, 1, TIMEOUT_MILLIS_MAX);
     int every = number(part, "checkpoint-entries", log.checkpointEvery(), 1, 1 << 20);
     return log.withPatienceNanos(TimeUnit.MILLISECONDS.toNanos(millis))
+        .withLyingMemories(lying)
         .withRing(number(part, "ring", RING, 2, RING_MAX))
         .withEntryBytes(number(part, "entry-bytes", ENTRY_BYTES, BYTES_MIN, BYTES_MAX))
         .withCheckpoints(every, CHECKPOINTS_AHEAD * every)
         .withCheckpointBytes(
             number(part, "checkpoint-bytes", log.checkpointBytes(), BYTES_MIN, 1 << 30))
         .withChunkBytes(number(part, "chunk-bytes", log.chunkBytes(), BYTES_MIN, BYTES_MAX));
+  }
+
+  private static int lying(String text) {
+    if (!text.matches("[0-9]")) { // A log has at most 29 memories.
+      throw new IllegalArgumentException("must be from 0 to 9, not " + text);
+    }
+    return Integer.parseInt(text);
   }
 
   private static int number(YamlMap part, String key, int standard, int least, int most) {

@@ -590,7 +590,7 @@ public final class GroupFile implements Group {
                 + " the named file has no section 'byzantine'");
       }
     }
-    return new ByzantineGroup(part, replicas.size(), predecessor, step);
+    return new ByzantineGroup(part, replicas.size(), memories.size(), predecessor, step);
   }
 
   /** Whether the file has the section {@code log}, which only the crash log reads. */
