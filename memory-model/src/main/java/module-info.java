@@ -24,6 +24,7 @@ module org.remora.memory {
       org.remora.verbs;
   exports org.remora.memory.remote to
       org.remora.admin,
+      org.remora.apps,
       org.remora.ordering,
       org.remora.sim,
       org.remora.socket,

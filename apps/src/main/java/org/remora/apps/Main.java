@@ -191,6 +191,9 @@ public final class Main implements Runnable {
   private static List<Class<?>> commandsFor(String[] args) {
     for (Class<?> command : COMMANDS) {
       if (args.length > 0 && command.getAnnotation(Command.class).name().equals(args[0])) {
+        if (command == ClientCommand.class) {
+          return List.of(command, CertificatesCommand.class); // A replacement runs it.
+        }
         return command == CompletionCommand.class ? COMMANDS : List.of(command);
       }
     }

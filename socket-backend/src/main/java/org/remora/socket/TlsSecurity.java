@@ -8,13 +8,16 @@ import java.security.GeneralSecurityException;
 import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
+import java.util.HashSet;
 import java.util.Objects;
+import java.util.Set;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.remote.Authentication;
+import org.remora.socket.tls.Certificates;
 import org.remora.socket.tls.CredentialFiles;
 import org.remora.socket.tls.CredentialWatch;
 import org.slf4j.Logger;
@@ -42,15 +45,17 @@ public final class TlsSecurity implements Security {
 
   private final SSLContext context;
   private final @Nullable CredentialWatch watch;
+  private final Set<String> revoked;
 
-  private TlsSecurity(SSLContext context, @Nullable CredentialWatch watch) {
+  private TlsSecurity(SSLContext context, @Nullable CredentialWatch watch, Set<String> revoked) {
+    this.revoked = revoked;
     this.context = context;
     this.watch = watch;
   }
 
   /** Uses a context that holds this end's key and the certificates to trust. Checks nothing. */
   public static TlsSecurity of(SSLContext context) {
-    return new TlsSecurity(Objects.requireNonNull(context), null);
+    return new TlsSecurity(Objects.requireNonNull(context), null, Set.of());
   }
 
   /**
@@ -136,7 +141,24 @@ public final class TlsSecurity implements Security {
       throws IOException, GeneralSecurityException {
     CredentialWatch watch = CredentialWatch.start(files, uri);
     // The handshake of members checks the name of the other end itself.
-    return new TlsSecurity(watch.context(""), watch);
+    return new TlsSecurity(watch.context(""), watch, Set.of());
+  }
+
+  /** The SHA-256 hash of a certificate's public key, in lower-case hexadecimal. */
+  public static String keyHash(Certificate certificate) {
+    return Certificates.keyHash(certificate);
+  }
+
+  /**
+   * A security with the same files that also refuses some peers. It resumes no session of this one.
+   *
+   * @param keyHashes the {@link #keyHash} of each revoked certificate, which covers its renewals
+   * @throws IllegalStateException if this was made by {@link #of}
+   */
+  public TlsSecurity refusing(Set<String> keyHashes) {
+    Set<String> all = new HashSet<>(revoked);
+    all.addAll(keyHashes);
+    return new TlsSecurity(watch().context("", all), watch, all);
   }
 
   /**
@@ -149,10 +171,14 @@ public final class TlsSecurity implements Security {
    * @throws IllegalStateException if this was made by {@link #of}
    */
   public SSLContext context(String peer) {
+    return watch().context(uri(peer) + (peer.equals("process") ? ":" : ""), revoked);
+  }
+
+  private CredentialWatch watch() {
     if (watch == null) {
       throw new IllegalStateException("this security was made from a context, not from files");
     }
-    return watch.context(uri(peer) + (peer.equals("process") ? ":" : ""));
+    return watch;
   }
 
   /** As {@link #context(String)}, but it accepts every peer with a trusted certificate. */

@@ -51,6 +51,7 @@ import picocli.CommandLine.Spec;
       ClientKeys.Rekey.class,
       ClientKeys.Listing.class,
       ReplaceReplica.class,
+      ReplaceMemory.class,
       Servers.AddLearner.class,
       Servers.RemoveLearner.class,
       Servers.Allow.class,

@@ -22,6 +22,7 @@ import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Version;
+import org.remora.apps.group.Revocation;
 import org.remora.group.Group;
 import org.remora.group.config.InputFile;
 import picocli.CommandLine.Command;
@@ -42,7 +43,7 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "A renewed certificate has the same key, which need not be on this machine. A member without"
-          + " a certificate gets a new key, too. Running members take new files without a restart.",
+          + " a certificate, or with a revoked one, gets a new key, too. Running members take new files without a restart.",
       "Exit code: 0 if the files were written, 2 for bad usage or bad input.",
       "",
       "Examples:",
@@ -94,12 +95,18 @@ public final class CertificatesCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     Duration lifetime = InitCommand.lifetime(days);
-    List<Holder> holders = holders();
+    Group group = Group.read(directory.resolve(NewGroup.FILE));
+    List<Holder> holders = holders(group);
     List<Issued> issued = new ArrayList<>();
     try (NewFiles files = new NewFiles(directory)) {
       Authority authority = authority();
       Instant now = Instant.now();
       for (Holder holder : holders) {
+        Path old = directory.resolve(holder.certificateFile());
+        if (Revocation.isRevoked(group, old)) {
+          Files.deleteIfExists(directory.resolve(holder.keyFile()));
+          Files.delete(old);
+        }
         issued.add(issue(authority, holder, files, now, lifetime));
       }
       if (aliases != null) {
@@ -127,8 +134,7 @@ public final class CertificatesCommand implements Callable<Integer> {
     return ExitCode.HOLDS;
   }
 
-  private List<Holder> holders() {
-    Group group = Group.read(directory.resolve(NewGroup.FILE));
+  private List<Holder> holders(Group group) {
     List<Holder> all =
         Holder.all(
             group.replicas(),

@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -58,7 +59,16 @@ import org.slf4j.LoggerFactory;
 @SuppressWarnings("exports") // the command requires the Byzantine log
 public final class ByzantineGroup {
   private static final List<String> OWN_KEYS =
-      List.of("members", "keys", "run", "memories", "administrator", "succeeds", "state");
+      List.of(
+          "members",
+          "keys",
+          "run",
+          "memories",
+          "administrator",
+          "administrator-key",
+          "signed-notes",
+          "succeeds",
+          "state");
 
   static final Set<String> KEYS =
       Stream.concat(OWN_KEYS.stream(), ByzantineSettings.KEYS.stream())
@@ -67,6 +77,14 @@ public final class ByzantineGroup {
   private final YamlMap settings;
   private final Membership members;
   private final ByzantineLog log;
+
+  /**
+   * Whether a note from another machine needs {@link NoteSignatures}. Earlier releases made none.
+   */
+  final boolean needsSignedNotes;
+
+  /** A further key that may sign notes, in hexadecimal; empty for none. */
+  final String administratorKey;
 
   /** The group whose state this one continues with; null for none. */
   private final @Nullable ByzantineGroup predecessor;
@@ -126,6 +144,14 @@ public final class ByzantineGroup {
       }
       made = made.withAdministrator(client);
     }
+    needsSignedNotes =
+        settings.has("signed-notes")
+            ? GroupFile.is("signed-notes", settings)
+            : made.lyingMemories() > 0;
+    administratorKey =
+        settings.has("administrator-key")
+            ? settings.value("administrator-key", NoteSignatures::parseKey)
+            : "";
     log =
         predecessor == null
             ? made
@@ -165,7 +191,45 @@ public final class ByzantineGroup {
     DurableFiles.move(draft, directory.resolve("members"));
   }
 
+  /**
+   * The key that has signed the last note, or else the administrator's first one; in hexadecimal.
+   */
+  String noteSigner() {
+    if (step == null || predecessor == null) {
+      return NoteSignatures.hex(verifier().key(log.processes() + log.administrator()));
+    }
+    return step.signer().isEmpty() ? predecessor.noteSigner() : step.signer();
+  }
+
+  Set<String> revoked() {
+    Set<String> all = predecessor == null ? new TreeSet<>() : predecessor.revoked();
+    if (step != null) {
+      all.addAll(step.replacement().revoked());
+    }
+    return all;
+  }
+
+  /** Whether the memories have signing keys, as over RDMA. */
+  public boolean hasMemoryKeys() {
+    return settings.has("memories");
+  }
+
+  private List<PublicKey> memoryKeys() throws IOException {
+    if (step == null || predecessor == null) {
+      return new ArrayList<>(Membership.load(settings.path("memories")).keys());
+    }
+    List<PublicKey> keys = predecessor.memoryKeys();
+    Replacement.Memory memory = step.replacement().memory();
+    if (memory != null && memory.key() != null && memory.number() <= keys.size()) {
+      keys.set(memory.number() - 1, memory.key());
+    }
+    return keys;
+  }
+
   private Membership with(Replacement replacement) {
+    if (replacement.key() == null) {
+      return members;
+    }
     List<PublicKey> keys = new ArrayList<>(members.keys());
     keys.set(replacement.replica() - 1, replacement.key());
     try {
@@ -186,14 +250,18 @@ public final class ByzantineGroup {
    * the old one, with the successor's number in its name.
    */
   private String keyName(int replica) {
+    return keyName("process-" + replica, members.key(replica));
+  }
+
+  private String keyName(String member, PublicKey key) {
     // The contents decide, because a failed command may have left a key that was never used.
     for (int generation = step == null ? 0 : step.generation(); generation > 0; generation--) {
-      String name = "process-" + replica + "." + generation;
-      if (isKeyOf(replica, name)) {
+      String name = member + "." + generation;
+      if (isKeyOf(key, name)) {
         return name;
       }
     }
-    return "process-" + replica;
+    return member;
   }
 
   /** The public key of the private key in a file. A missing file is generated first, durably. */
@@ -217,17 +285,22 @@ public final class ByzantineGroup {
 
   /** The file for the private key of the replica that is to replace this one. */
   public Path newKeyFile(int replica) {
-    return keyFile("process-" + replica + "." + (step == null ? 1 : step.generation() + 1));
+    return newKeyFile("process-" + replica);
+  }
+
+  /** The same for any member, such as {@code memory-4}. */
+  public Path newKeyFile(String member) {
+    return keyFile(member + "." + (step == null ? 1 : step.generation() + 1));
   }
 
   /** Whether this machine has the private key of a replica. */
   public boolean hasKeyOf(int replica) {
-    return isKeyOf(replica, keyName(replica));
+    return isKeyOf(members.key(replica), keyName(replica));
   }
 
-  private boolean isKeyOf(int replica, String name) {
+  private boolean isKeyOf(PublicKey key, String name) {
     try {
-      return KeyFiles.loadPrivate(keyFile(name)).publicKey().equals(members.key(replica));
+      return KeyFiles.loadPrivate(keyFile(name)).publicKey().equals(key);
     } catch (IOException missingOrUnreadable) {
       return false;
     }
@@ -295,7 +368,7 @@ public final class ByzantineGroup {
     List<PublicKey> keys = new ArrayList<>(members.keys().subList(0, replicas));
     Membership all;
     try {
-      keys.addAll(Membership.load(settings.path("memories")).keys());
+      keys.addAll(memoryKeys());
       all = new Membership(keys);
     } catch (IOException | IllegalArgumentException e) {
       throw settings.mistake("memories", String.valueOf(e.getMessage()));
@@ -308,7 +381,9 @@ public final class ByzantineGroup {
         Ed25519.bouncyCastle(),
         all,
         member,
-        member <= replicas ? keyName(member) : "memory-" + (member - replicas));
+        member <= replicas
+            ? keyName(member)
+            : keyName("memory-" + (member - replicas), all.key(member)));
   }
 
   /**

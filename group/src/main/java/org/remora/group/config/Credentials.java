@@ -1,6 +1,7 @@
 package org.remora.group.config;
 
 import java.io.IOException;
+import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.Map;
 import java.util.Optional;
@@ -56,8 +57,14 @@ public final class Credentials {
     return Optional.of(given != null ? given.clone() : Secrets.key(top.path("key-file")));
   }
 
-  Optional<SSLContext> tls(String name, String peer) {
-    return Optional.ofNullable(tls).map(part -> certificate(part, name).context(peer));
+  Optional<SSLContext> tls(String name, String peer, Set<String> revoked) {
+    return Optional.ofNullable(tls)
+        .map(part -> certificate(part, name).refusing(revoked).context(peer));
+  }
+
+  /** The PEM file with a certificate, such as that of {@code process-1}. It need not exist. */
+  public Optional<Path> certificateFile(String name) {
+    return Optional.ofNullable(tls).map(part -> part.path("stores").resolve(name + ".crt"));
   }
 
   Security ofMemory(int number) {

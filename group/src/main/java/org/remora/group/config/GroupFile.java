@@ -304,7 +304,7 @@ public final class GroupFile implements Group {
             .formatted(artifact, type.replaceAll("^(org\\.remora\\.\\w+).*", "$1")));
   }
 
-  private static boolean is(String key, YamlMap member) {
+  static boolean is(String key, YamlMap member) {
     return member.has(key)
         && member.value(
             key,
@@ -477,7 +477,16 @@ public final class GroupFile implements Group {
 
   @Override
   public Optional<SSLContext> tls(String name, String peer) {
-    return credentials.tls(name, peer);
+    return credentials.tls(name, peer, revoked());
+  }
+
+  /** The hashes of the TLS keys that replacements have revoked, also before a hand-over. */
+  public Set<String> revoked() {
+    // Otherwise a machine needs no file of members for its certificates.
+    boolean succeeds =
+        step != null
+            || (toleratesLies() && top.map("byzantine", ByzantineGroup.KEYS).has("succeeds"));
+    return succeeds ? ByzantineGroup.of(this).revoked() : Set.of();
   }
 
   /** The key or the certificates. */

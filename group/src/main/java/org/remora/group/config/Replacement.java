@@ -1,27 +1,55 @@
 package org.remora.group.config;
 
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.keys.PublicKey;
 
 /**
- * The replacement of one replica of a Byzantine group. The administrator ends the log with this as
- * its note. Everything else about the successor follows from the group that ends.
+ * The replacement of one machine of a Byzantine group: of its replica, its memory, or both. The
+ * administrator ends the log with this as its note. Everything else about the successor follows
+ * from the group that ends.
  *
- * @param replica the number of the replica, which the new one takes over
- * @param key the public key of the new replica
+ * @param replica the number of the replica, which the new one takes over; 0 for none
+ * @param key the public key of the new replica; null for none
  * @param addresses those of {@link #ADDRESSES} that change, as a group file writes them
+ * @param memory null if all memories stay
+ * @param revoked the hashes of the TLS keys that count no more
  */
 @SuppressWarnings("exports") // the command requires the Byzantine log
-public record Replacement(int replica, PublicKey key, Map<String, String> addresses) {
+public record Replacement(
+    int replica,
+    @Nullable PublicKey key,
+    Map<String, String> addresses,
+    @Nullable Memory memory,
+    Set<String> revoked) {
   /** The keys of a replica's addresses in the group file. */
   public static final List<String> ADDRESSES = List.of("listen", "clients", "admin", "learners");
 
-  private static final String BEGINNING = "a successor with a new replica ";
+  /** Earlier releases read only the last line with the name "key", so they skip these lines. */
+  static final String SIGNED = "key signed ";
+
+  private static final String REVOKED = "key revoked ";
+
+  private static final String BEGINNING = "a successor with a new ";
+  private static final Pattern TITLE =
+      Pattern.compile(BEGINNING + "(?:replica ([0-9]+))?(?: and )?(?:memory ([0-9]+))?");
+
+  /**
+   * A new memory.
+   *
+   * @param key its public key over RDMA; otherwise null
+   * @param listen its address; null if that stays
+   */
+  public record Memory(int number, @Nullable PublicKey key, @Nullable String listen) {}
 
   /**
    * Checks the addresses.
@@ -30,42 +58,86 @@ public record Replacement(int replica, PublicKey key, Map<String, String> addres
    */
   public Replacement {
     addresses = Map.copyOf(addresses);
-    addresses.forEach(
-        (name, address) -> {
-          if (!ADDRESSES.contains(name)
-              || address.lines().count() != 1
-              || !address.strip().equals(address)) {
-            throw new IllegalArgumentException(name + " must be an address, not '" + address + "'");
-          }
-        });
+    revoked = Set.copyOf(revoked);
+    addresses.forEach(Replacement::check);
+    if (memory != null && memory.listen != null) {
+      check("listen", memory.listen);
+    }
+    if (key == null && (replica != 0 || memory == null)) {
+      throw new IllegalArgumentException("a new replica needs a key");
+    }
   }
 
-  /** The note. Its first line is for people, and each further one has a name and a value. */
+  /** The replacement of a replica's key and addresses alone. */
+  public Replacement(int replica, PublicKey key, Map<String, String> addresses) {
+    this(replica, key, addresses, null, Set.of());
+  }
+
+  private static void check(String name, String address) {
+    if (!ADDRESSES.contains(name)
+        || address.lines().count() != 1
+        || !address.strip().equals(address)) {
+      throw new IllegalArgumentException(name + " must be an address, not '" + address + "'");
+    }
+  }
+
+  /** The replaced members, such as "replica 3 and memory 3". */
+  public String members() {
+    return memory == null
+        ? "replica " + replica
+        : (key == null ? "" : "replica " + replica + " and ") + "memory " + memory.number;
+  }
+
+  /** The note. Its first line is for people too, and each further one has a name and a value. */
   public String note() {
-    StringBuilder note = new StringBuilder(BEGINNING + replica);
-    note.append("\nkey ").append(HexFormat.of().formatHex(key.toBytes()));
-    new TreeMap<>(addresses)
-        .forEach((name, address) -> note.append('\n').append(name).append(' ').append(address));
-    return note.toString();
+    List<String> lines = new ArrayList<>(List.of(BEGINNING + members()));
+    revoked.stream().sorted().forEach(hash -> lines.add(REVOKED + hash));
+    if (key != null) {
+      lines.add("key " + HexFormat.of().formatHex(key.toBytes()));
+    }
+    new TreeMap<>(addresses).forEach((name, address) -> lines.add(name + " " + address));
+    if (memory != null && memory.key != null) {
+      lines.add("memory-key " + HexFormat.of().formatHex(memory.key.toBytes()));
+    }
+    if (memory != null && memory.listen != null) {
+      lines.add("memory-listen " + memory.listen);
+    }
+    return String.join("\n", lines);
   }
 
   /** Reads a note; empty if it is that of another kind of hand-over. Any input is safe. */
   public static Optional<Replacement> ofNote(String note) {
-    List<String> lines = note.lines().toList();
-    if (!note.startsWith(BEGINNING)) {
+    Matcher title = TITLE.matcher(note.lines().findFirst().orElse(""));
+    if (!title.matches()) {
       return Optional.empty();
     }
     Map<String, String> values = new TreeMap<>();
-    for (String line : lines.subList(1, lines.size())) {
-      String[] words = line.split(" ", 2);
-      values.put(words[0], words[words.length - 1]);
+    Set<String> revoked = new TreeSet<>();
+    for (String line : note.lines().skip(1).toList()) {
+      if (line.startsWith(REVOKED)) {
+        revoked.add(line.substring(REVOKED.length()));
+      } else if (!line.startsWith(SIGNED)) {
+        String[] words = line.split(" ", 2);
+        values.put(words[0], words[words.length - 1]);
+      }
     }
     try {
-      byte[] key = HexFormat.of().parseHex(Objects.requireNonNullElse(values.remove("key"), ""));
-      int replica = Integer.parseInt(lines.get(0).substring(BEGINNING.length()));
-      return Optional.of(new Replacement(replica, PublicKey.of(key), values));
+      int replica = title.group(1) == null ? 0 : Integer.parseInt(title.group(1));
+      Memory memory =
+          title.group(2) == null
+              ? null
+              : new Memory(
+                  Integer.parseInt(title.group(2)),
+                  parseKey(values.remove("memory-key")),
+                  values.remove("memory-listen"));
+      return Optional.of(
+          new Replacement(replica, parseKey(values.remove("key")), values, memory, revoked));
     } catch (IllegalArgumentException otherNote) {
       return Optional.empty();
     }
+  }
+
+  private static @Nullable PublicKey parseKey(@Nullable String hex) {
+    return hex == null ? null : PublicKey.of(HexFormat.of().parseHex(hex));
   }
 }

@@ -29,6 +29,7 @@ import org.remora.socket.MemoryHost;
 import org.remora.socket.Security;
 import org.remora.socket.SocketGuest;
 import org.remora.socket.SocketProcess;
+import org.remora.socket.TlsSecurity;
 import org.slf4j.LoggerFactory;
 
 /** Starts the parts of a member as its group describes them, over the group's transport. */
@@ -84,7 +85,7 @@ public final class Starts {
             ? given.listen()
             : file.boundMemory(number, given.listen());
     Bindings.warnOfLoopback(file, "memory " + number, bound);
-    MemoryHost.Settings settings = MemoryHost.of(number, bound, security);
+    MemoryHost.Settings settings = MemoryHost.of(number, bound, current(file, security));
     given.complete(settings.group(file.id()));
     ByzantineGroup byzantine = file.byzantine();
     if (byzantine != null) {
@@ -93,6 +94,13 @@ public final class Starts {
       settings.replacesDamagedJournal();
     }
     return settings.start();
+  }
+
+  /**
+   * Refuses replaced members. With its certificate, each would be one more liar in the successor.
+   */
+  private static Security current(GroupFile file, Security own) {
+    return own instanceof TlsSecurity tls ? tls.refusing(file.revoked()) : own;
   }
 
   private static Host byzantineMemory(
@@ -175,7 +183,8 @@ public final class Starts {
       return Rdma.process(file, self, signer, identity, epoch);
     }
     SocketProcess.Settings settings =
-        SocketProcess.of(self, file.group(), file.credentials().ofReplica(self)).epoch(epoch);
+        SocketProcess.of(self, file.group(), current(file, file.credentials().ofReplica(self)))
+            .epoch(epoch);
     Endpoint bound = file.boundReplica(self, "listen");
     Bindings.warnOfLoopback(file, "replica " + self, bound);
     settings.bind(bound);
@@ -200,7 +209,8 @@ public final class Starts {
   /** Starts the process of a learner, which calls the replicas over sockets. */
   public static SocketGuest guest(GroupFile file, Signer signer, boolean callerRuns)
       throws IOException {
-    return SocketGuest.start(file.learners(), file.credentials().ofClient(), signer, callerRuns);
+    return SocketGuest.start(
+        file.learners(), current(file, file.credentials().ofClient()), signer, callerRuns);
   }
 
   /** Opens the port of a Byzantine replica for learners; null if the group gives it none. */
@@ -213,7 +223,11 @@ public final class Starts {
     Endpoint address = file.boundReplica(replica.self(), "learners");
     int requestBytesMax = Objects.requireNonNull(file.byzantine()).log().entryBytes();
     return SocketGuest.Port.open(
-        replica, address, file.credentials().ofReplica(replica.self()), requestBytesMax, answers);
+        replica,
+        address,
+        current(file, file.credentials().ofReplica(replica.self())),
+        requestBytesMax,
+        answers);
   }
 
   /** Opens the store of a replica; {@link Archive#NONE} if it has none. */

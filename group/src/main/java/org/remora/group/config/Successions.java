@@ -44,8 +44,9 @@ public final class Successions {
    * How a group came from its predecessor.
    *
    * @param generation the number of replacements since the group file began
+   * @param signer as {@link NoteSignatures#signer}
    */
-  record Step(GroupFile before, Replacement replacement, int generation) {}
+  record Step(GroupFile before, Replacement replacement, int generation, String signer) {}
 
   /** The group after all replacements whose notes are on this machine. */
   static GroupFile follow(GroupFile first) {
@@ -107,14 +108,27 @@ public final class Successions {
     }
   }
 
-  /** The successor of a group; empty unless the bytes prove a replacement. Any input is safe. */
+  /** As {@link #after(GroupFile, Value)}, for a note that this machine has not accepted before. */
+  public static Optional<GroupFile> accept(GroupFile group, Value signedNote) {
+    ByzantineGroup old = keys(group);
+    return SignedNote.of(old.log(), old.verifier(), signedNote)
+        .filter(note -> NoteSignatures.accepts(old, note.note().asText()))
+        .flatMap(note -> after(group, signedNote));
+  }
+
+  /**
+   * The successor of a group; empty unless n − f replicas have signed a replacement. Any input is
+   * safe.
+   */
   public static Optional<GroupFile> after(GroupFile group, Value signedNote) {
     ByzantineGroup old = keys(group);
     return SignedNote.of(old.log(), old.verifier(), signedNote)
         .flatMap(
             note ->
                 Replacement.ofNote(note.note().asText())
-                    .map(replacement -> after(group, replacement))
+                    .map(
+                        replacement ->
+                            after(group, replacement, NoteSignatures.signer(note.note().asText())))
                     .filter(next -> note.names(keys(next).log(), keys(next).verifier().group())));
   }
 
@@ -125,9 +139,18 @@ public final class Successions {
    * @throws GroupException if the replica, its key or an address is impossible
    */
   public static GroupFile after(Group ending, Replacement replacement) {
-    GroupFile group = GroupFile.of(ending);
-    group.number("the number of the replica", replacement.replica(), group.replicas().size());
-    Step step = new Step(group, replacement, generation(group) + 1);
+    return after(GroupFile.of(ending), replacement, "");
+  }
+
+  private static GroupFile after(GroupFile group, Replacement replacement, String signer) {
+    Replacement.Memory memory = replacement.memory();
+    if (memory != null) {
+      group.number("the number of the memory", memory.number(), group.memories().size());
+    }
+    if (replacement.key() != null) {
+      group.number("the number of the replica", replacement.replica(), group.replicas().size());
+    }
+    Step step = new Step(group, replacement, generation(group) + 1, signer);
     GroupFile next =
         group.after(
             step,
@@ -138,6 +161,12 @@ public final class Successions {
                 String first =
                     store.substring(0, store.length() - suffix(step.generation - 1).length());
                 changed = changed.with("store", first + suffix(step.generation));
+              }
+              if (list.equals("memories")
+                  && memory != null
+                  && number == memory.number()
+                  && memory.listen() != null) {
+                changed = changed.with("listen", memory.listen());
               }
               if (list.equals("replicas") && number == replacement.replica()) {
                 for (Map.Entry<String, String> address : replacement.addresses().entrySet()) {
@@ -220,7 +249,7 @@ public final class Successions {
     write(file, out -> StateFile.write(out, 0, state.parts().iterator()));
   }
 
-  private static void write(Path target, DurableFiles.Content content) throws IOException {
+  static void write(Path target, DurableFiles.Content content) throws IOException {
     Path file = target.toAbsolutePath();
     Path folder = Objects.requireNonNull(file.getParent());
     Starts.createDirectory(folder);

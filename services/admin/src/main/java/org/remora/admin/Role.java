@@ -84,8 +84,7 @@ abstract class Role {
   final boolean follow(@Nullable Member member) throws IOException, InterruptedException {
     boolean moved = poll(member);
     if (moved) {
-      int replica = Successions.replacement(group()).orElseThrow().replica();
-      say("follows the replacement of replica " + replica);
+      say("follows the replacement of " + Successions.replacement(group()).orElseThrow().members());
     }
     return moved;
   }

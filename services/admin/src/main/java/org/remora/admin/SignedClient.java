@@ -44,6 +44,7 @@ import org.remora.crash.log.OverloadedException;
 import org.remora.group.Group;
 import org.remora.group.GroupException;
 import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.NoteSignatures;
 import org.remora.group.config.Replacement;
 import org.remora.memory.Signer;
 import org.remora.memory.Value;
@@ -81,7 +82,7 @@ public final class SignedClient implements AutoCloseable {
   private final int answerBytesMax;
   private final ByzantineLog first;
   private final int commandBytes;
-  private final List<HttpClient> http;
+  private volatile List<HttpClient> http;
 
   /** For each replica, the exchanges that have not ended. */
   private final List<Set<CompletableFuture<?>>> exchanges = new ArrayList<>();
@@ -207,6 +208,8 @@ public final class SignedClient implements AutoCloseable {
         Group next = from.group();
         ByzantineGroup keys = ByzantineGroup.of(next);
         Signer signer = keys.ofClient(number);
+        // Replies are not signed, so only the revocation keeps a replaced replica from answering.
+        http = Access.ofClient(next).connections(replicas.size(), ANSWER_MAX);
         thread.execute(() -> continueIn(keys.log(), signer, Follower.ports(next)));
         return;
       }
@@ -307,11 +310,16 @@ public final class SignedClient implements AutoCloseable {
   }
 
   /**
-   * Gives a client a new key, as the administrator; see {@link ByzantineClient#rekeyClient}.
+   * Gives a client a new key, as the administrator; see {@link ByzantineClient#rekeyClient}. For
+   * its own new key, a client {@link #of} a group extends the file {@code administrator.chain}
+   * beside its keys.
    *
    * @throws AdminException if the replicas refuse, or do not answer
    */
   public void rekeyClient(int changed, PublicKey key) throws AdminException, InterruptedException {
+    if (follower != null && changed == number && number == first.administrator()) {
+      NoteSignatures.endorse(follower.group(), key);
+    }
     await(() -> client.rekeyClient(changed, key.toValue()));
   }
 

@@ -1,14 +1,18 @@
 package org.remora.socket.tls;
 
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.remote.Authentication;
 
 /** Facts about certificates, and their text for messages. */
-final class Certificates {
+public final class Certificates {
   private static final int CHARS_MAX = 100;
 
   private Certificates() {}
@@ -60,5 +64,15 @@ final class Certificates {
   private static String printable(String text) {
     String line = text.replaceAll("[\\p{C}\\u2028\\u2029]", "?");
     return line.length() <= CHARS_MAX ? line : line.substring(0, CHARS_MAX) + "...";
+  }
+
+  /** The SHA-256 hash of a certificate's public key, in hexadecimal. A renewal keeps it. */
+  public static String keyHash(Certificate certificate) {
+    try {
+      byte[] key = certificate.getPublicKey().getEncoded();
+      return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(key));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("this Java runtime lacks SHA-256", e);
+    }
   }
 }

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -107,7 +108,13 @@ public final class CredentialWatch {
    *     checks the name
    */
   public SSLContext context(String peer) {
-    return new RenewingContext(() -> current.context(peer, !files.isOfMember(), this::peerRefused));
+    return context(peer, Set.of());
+  }
+
+  /** As {@link #context(String)}, but it refuses the certificates with these hashes of keys. */
+  public SSLContext context(String peer, Set<String> revoked) {
+    return new RenewingContext(
+        () -> current.context(peer, revoked, !files.isOfMember(), this::peerRefused));
   }
 
   /** A certificate, and the managers for a TLS library that takes no {@link SSLContext}. */

@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.KeyManagerFactory;
@@ -46,7 +47,9 @@ final class Credentials {
   private final X509ExtendedTrustManager trust;
 
   /** By the peer that they accept. Each has its own sessions, so none resumes another's. */
-  private final Map<String, SSLContext> contexts = new ConcurrentHashMap<>();
+  private final Map<Accepted, SSLContext> contexts = new ConcurrentHashMap<>();
+
+  private record Accepted(String peer, Set<String> revoked) {}
 
   /** A private key with its certificates. */
   record Key(PrivateKey key, List<X509Certificate> chain) {
@@ -93,15 +96,18 @@ final class Credentials {
   }
 
   /** The context that accepts this peer; see {@link PeerTrust}. */
-  SSLContext context(String peer, boolean namesAuthorities, PeerTrust.Refusals refusals) {
+  SSLContext context(
+      String peer, Set<String> revoked, boolean namesAuthorities, PeerTrust.Refusals refusals) {
     return contexts.computeIfAbsent(
-        peer,
+        new Accepted(peer, revoked),
         unused -> {
           try {
             SSLContext context = SSLContext.getInstance("TLS");
             context.init(
                 keys,
-                new TrustManager[] {new PeerTrust(trust, peer, namesAuthorities, refusals)},
+                new TrustManager[] {
+                  new PeerTrust(trust, peer, revoked, namesAuthorities, refusals)
+                },
                 null);
             return context;
           } catch (GeneralSecurityException e) {
@@ -117,7 +123,7 @@ final class Credentials {
     all.addAll(further);
     Credentials wider = new Credentials(file, key, chain, all, listsAuthorities, List.of());
     return new CredentialWatch.Managers(
-        chain.get(0), keys[0], new PeerTrust(wider.trust, "", true, refusals));
+        chain.get(0), keys[0], new PeerTrust(wider.trust, "", Set.of(), true, refusals));
   }
 
   X509Certificate certificate() {

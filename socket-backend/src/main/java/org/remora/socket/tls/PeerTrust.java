@@ -8,6 +8,7 @@ import java.security.cert.PKIXReason;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
@@ -31,6 +32,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
 
   private final X509ExtendedTrustManager authorities;
   private final String peer;
+  private final Set<String> revoked;
   private final boolean namesAuthorities;
   private final Refusals refusals;
 
@@ -38,15 +40,18 @@ final class PeerTrust extends X509ExtendedTrustManager {
    * Creates the trust in one peer, or in a kind of peers.
    *
    * @param peer a URI, or its beginning up to a colon. Empty if the caller checks the name
+   * @param revoked the {@link Certificates#keyHash} of each certificate to refuse
    * @param namesAuthorities see {@link #getAcceptedIssuers}
    */
   PeerTrust(
       X509ExtendedTrustManager authorities,
       String peer,
+      Set<String> revoked,
       boolean namesAuthorities,
       Refusals refusals) {
     this.authorities = authorities;
     this.peer = peer;
+    this.revoked = revoked;
     this.namesAuthorities = namesAuthorities;
     this.refusals = refusals;
   }
@@ -115,6 +120,14 @@ final class PeerTrust extends X509ExtendedTrustManager {
       refusals.refused(why);
       // The JDK chooses the alert for the other end by this cause.
       throw new CertificateException(why, e.getCause());
+    }
+    if (revoked.contains(Certificates.keyHash(chain[0]))) {
+      String why =
+          "the certificate of "
+              + Certificates.owner(chain[0])
+              + " is revoked; its successor needs one with a new key";
+      refusals.refused(why);
+      throw new CertificateException(why);
     }
     if (!peer.isEmpty() && Certificates.uris(chain[0]).stream().noneMatch(this::isExpected)) {
       String why =

@@ -36,7 +36,7 @@ import org.remora.memory.Value;
 /**
  * Finds out whether a replica of a Byzantine group was replaced, and moves a member or a client on
  * to the successor. It asks at the replicas' {@link #ports}, and believes only what n − f replicas
- * have signed. Not thread-safe.
+ * have signed, and the administrator if the group demands that. Not thread-safe.
  *
  * <ul>
  *   <li>A replica moves on once it has the final state on its disk, from its own log or from
@@ -60,9 +60,9 @@ public final class Follower {
   private static final long POLL_MILLIS = 200;
 
   private final Access access;
-  private final List<HttpClient> http;
+  private List<HttpClient> http;
   private final boolean isMember;
-  private GroupFile group;
+  private volatile GroupFile group;
   private ByzantineGroup keys;
   private String label;
   private long fetchNanos = ANSWER_MAX.toNanos();
@@ -259,6 +259,8 @@ public final class Follower {
       Successions.cacheNote(group, found.note);
     }
     group = found.next;
+    // The successor may refuse more certificates.
+    http = Access.ofClient(group).connections(http.size(), PART_SILENCE);
     keys = ByzantineGroup.of(group);
     label = Successions.label(group);
   }
@@ -274,10 +276,7 @@ public final class Follower {
   }
 
   private @Nullable Found proven(Value note) {
-    return SignedNote.of(keys.log(), keys.verifier(), note)
-        .flatMap(signed -> Successions.after(group, note))
-        .map(next -> new Found(note, next))
-        .orElse(null);
+    return Successions.accept(group, note).map(next -> new Found(note, next)).orElse(null);
   }
 
   /**
@@ -285,7 +284,7 @@ public final class Follower {
    */
   private boolean hasEnded(GroupFile next) throws InterruptedException {
     for (CompletableFuture<Value> answer : ask(next, Successions.label(next))) {
-      if (Successions.after(next, await(answer)).isPresent()) {
+      if (Successions.accept(next, await(answer)).isPresent()) {
         return true;
       }
     }

@@ -1,0 +1,203 @@
+package org.remora.apps.group;
+
+import java.io.ByteArrayInputStream;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.remora.apps.common.BadInputException;
+import org.remora.group.Group;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.InputFile;
+import org.remora.group.config.Replacement;
+import org.remora.memory.remote.Authentication;
+import org.remora.socket.TlsSecurity;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** The options and steps with which a replacement revokes certificates, and issues new ones. */
+public final class Revocation {
+  private static final int FILE_BYTES_MAX = 1 << 20;
+
+  @Spec(Spec.Target.MIXEE)
+  private CommandSpec spec;
+
+  @Option(
+      names = "--authority",
+      paramLabel = "DIR",
+      description =
+          "The directory with the key of the authority from 'remora init', if you have moved it.")
+  private @Nullable Path authority;
+
+  @Option(
+      names = "--revoke",
+      paramLabel = "OLD.crt",
+      description =
+          "Revokes this certificate too, with all others of its key; may be repeated. With an authority"
+              + " of your own, name each certificate of the old machine, and issue the new ones yourself.")
+  private List<Path> revoked = new ArrayList<>();
+
+  Revocation() {}
+
+  /** Whether a file exists, and has a certificate that a replacement has revoked. */
+  public static boolean isRevoked(Group group, Path certificate) {
+    Set<String> hashes = GroupFile.of(group).revoked();
+    return !hashes.isEmpty()
+        && Files.exists(certificate)
+        && hashes.contains(TlsSecurity.keyHash(read(certificate)));
+  }
+
+  private static X509Certificate read(Path file) {
+    byte[] text = InputFile.read(file, FILE_BYTES_MAX).getBytes(StandardCharsets.UTF_8);
+    try {
+      return (X509Certificate)
+          CertificateFactory.getInstance("X.509")
+              .generateCertificate(new ByteArrayInputStream(text));
+    } catch (CertificateException e) {
+      throw new BadInputException(file + " is no certificate in PEM: " + e.getMessage());
+    }
+  }
+
+  /** The hashes of the keys that the options name. */
+  Set<String> given() {
+    Set<String> hashes = new TreeSet<>();
+    revoked.forEach(file -> hashes.add(TlsSecurity.keyHash(read(file))));
+    return hashes;
+  }
+
+  /** The hashes of all keys to revoke. */
+  Set<String> hashes(Group group, Replacement replacement) {
+    if (authority != null && Files.notExists(authority.resolve("ca.key"))) {
+      throw new BadInputException("--authority: " + authority.resolve("ca.key") + ": no such file");
+    }
+    List<String> names = names(group, replacement);
+    List<String> named = revoked.stream().map(file -> owner(group, file, names)).toList();
+    Set<String> hashes = given();
+    for (String name : names) {
+      if (canIssue(group) && Files.exists(file(group, name))) {
+        owner(group, file(group, name), List.of(name));
+        hashes.add(TlsSecurity.keyHash(read(file(group, name))));
+      } else if (!named.contains(name)) {
+        String why =
+            "the old certificate of "
+                + name
+                + " cannot be revoked without --revoke, or else "
+                + file(group, name)
+                + " and --authority";
+        // Commands of earlier releases have neither option, and must keep working.
+        if (ByzantineGroup.of(group).log().lyingMemories() > 0 || replacement.key() == null) {
+          throw new BadInputException(why);
+        }
+        spec.commandLine()
+            .getErr()
+            .println("warning: " + why + ". Its holder can still act as that member");
+      }
+    }
+    return hashes;
+  }
+
+  /** The member that a certificate names. A mistake here would shut out a member that stays. */
+  private static String owner(Group group, Path file, List<String> replaced) {
+    X509Certificate certificate = read(file);
+    List<String> uris;
+    try {
+      uris = Authentication.uris(certificate);
+    } catch (CertificateException e) {
+      throw new BadInputException(file + " is damaged: " + e.getMessage());
+    }
+    Path own = file(group, "client");
+    if (uris.contains("remora:client")
+        && Files.exists(own)
+        && !read(own).getPublicKey().equals(certificate.getPublicKey())) {
+      return "client";
+    }
+    return replaced.stream()
+        .filter(name -> uris.contains("remora:" + name.replace('-', ':')))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new BadInputException(
+                    file
+                        + " is neither a certificate of the replaced machine, nor a former one of the clients"));
+  }
+
+  /**
+   * Replaces the revoked certificates, if the authority is here. Names those of the new machine.
+   */
+  List<String> issue(Group running, Replacement replacement) {
+    List<String> needed = new ArrayList<>();
+    for (String name : names(running, replacement)) {
+      Path file = file(running, name);
+      if (!canIssue(running) || replacement.revoked().isEmpty()) {
+        needed.add((replacement.revoked().isEmpty() ? "the" : "a new") + " certificate of " + name);
+        continue;
+      }
+      if (Files.notExists(file) || isRevoked(running, file)) {
+        certify(running, name);
+      }
+      needed.add(file + " and its key");
+    }
+    return needed;
+  }
+
+  private void certify(Group group, String name) {
+    CommandLine command = spec.root().subcommands().get("certificates");
+    if (Objects.requireNonNull(command)
+            .setOut(new PrintWriter(Writer.nullWriter()))
+            .execute("" + directory(group), name, "--authority=" + authority(group))
+        != 0) {
+      throw new BadInputException(
+          "the replacement is decided, but "
+              + name
+              + " has no new certificate; run the same command again");
+    }
+  }
+
+  private static List<String> names(Group group, Replacement replacement) {
+    List<String> names = new ArrayList<>();
+    if (replacement.key() != null) {
+      names.add("process-" + replacement.replica());
+    }
+    Replacement.Memory memory = replacement.memory();
+    if (memory != null
+        && (!group.isOverRdma() || Files.exists(file(group, "memory-" + memory.number())))) {
+      names.add("memory-" + memory.number());
+    }
+    return names;
+  }
+
+  /** Whether the files are as {@code remora certificates} needs them. */
+  private boolean canIssue(Group group) {
+    return Files.exists(authority(group).resolve("ca.key"))
+        && group.file().endsWith("group.yaml")
+        && file(group, "ca")
+            .toAbsolutePath()
+            .normalize()
+            .equals(directory(group).resolve("certificates/ca.crt"));
+  }
+
+  private Path authority(Group group) {
+    return authority == null ? directory(group).resolve("authority") : authority;
+  }
+
+  private static Path directory(Group group) {
+    return group.file().toAbsolutePath().normalize().resolveSibling("");
+  }
+
+  private static Path file(Group group, String name) {
+    return GroupFile.of(group).credentials().certificateFile(name).orElseThrow();
+  }
+}

@@ -1,0 +1,221 @@
+package org.remora.apps.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.remora.tests.support.Await.await;
+
+import java.io.IOException;
+import java.net.Socket;
+import java.net.SocketException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.remora.admin.ServiceHost;
+import org.remora.admin.SignedClient;
+import org.remora.admin.signed.Follower;
+import org.remora.apps.Ran;
+import org.remora.byzantine.keys.PrivateKey;
+import org.remora.group.Group;
+import org.remora.group.Service;
+import org.remora.group.config.ByzantineGroup;
+import org.remora.group.config.GroupFile;
+import org.remora.group.config.NoteSignatures;
+import org.remora.group.config.Replacement;
+import org.remora.group.config.Starts;
+import org.remora.group.config.Successions;
+import org.remora.memory.Value;
+import org.remora.socket.Endpoint;
+import org.remora.socket.SocketGuest;
+import org.remora.tests.support.Integration;
+import org.remora.tests.support.Ports;
+
+/** The keys and certificates of a replaced machine count no more. */
+@Integration
+@Timeout(240)
+class ReplacedKeysTest {
+  private static final Duration WAIT = Duration.ofSeconds(60);
+  private static final Service<OwnServiceTest.Sum> SUM =
+      Service.of(OwnServiceTest.Sum::new, OwnServiceTest.Add.class);
+
+  @TempDir private Path directory;
+  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+  private Path file;
+
+  @AfterEach
+  void stop() throws Exception {
+    for (AutoCloseable part : parts) {
+      part.close();
+    }
+  }
+
+  private <T extends AutoCloseable> T own(T part) {
+    parts.push(part);
+    return part;
+  }
+
+  private void init(String options) {
+    file = directory.resolve("group/group.yaml");
+    Ran ran = Ran.remora("init --byzantine " + options, "" + file.getParent());
+    assertThat(ran.code()).as(ran.err()).isZero();
+  }
+
+  private static GroupFile edit(Path file, String from, String to) throws IOException {
+    assertThat(file).content().contains(from);
+    return GroupFile.read(Files.writeString(file, Files.readString(file).replace(from, to)));
+  }
+
+  private void startReplicas() throws IOException {
+    for (int n = 1; n <= 3; n++) {
+      own(ServiceHost.start(Group.read(file).member(n), SUM));
+    }
+  }
+
+  private String client(int code, String action) {
+    Ran ran = Ran.remora("client --patience 60 " + action, "--group", "" + file);
+    assertThat(ran.code()).as(ran.err()).isEqualTo(code);
+    return ran.out() + ran.err();
+  }
+
+  /** Another machine with the present files. */
+  private GroupFile copy(String name) throws IOException {
+    try (Stream<Path> all = Files.walk(file.getParent())) {
+      for (Path each : all.toList()) {
+        Files.copy(each, directory.resolve(name).resolve(file.getParent().relativize(each)));
+      }
+    }
+    return GroupFile.read(directory.resolve(name + "/group.yaml"));
+  }
+
+  /** Whether a port completes the TLS handshake. */
+  private static boolean admits(Endpoint at, SSLContext as) throws IOException {
+    try (Socket plain = new Socket(at.host(), at.port());
+        Socket socket = as.getSocketFactory().createSocket(plain, at.host(), at.port(), true)) {
+      try {
+        socket
+            .getOutputStream()
+            .write(new byte[8]); // an invalid frame, after which the port closes
+        socket.getInputStream().readAllBytes();
+        return true;
+      } catch (SSLException | SocketException refused) {
+        return false;
+      }
+    }
+  }
+
+  @Test
+  void aReplacedMachineIsRefusedAsReplicaAndAsMemory() throws Exception {
+    init("--members 3");
+    edit(file, "byzantine:", "byzantine:\n  lying-memories: 0");
+    edit(file, "\nreplicas:", "\n  - listen: tcp:127.0.0.1:" + Ports.reserve() + "\nreplicas:");
+    edit(file, "lying-memories: 0", "lying-memories: 1");
+    assertThat(Ran.remora("certificates " + file.getParent()).code()).isZero();
+    GroupFile stolen = copy("stolen");
+    startReplicas();
+    own(ServiceHost.start(Group.read(file), 4, newest -> newest.startMemory(4)));
+    SSLContext toMemory = stolen.tls("process-3", "memory-1").orElseThrow();
+    SSLContext toReplica = stolen.tls("process-3", "process-1").orElseThrow();
+    assertThat(admits(stolen.memories().get(0), toMemory)).isTrue();
+    assertThat(admits(stolen.replicas().get(0), toReplica)).isTrue();
+
+    assertThat(client(0, "replace-replica 3")).contains("process-3.crt", "memory-3.crt");
+    client(0, "status --wait-ready");
+    String move = "replace-memory 4 --listen tcp:127.0.0.1:" + Ports.reserve();
+    assertThat(client(0, move)).contains("Memory 4 is replaced", "memory-4.crt");
+    Files.createFile(file.resolveSibling("keys/memory-4.2.pem.pending")); // as after a timeout
+    assertThat(client(0, move)).contains("has changed nothing");
+    client(0, "status --wait-ready");
+    GroupFile now = GroupFile.read(file);
+    assertThat(now.revoked()).hasSize(3);
+    assertThat(admits(now.memories().get(0), toMemory)).isFalse();
+    assertThat(admits(now.replicas().get(0), toReplica)).isFalse();
+    assertThat(admits(now.memories().get(0), now.tls("process-3", "memory-1").orElseThrow()))
+        .isTrue();
+
+    // The old machines return at their addresses.
+    stop();
+    own(stolen.startMemory(4));
+    own(stolen.member(3).start(SUM));
+    Map<String, Endpoint> old =
+        Map.of(
+            "memory-4",
+            stolen.memories().get(3),
+            "memory-3",
+            stolen.memories().get(2),
+            "process-3",
+            stolen.replicas().get(2));
+    for (Map.Entry<String, Endpoint> each : old.entrySet()) {
+      assertThat(admits(each.getValue(), stolen.tls("process-1", each.getKey()).orElseThrow()))
+          .isTrue();
+      assertThat(admits(each.getValue(), now.tls("process-1", each.getKey()).orElseThrow()))
+          .isFalse();
+    }
+    SocketGuest learner = own(Starts.guest(now, ByzantineGroup.of(now).verifier(), false));
+    await("the learner's refusal")
+        .until(
+            () -> "" + CompletableFuture.supplyAsync(learner::troubles, learner::execute).join(),
+            seen -> seen.contains("is revoked"));
+  }
+
+  /** The replicas' keys alone can make exactly the note that earlier releases made. */
+  @Test
+  void aNoteNeedsTheAdministratorUnlessItIsStoredAlready() throws Exception {
+    init("--members 3");
+    GroupFile strict = copy("strict");
+    GroupFile group = edit(file, "signed-notes: true", "signed-notes: false");
+    GroupFile lenient = copy("lenient");
+    startReplicas();
+    Replacement forged = new Replacement(3, PrivateKey.generate().publicKey(), Map.of());
+    ByzantineGroup next = ByzantineGroup.of(Successions.after(group, forged));
+    own(SignedClient.of(group, 1, WAIT))
+        .beginHandOver(next.log(), next.verifier().group(), forged.note());
+    Follower deceived = Follower.ofClient(lenient);
+    await("a client without the rule to follow").until(deceived::poll);
+    Value note = Successions.note(lenient).orElseThrow();
+    assertThat(Successions.accept(strict, note)).isEmpty();
+    assertThat(Follower.ofClient(strict).poll()).isFalse();
+
+    Successions.cacheNote(strict, note);
+    assertThat(Successions.replacement(GroupFile.read(strict.file()))).contains(forged);
+  }
+
+  @Test
+  void aClientWithOnlyTheGroupFileFollowsAnAdministratorWithNewKeys() throws Exception {
+    init("--clients 2");
+    GroupFile early = copy("early");
+    startReplicas();
+    client(0, "rekey-client 1");
+    client(0, "rekey-client 1");
+    Path chain = file.resolveSibling("keys/administrator.chain");
+    Path lost = Files.move(chain, directory.resolve("lost"));
+    assertThat(client(2, "replace-replica 3")).contains("administrator.chain", "restart them");
+    Files.move(lost, chain);
+    assertThat(client(2, "replace-replica 3 --revoke " + file)).contains("is no certificate");
+    assertThat(
+            client(
+                2,
+                "replace-replica 3 --revoke " + file.resolveSibling("certificates/process-2.crt")))
+        .contains("is neither a certificate of the replaced machine");
+    assertThat(client(2, "replace-memory 4")).contains("1..3");
+    Path safe = Files.move(file.resolveSibling("authority"), directory.resolve("safe"));
+    assertThat(client(2, "replace-memory 3")).contains("cannot be revoked without --revoke");
+    client(0, "replace-replica 3 --authority " + safe);
+    Follower follower = Follower.ofClient(early);
+    await("the client to follow").until(follower::poll);
+
+    // That note has also ended the administrator's first key.
+    Replacement again = new Replacement(2, PrivateKey.generate().publicKey(), Map.of());
+    assertThatThrownBy(() -> NoteSignatures.sign(follower.group(), again))
+        .hasMessageContaining("cannot check the administrator");
+  }
+}
