@@ -2,16 +2,18 @@ package org.remora.socket;
 
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
-import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.LinkedList;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -27,7 +29,7 @@ import org.remora.socket.wire.Wire;
 final class Guests {
   static final int CONNECTIONS_MAX = 256;
 
-  /** The bytes of calls that wait, and of answers that are not sent. */
+  /** The bytes of calls that wait, and of the buffers for long calls and unsent answers. */
   static final int BYTES_MAX = 16 << 20;
 
   /** The bytes of all guests are counted each time that one of them has added this many. */
@@ -80,6 +82,7 @@ final class Guests {
     Guest guest =
         new Guest(connection, from instanceof InetSocketAddress at ? at.getAddress() : "");
     connected.add(guest);
+    connection.keepSmallBuffers();
     return guest;
   }
 
@@ -129,9 +132,16 @@ final class Guests {
   final class Guest {
     private final Connection connection;
     private final Object host;
-    private final Queue<Call> calls = new ArrayDeque<>();
+
+    /** Linked, because an array would keep its largest size without being counted. */
+    @SuppressWarnings("JdkObsolete")
+    private final Queue<Call> calls = new LinkedList<>();
+
+    /** Empty once the connection is closed, so that unanswered calls do not keep its buffers. */
+    private final AtomicReference<@Nullable Guest> open = new AtomicReference<>(this);
+
     private long callBytes;
-    private long uncountedBytes;
+    private long countedBytes;
     private long heard = process.network().clock.now();
 
     Guest(Connection connection, Object host) {
@@ -145,7 +155,7 @@ final class Guests {
       calls.add(new Call(number, request));
       callBytes += CALL_BYTES + request.length();
       awaitTurn();
-      limitBytes(request);
+      limitBytes();
       if (!serves) {
         serve();
       }
@@ -166,27 +176,34 @@ final class Guests {
         answer(0, Value.EMPTY);
         return;
       }
+      AtomicReference<@Nullable Guest> caller = open;
       // A failed call gets no answer, like one that was lost.
-      var unused = answers.apply(call.request).thenAccept(answer -> answer(number, answer));
+      var unused =
+          answers
+              .apply(call.request)
+              .thenAccept(
+                  answer ->
+                      Optional.ofNullable(caller.get()).ifPresent(it -> it.answer(number, answer)));
     }
 
     private void answer(int number, Value answer) {
       if (!process.isEventLoop()) {
         process.execute(() -> answer(number, answer));
       } else if (!connection.isClosed()) {
+        countedBytes = Math.min(countedBytes, bytes()); // The buffers may have shrunk.
         answer.putInto(connection.begin(Wire.CALL | Wire.ANSWER, number, answer.length()));
-        limitBytes(answer);
+        limitBytes();
       }
     }
 
     private long bytes() {
-      return callBytes + connection.unsentBytes();
+      return callBytes + connection.grownBytes();
     }
 
-    private void limitBytes(Value added) {
-      uncountedBytes += CALL_BYTES + added.length();
-      if (uncountedBytes > SMALL_BYTES) {
-        uncountedBytes = 0;
+    void limitBytes() {
+      countedBytes = Math.min(countedBytes, bytes());
+      if (bytes() - countedBytes > SMALL_BYTES) {
+        countedBytes = bytes();
         while (connected.stream().mapToLong(Guest::bytes).sum() > BYTES_MAX) {
           closeGreediest(Guest::bytes, "the guest calls too much, or takes no answers");
         }
@@ -201,6 +218,7 @@ final class Guests {
 
     void closed() {
       connected.remove(this);
+      open.set(null);
       Set<Guest> ofHost = due.get(host);
       if (ofHost != null && ofHost.remove(this) && ofHost.isEmpty()) {
         due.remove(host);

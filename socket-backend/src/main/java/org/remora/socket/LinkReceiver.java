@@ -235,6 +235,9 @@ final class LinkReceiver extends Connection {
 
   @Override
   void taken() {
+    if (guest != null) {
+      guest.limitBytes();
+    }
     hasProgressed = true;
     Peer sender = peer;
     if (sender != null && sender.inbox.isAcknowledgementDue()) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.remora.tests.support.Await.await;
 
 import java.io.IOException;
+import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -160,8 +161,9 @@ class GuestsTest extends SocketScene {
             greedy.ask(1, Value.EMPTY, answer -> resumed.set(block(resume)));
           }
         });
+    // The whole buffer counts, and it grows by doubling.
     await("answers up to the limit")
-        .until(() -> answered.get() >= Guests.BYTES_MAX / large.length());
+        .until(() -> answered.get() >= Guests.BYTES_MAX / 2 / large.length());
     // The sockets buffer some answers, so the connection may still be open. While it is, the greedy
     // guest gets a turn between any two calls of the modest one.
     int before;
@@ -247,6 +249,65 @@ class GuestsTest extends SocketScene {
     assertThat(CompletableFuture.supplyAsync(single::isClosed, process::execute).get()).isFalse();
     assertThat(crowd).anyMatch(Connection::isClosed);
     assertThat(place.get()).isLessThanOrEqualTo(3);
+  }
+
+  @Test
+  void anUnansweredCallDoesNotKeepItsClosedConnection() throws Exception {
+    SocketProcess process = process();
+    CompletableFuture<Value> unanswered = new CompletableFuture<>();
+    Guests guests = new Guests(process, process::execute, REQUEST_BYTES_MAX, request -> unanswered);
+    FutureTask<WeakReference<Unread>> calling =
+        new FutureTask<>(
+            () -> {
+              Unread gone = new Unread(process, guests, 2);
+              gone.guest.called(1, Value.EMPTY);
+              gone.close("the guest has left", null);
+              return new WeakReference<>(gone);
+            });
+    process.execute(calling);
+    WeakReference<Unread> connection = calling.get();
+    await("the connection to be freed")
+        .until(
+            () -> {
+              System.gc();
+              return connection.get() == null;
+            });
+    assertThat(unanswered.getNumberOfDependents()).isOne();
+  }
+
+  @Test
+  void theBuffersOfGuestsStayWithinTheLimit() throws Exception {
+    SocketProcess process = process();
+    Value answer = Value.of(new byte[33_000]); // The third one doubles the buffer.
+    AtomicInteger served = new AtomicInteger();
+    Guests guests =
+        new Guests(
+            process,
+            process::execute,
+            REQUEST_BYTES_MAX,
+            request -> {
+              served.incrementAndGet();
+              return CompletableFuture.completedFuture(answer);
+            });
+    List<Unread> crowd = new ArrayList<>();
+    for (int i = 1; i <= 160; i++) {
+      FutureTask<Boolean> calling =
+          new FutureTask<>(
+              () -> {
+                Unread next = new Unread(process, guests, 2);
+                List.of(1, 2, 3).forEach(call -> next.guest.called(call, Value.EMPTY));
+                return crowd.add(next);
+              });
+      process.execute(calling);
+      calling.get();
+    }
+    await("a closed connection")
+        .until(
+            () ->
+                CompletableFuture.supplyAsync(
+                        () -> crowd.stream().anyMatch(Connection::isClosed), process::execute)
+                    .join());
+    assertThat(served.get() * answer.length()).isBetween(Guests.BYTES_MAX / 2, Guests.BYTES_MAX);
   }
 
   private static boolean block(CountDownLatch latch) {

@@ -39,6 +39,7 @@ public abstract class Frames {
   private long passed;
 
   private boolean taking;
+  private int keptBytesMax = KEPT_BYTES_MAX;
 
   /** Begins with small buffers on the heap. */
   protected Frames(SecuredSocket socket) {
@@ -52,8 +53,8 @@ public abstract class Frames {
    * and writes it without another copy. A connection's first buffers are not: a direct one is freed
    * late, and a process that does not reach a host makes connections again and again.
    */
-  private static ByteBuffer larger(int bytes) {
-    return bytes <= KEPT_BYTES_MAX ? ByteBuffer.allocateDirect(bytes) : ByteBuffer.allocate(bytes);
+  private ByteBuffer larger(int bytes) {
+    return bytes <= keptBytesMax ? ByteBuffer.allocateDirect(bytes) : ByteBuffer.allocate(bytes);
   }
 
   /**
@@ -97,6 +98,17 @@ public abstract class Frames {
   public abstract void close(String why, @Nullable IOException cause);
 
   // Used by each kind of connection.
+
+  /** From now on, a buffer that has grown is on the heap, and is released when it is empty. */
+  public final void keepSmallBuffers() {
+    keptBytesMax = BUFFER_BYTES;
+  }
+
+  /** The size of the buffers that have grown. */
+  public final long grownBytes() {
+    return (in.capacity() > BUFFER_BYTES ? in.capacity() : 0L)
+        + (out.capacity() > BUFFER_BYTES ? out.capacity() : 0L);
+  }
 
   /** The bytes that wait to be sent. */
   public final int unsentBytes() {
@@ -155,7 +167,7 @@ public abstract class Frames {
     }
     int after = out.position();
     passed += before - after;
-    if (after == 0 && out.capacity() > KEPT_BYTES_MAX) {
+    if (after == 0 && out.capacity() > keptBytesMax) {
       out = ByteBuffer.allocate(BUFFER_BYTES);
     }
     return after < before;
@@ -224,13 +236,13 @@ public abstract class Frames {
    */
   private void makeRoom() {
     if (in.position() == 0) {
-      if (in.capacity() > KEPT_BYTES_MAX) {
+      if (in.capacity() > keptBytesMax) {
         in = ByteBuffer.allocate(BUFFER_BYTES);
       }
     } else if (!in.hasRemaining()) {
       long whole = (long) Wire.LENGTH_BYTES + in.getInt(0);
       int size =
-          whole <= KEPT_BYTES_MAX
+          whole <= keptBytesMax
               ? grown(in.capacity(), 0)
               : (int) Math.max(in.capacity() + 1L, Math.min(whole, 2L * in.capacity()));
       in = larger(size).put(in.flip());
