@@ -16,6 +16,7 @@ import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.format.RequestSignature;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.byzantine.log.state.RequestExecutor.Answer;
@@ -69,7 +70,7 @@ public final class Submissions {
   /** Whether requests are held back, because the learner has no state to apply them to. */
   private boolean holds;
 
-  /** The empty request of {@link #fill} that is under way, and the condition that ends them. */
+  /** The request of {@link #fill} that is under way, and the condition that ends them. */
   private @Nullable Submission filler;
 
   private BooleanSupplier isFilled = () -> true;
@@ -373,11 +374,16 @@ public final class Submissions {
     holds = true;
   }
 
-  /** Appends empty requests, one after the other, until {@code enough}. Only while it holds. */
+  /** Appends questions of zeros, one after the other, until {@code enough}. Only while it holds. */
   void fill(BooleanSupplier enough) {
     isFilled = enough;
     if (holds && filler == null && !enough.getAsBoolean() && ensureSession()) {
-      filler = new Submission(BARRIER, new CompletableFuture<>());
+      // Bytes bring a checkpoint sooner: by default after 64 full entries, or 1,024 empty ones.
+      int bytes = Math.max(0, config.clientBytes() - RequestSignature.KEY_BYTES_MAX);
+      boolean helps = (long) bytes * config.checkpointEvery() > config.checkpointBytes();
+      Operation padded =
+          new Operation(Operation.Kind.QUESTION, Value.of(new byte[helps ? bytes : 0]));
+      filler = new Submission(padded, new CompletableFuture<>());
       exchanges.submit(call(++last, filler));
     }
   }

@@ -51,6 +51,9 @@ final class SessionTracker {
   /** See {@link Rule#CURRENT_TIME}. The other half is for the time until a batch is applied. */
   private static final long AHEAD_MILLIS_MAX = ServiceClock.AHEAD_MILLIS_MAX / 2;
 
+  /** In a successor, each server has this many more rounds to fetch the state and appear. */
+  private static final int FOLLOW_ROUNDS = 15 * ROUNDS_PER_TICK;
+
   /** How many containers and TTL nodes are checked at once, since that holds up the log. */
   private static final int SWEPT_AT_ONCE = 10_000;
 
@@ -95,6 +98,7 @@ final class SessionTracker {
   private int leader;
   private long ledSince;
   private boolean leads;
+  private boolean hasVoted;
   private boolean ended;
 
   SessionTracker(ProcessContext process, Log replica, Clients clients) {
@@ -309,7 +313,8 @@ final class SessionTracker {
     for (Owners.Owner owner : clients.state().owners().all()) {
       Silence silence = silentServers.get(owner.server());
       if (silence == null || silence.heard != owner.sign()) {
-        silence = new Silence(owner.sign(), lived);
+        boolean mayFollow = !hasVoted && clients.state().trust().log() > 0;
+        silence = new Silence(owner.sign(), lived + (mayFollow ? FOLLOW_ROUNDS * roundNanos : 0));
       }
       long millis = (lived - silence.since) / 1_000_000;
       if (millis > owner.shortestMillis()) {
@@ -320,6 +325,7 @@ final class SessionTracker {
       still.put(owner.server(), silence);
     }
     silentServers = still;
+    hasVoted = true;
   }
 
   private void expired(Session session) {

@@ -4,12 +4,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.coordination.CoordinationSettings;
 import org.remora.coordination.TestSettings;
+import org.remora.coordination.state.Batch;
 import org.remora.coordination.state.Command;
+import org.remora.coordination.state.Fragment;
 import org.remora.coordination.state.ReplicatedState;
+import org.remora.coordination.state.Trust;
 import org.remora.coordination.wire.Access;
 import org.remora.coordination.wire.Ops;
 import org.remora.coordination.wire.RecordWriter;
@@ -19,11 +25,13 @@ import org.remora.crash.Omega;
 import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.ReplicatedLog;
+import org.remora.log.Origin;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.sim.Fault;
 import org.remora.sim.SimWorld;
+import org.remora.tests.support.Seeds;
 
 /** When the sessions of silent clients end, in virtual time. Times are in milliseconds. */
 class SessionTrackerTest {
@@ -149,5 +157,31 @@ class SessionTrackerTest {
     long session = open(2_000, 2);
     at(2_700, 2, clients -> clients.heardLast(session));
     assertThat(end(session, 2)).isBetween(3_700L, 3_700 + SLACK);
+  }
+
+  /** A learner must first fetch the state of a successor, which may take longer than a time-out. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void aSuccessorWaitsFifteenTicksLongerForASilentLearner(int number) {
+    world = SimWorld.of(1, 1).build();
+    ProcessContext process = world.process(1);
+    Referee referee = new Referee(process.clock(), new Trust(3, 1, number, null));
+    ModelLog log = new ModelLog(process, new Random(Seeds.SEED), referee);
+    Value open = new Batch(0, 0, List.of(new Command.Open(Value.EMPTY, TIMEOUT, 0))).encode();
+    process.execute(
+        () -> log.open(Origin.client(2), false).append(Fragment.split(1, 0, open, 1_000).get(0)));
+    world.run(() -> referee.state.session(1) != null, EVENTS_MAX);
+    for (int replica : List.of(1, 2)) {
+      process.execute(
+          () -> {
+            ModelLog.Port port = log.open(Origin.replica(replica), false);
+            Batches batches = new Batches(process, port, replica, referee::millis);
+            Clients clients = new Clients(process, port, port.state, batches, SETTINGS);
+            port.state.observe(clients);
+            new SessionTracker(process, port, clients).start();
+          });
+    }
+    states.add(referee.state);
+    assertThat(end(1, 1) - TIMEOUT - number * 1_500L).isBetween(0L, 700L);
   }
 }
