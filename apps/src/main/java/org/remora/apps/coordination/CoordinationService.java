@@ -73,7 +73,11 @@ public final class CoordinationService implements HostedService {
       return new CoordinationState();
     }
     ByzantineLog log = ByzantineGroup.of(file).log();
-    return new CoordinationState(log.processes(), log.administrator(), log.number());
+    return new CoordinationState(
+        log.processes(),
+        log.administrator(),
+        log.number(),
+        ByzantineGroup.of(file).limitsServers());
   }
 
   /** Starts a replica. {@code withMemory} says whether its memory runs in this process. */

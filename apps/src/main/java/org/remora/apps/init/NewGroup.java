@@ -260,6 +260,9 @@ record NewGroup(
       text.append("  run: first # needs a new name whenever the group starts again without data\n");
       text.append("  administrator: 1\n");
       text.append("  signed-notes: true\n");
+      if (service.equals("coordination")) {
+        text.append("  limit-servers: true\n");
+      }
     }
     text.append("memories:\n");
     addresses(Port.MEMORY).forEach(at -> text.append("  - listen: ").append(at).append('\n'));

@@ -67,6 +67,7 @@ public final class ByzantineGroup {
           "administrator",
           "administrator-key",
           "signed-notes",
+          "limit-servers",
           "succeeds",
           "state");
 
@@ -118,6 +119,8 @@ public final class ByzantineGroup {
               ? Membership.load(settings.path("members"))
               : predecessor.with(step.replacement());
       String run = settings.has("run") ? settings.value("run", text -> text) : "";
+      // Servers that differ in this setting would diverge, so it is part of the identity.
+      run += GroupFile.is("limit-servers", settings) ? "\nlimit-servers" : "";
       // A successor has another region, so that a memory may keep its store.
       made =
           ByzantineLog.of(predecessor == null ? 0 : predecessor.log.number() + 1, replicas)
@@ -207,6 +210,11 @@ public final class ByzantineGroup {
       all.addAll(step.replacement().revoked());
     }
     return all;
+  }
+
+  /** Whether each server of the coordination service gets only a share of the state's limit. */
+  public boolean limitsServers() {
+    return log.lyingMemories() > 0 || GroupFile.is("limit-servers", settings);
   }
 
   /** Whether the memories have signing keys, as over RDMA. */
@@ -428,7 +436,7 @@ public final class ByzantineGroup {
     if (owner.isPresent() && !owner.get().equals(region().name())) {
       throw new IOException(
           ("the store %s belongs to log %s, but the group file describes %s. If 'members', 'run',"
-                  + " 'administrator', 'lying-memories' or a size was changed, undo that: only a successor can have"
+                  + " 'administrator', 'lying-memories', 'limit-servers' or a size was changed, undo that: only a successor can have"
                   + " other ones. To add a client, run 'remora client add-client'. If the store is"
                   + " of another group, move it away")
               .formatted(store, owner.get(), region().name()));

@@ -36,12 +36,20 @@ public final class CoordinationState implements StateMachine, StateLimit.Machine
    * @throws IllegalArgumentException if there is no replica, or a number is negative
    */
   public CoordinationState(int replicas, int administrator, int log) {
+    this(replicas, administrator, log, false);
+  }
+
+  /**
+   * As above. With {@code limitsServers}, each server gets only a share of the {@link #stateLimit}.
+   * All servers of a log need the same value from its first entry on; a successor may have another.
+   */
+  public CoordinationState(int replicas, int administrator, int log, boolean limitsServers) {
     if (replicas < 1 || administrator < 0 || log < 0) {
       throw new IllegalArgumentException(
           "there must be a replica, and no number may be negative; got "
               + "%s replicas, administrator %s and log %s".formatted(replicas, administrator, log));
     }
-    state = new ReplicatedState(new Trust(replicas, administrator, log, null));
+    state = new ReplicatedState(new Trust(replicas, administrator, log, null, limitsServers));
   }
 
   @Override

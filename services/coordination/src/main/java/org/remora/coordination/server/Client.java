@@ -240,6 +240,18 @@ final class Client {
       }
       var request = new ClientRequest(xid, op, body, identities, Platform.current().nanoTime());
       line.add(request);
+      if (!server.state().room().admitsRequest(body.length())) {
+        // A refused batch would close all connections. The empty command keeps the answers in
+        // order.
+        server
+            .batches()
+            .add(
+                new Command.Heard(List.of()),
+                answer ->
+                    answered(
+                        request, new Answer(Errors.QUOTA_EXCEEDED, answer.zxid(), Value.EMPTY)));
+        return;
+      }
       server
           .batches()
           .add(

@@ -67,6 +67,11 @@ public final class Owners {
     return owners.values();
   }
 
+  int sessionsOf(Origin server) {
+    Owner owner = owners.get(Trust.code(server));
+    return owner == null ? 0 : owner.sessions.size();
+  }
+
   /** Adds a session. Its time-out must not change until it is removed. */
   void add(Session session) {
     if (!session.owner.equals(Origin.TRUSTED)) {

@@ -11,7 +11,6 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.remora.coordination.tree.AccessRules;
 import org.remora.coordination.tree.Change;
-import org.remora.coordination.tree.Footprint;
 import org.remora.coordination.tree.Multi;
 import org.remora.coordination.tree.Node;
 import org.remora.coordination.tree.Paths;
@@ -60,6 +59,7 @@ public final class ReplicatedState implements StateLimit.Machine {
   private final ServiceClock clock;
   private final Owners owners;
   private final Rights rights;
+  private final Room room;
   private final StateLimit limit = new StateLimit();
 
   /** {@link Trust#log} of the log that has applied the last command. */
@@ -90,6 +90,7 @@ public final class ReplicatedState implements StateLimit.Machine {
     clock = new ServiceClock(trust);
     owners = new Owners(trust);
     rights = new Rights(trust);
+    room = new Room(trust, limit);
     reindex();
   }
 
@@ -141,6 +142,11 @@ public final class ReplicatedState implements StateLimit.Machine {
   @Override
   public StateLimit stateLimit() {
     return limit;
+  }
+
+  /** The limits of the servers. */
+  public Room room() {
+    return room;
   }
 
   /** The fault model. */
@@ -237,10 +243,9 @@ public final class ReplicatedState implements StateLimit.Machine {
 
   private Value apply(Origin sender, Fragment fragment) {
     boolean lies = trust.toleratesLies();
-    if (fragment.total() > Fragment.SMALL_TOTAL_MAX
-        && !rights.admits(sender)
-        && trust.keeps(Rule.SMALL_BATCHES)) {
-      return result(Errors.NO_AUTH);
+    int error = room.checkBatch(rights, sender, fragment.total(), zxid == 0);
+    if (error != Errors.OK) {
+      return result(error);
     }
     int server =
         lies && trust.keeps(Rule.FRAGMENTS_BY_SENDER) ? Trust.code(sender) : fragment.member();
@@ -255,7 +260,6 @@ public final class ReplicatedState implements StateLimit.Machine {
     step++;
     clock.read(sender, batch.time());
     RecordWriter answers = new RecordWriter(lies ? 0 : 32 * batch.commands().size());
-    int error = Errors.OK;
     for (int i = 0; i < batch.commands().size(); i++) {
       Answer answer = perform(sender, batch.commands().get(i));
       error = answer.error();
@@ -426,12 +430,13 @@ public final class ReplicatedState implements StateLimit.Machine {
     Transaction transaction =
         new Transaction(
             root, zxid + 1, clock.stamp, session.id, identities, request.enforcesQuotas());
+    room.begin(sender, transaction);
     ValueReader record = new ValueReader(request.record());
     switch (request.op()) {
       case Ops.CLOSE_SESSION -> end(session);
       case Ops.SYNC -> reply.putText(Records.takePath(record));
       case Ops.MULTI -> {
-        if (Multi.perform(Multi.decode(record), transaction, limit, reply)) {
+        if (Multi.perform(record, transaction, () -> room.admits(sender, transaction), reply)) {
           commit(transaction);
         }
       }
@@ -443,7 +448,7 @@ public final class ReplicatedState implements StateLimit.Machine {
           require(AccessRules.allows(access, Access.DELETE, identities), Rule.CONTAINER_PERMISSION);
         }
         write.perform(transaction, reply);
-        Room.require(limit, transaction.growth());
+        room.require(sender, transaction);
         commit(transaction);
       }
     }
@@ -458,7 +463,7 @@ public final class ReplicatedState implements StateLimit.Machine {
 
   private void take(Transaction transaction) {
     root = transaction.root();
-    limit.setSize(limit.size() + transaction.growth());
+    room.take(transaction);
     for (Change change : transaction.changes()) {
       index(change);
       if (observer != null) {
@@ -484,7 +489,7 @@ public final class ReplicatedState implements StateLimit.Machine {
 
   private void reindex() {
     expirable.clear();
-    limit.setSize(Footprint.ofTree(root));
+    room.recount(root);
     Tree.walk(
         "", root, (path, node) -> index(new Change(Change.Type.CREATED, path, 0, node, List.of())));
   }
@@ -500,7 +505,7 @@ public final class ReplicatedState implements StateLimit.Machine {
   private void open(Origin sender, Command.Open open, RecordWriter reply) {
     require(rights.admits(sender), Rule.ADMISSION);
     requireSeen(open.zxid());
-    Room.requireForSession(limit, sessions.size());
+    room.requireForSession(open, sessions.size(), owners.sessionsOf(sender));
     zxid++;
     do {
       lastSession++;
@@ -575,10 +580,7 @@ public final class ReplicatedState implements StateLimit.Machine {
   public Value snapshot() {
     List<Value> parts = new ArrayList<>();
     snapshotParts().forEachRemaining(parts::add);
-    int bytes = 0;
-    for (Value part : parts) {
-      bytes = Math.addExact(bytes, part.length());
-    }
+    int bytes = parts.stream().mapToInt(Value::length).reduce(0, Math::addExact);
     ValueWriter writer = new ValueWriter(bytes); // at its full size, to avoid copies
     parts.forEach(writer::putBytes);
     return writer.toValue();
@@ -687,7 +689,7 @@ public final class ReplicatedState implements StateLimit.Machine {
             ? null
             : new Reconfig(head.takeLong(), head.takeInt(), Records.takeCopy(head));
     head.end();
-    root = TreeParts.restore(parts);
+    root = TreeParts.restore(parts, trust.limitsServers());
     reindex();
     if (observer != null) {
       observer.restored();

@@ -115,6 +115,25 @@ public enum Rule {
   SMALL_BATCHES,
 
   /**
+   * Where servers are limited, a batch is a small part of the state's limit. All servers decode it.
+   */
+  LIMITED_BATCHES,
+
+  /** Where servers are limited, no short request expands to large access lists or parsed texts. */
+  LIMITED_WORK,
+
+  /**
+   * Where servers are limited, a session keeps no more than a hash. Only their number is limited.
+   */
+  LIMITED_VERIFIERS,
+
+  /** Where servers are limited, none takes all sessions. The others' clients could not connect. */
+  LIMITED_SESSIONS,
+
+  /** Where servers are limited, none fills the tree. The others' clients could take no lock. */
+  LIMITED_NODES,
+
+  /**
    * A server passes on only the answers to its own commands. The log shows {@link Batch#run} to
    * all, so a liar could copy it, and choose the answers that the clients get.
    */

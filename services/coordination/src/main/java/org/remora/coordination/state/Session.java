@@ -9,7 +9,7 @@ import org.remora.memory.Value;
 /** The replicated state of a client's session. */
 public final class Session {
   /** The size of a {@link #hash}. Passwords have 16 bytes. */
-  private static final int HASH_BYTES = 32;
+  static final int HASH_BYTES = 32;
 
   /** The id that the client sees; positive for the sessions that this service opens. */
   public final long id;

@@ -18,10 +18,17 @@ import org.remora.memory.ValueReader;
  * @param administrator the number of the client that sets the {@link Rights}; 0 for none
  * @param log the number of the Byzantine log, which differs from that of its predecessor
  * @param broken the rule that a test disables; null for none
+ * @param limitsServers whether each server has only a share of the {@link Room}
  */
-public record Trust(int replicas, int administrator, int log, @Nullable Rule broken) {
+public record Trust(
+    int replicas, int administrator, int log, @Nullable Rule broken, boolean limitsServers) {
   /** The model of the crash log. */
   public static final Trust FULL = new Trust(0, 0, 0, null);
+
+  /** A model whose servers have no limits of their own. */
+  public Trust(int replicas, int administrator, int log, @Nullable Rule broken) {
+    this(replicas, administrator, log, broken, false);
+  }
 
   /** Whether servers may lie. */
   public boolean toleratesLies() {

@@ -2,12 +2,12 @@ package org.remora.coordination.tree;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.remora.coordination.wire.Errors;
 import org.remora.coordination.wire.Ops;
 import org.remora.coordination.wire.RecordWriter;
 import org.remora.coordination.wire.Records;
 import org.remora.coordination.wire.Refusal;
-import org.remora.group.StateLimit;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ValueReader;
 
@@ -57,12 +57,14 @@ public final class Multi {
   }
 
   /**
-   * Executes all operations.
+   * Decodes and executes all operations.
    *
+   * @param fits whether the state has room for the transaction
    * @return whether all succeeded; if not, the transaction must be dropped
    */
   public static boolean perform(
-      List<Write> writes, Transaction transaction, StateLimit limit, RecordWriter reply) {
+      ValueReader record, Transaction transaction, BooleanSupplier fits, RecordWriter reply) {
+    List<Write> writes = decode(record);
     int lastGrowing = 0;
     RecordWriter results = new RecordWriter();
     for (int i = 0; i < writes.size(); i++) {
@@ -79,7 +81,7 @@ public final class Multi {
       }
     }
     // Only the sum counts, so that a full service can still replace a node.
-    if (!limit.admits(transaction.growth())) {
+    if (!fits.getAsBoolean()) {
       putFailure(reply, writes.size(), lastGrowing, Errors.QUOTA_EXCEEDED);
       return false;
     }

@@ -67,14 +67,27 @@ public record Node(
   }
 
   /**
-   * The properties of a node that never change.
+   * The properties of a node that never change, and the server for which it counts.
    *
    * @param czxid the transaction that created it
    * @param ctime when that was
    * @param owner the session of an ephemeral node, else 0
    * @param ttlMillis the time to live of a node of that kind, else 0
+   * @param payer the code of the last server that has written the node; 0 where servers have no
+   *     limits
+   * @param charge the node's {@link Footprint} after that write
    */
-  public record Birth(long czxid, long ctime, Kind kind, long owner, long ttlMillis) {}
+  public record Birth(
+      long czxid, long ctime, Kind kind, long owner, long ttlMillis, int payer, long charge) {
+    /** The properties of a node that counts for no server. */
+    public Birth(long czxid, long ctime, Kind kind, long owner, long ttlMillis) {
+      this(czxid, ctime, kind, owner, ttlMillis, 0, 0);
+    }
+
+    Birth chargedTo(int server, long bytes) {
+      return new Birth(czxid, ctime, kind, owner, ttlMillis, server, bytes);
+    }
+  }
 
   /** A new node without children, at version 0. */
   public static Node of(Birth birth, Value data, List<Access> access) {
@@ -121,6 +134,10 @@ public record Node(
   /** Returns a copy without an existing child. */
   public Node without(String name, long zxid) {
     return with(children.without(name), zxid, created);
+  }
+
+  Node withoutChildren() {
+    return children.isEmpty() ? this : with(NodeMap.EMPTY, pzxid, created);
   }
 
   private Node with(NodeMap newChildren, long newPzxid, int newCreated) {

@@ -3,6 +3,8 @@ package org.remora.coordination.tree;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.remora.coordination.wire.Access;
 import org.remora.coordination.wire.Errors;
@@ -23,6 +25,14 @@ import org.remora.memory.Value;
 public final class Transaction {
   private static final long TTL_MILLIS_BOUND = 1L << 40;
 
+  /**
+   * The entries of all access lists together. An entry {@code auth} becomes one for each identity.
+   */
+  private static final int ENTRIES_MAX = 1 << 16;
+
+  /** The length of an id, and of a quota. Parsing one takes up to a hundred times its bytes. */
+  private static final int PARSED_MAX = 4_096;
+
   private Node root;
   private boolean hasChanged;
   private final long dataBefore;
@@ -33,6 +43,10 @@ public final class Transaction {
   private final List<Identity> identities;
   private final boolean enforcesQuotas;
   private final List<Change> changes = new ArrayList<>();
+  private final Map<Integer, Long> charges = new TreeMap<>();
+  private int payer;
+  private boolean limitsWork;
+  private long entries;
 
   /**
    * Starts a transaction.
@@ -57,6 +71,52 @@ public final class Transaction {
     this.session = session;
     this.identities = identities;
     this.enforcesQuotas = enforcesQuotas;
+  }
+
+  /**
+   * Makes the written nodes count for a server.
+   *
+   * @param limited whether to refuse requests that need far more heap than they have bytes
+   */
+  public void chargeTo(int server, boolean limited) {
+    payer = server;
+    limitsWork = limited;
+  }
+
+  /** By server, the change of the bytes that count for it. */
+  public Map<Integer, Long> charges() {
+    return charges;
+  }
+
+  private Node charged(String path, Node node) {
+    if (payer == 0) {
+      return node;
+    }
+    requireSmall(node.data().length() <= PARSED_MAX || !path.startsWith(Paths.QUOTA + "/"));
+    refund(node);
+    long bytes = Footprint.besideData(path, node) + node.data().length();
+    charges.merge(payer, bytes, Long::sum);
+    return node.withBirth(node.birth().chargedTo(payer, bytes));
+  }
+
+  private void refund(Node node) {
+    if (node.birth().payer() != 0) {
+      charges.merge(node.birth().payer(), -node.birth().charge(), Long::sum);
+    }
+  }
+
+  private List<Access> resolve(List<Access> given) {
+    for (Access access : given) {
+      entries += access.who().scheme().equals("auth") ? identities.size() : 1;
+      requireSmall(entries <= ENTRIES_MAX && access.who().id().length() <= PARSED_MAX);
+    }
+    return AccessRules.resolve(given, identities);
+  }
+
+  private void requireSmall(boolean isSmall) {
+    if (limitsWork && !isSmall) {
+      throw new Refusal(Errors.QUOTA_EXCEEDED);
+    }
   }
 
   /** The tree with the changes so far. */
@@ -93,7 +153,7 @@ public final class Transaction {
       throw new Refusal(Errors.BAD_ARGUMENTS);
     }
     String parentPath = Paths.parent(write.path());
-    List<Access> access = AccessRules.resolve(write.access(), identities);
+    List<Access> access = resolve(write.access());
     Node parent = Tree.get(root, parentPath);
     AccessRules.require(parent.access(), Access.CREATE, identities);
     if (parent.created() == Integer.MAX_VALUE) {
@@ -112,7 +172,7 @@ public final class Transaction {
     checkQuota(path, write.data().length(), 1);
     long owner = mode.kind() == Node.Kind.EPHEMERAL ? session : 0;
     Node.Birth birth = new Node.Birth(zxid, time, mode.kind(), owner, write.ttlMillis());
-    Node node = Node.of(birth, Records.copy(write.data()), access);
+    Node node = charged(path, Node.of(birth, Records.copy(write.data()), access));
     replace(parentPath, parent.withBorn(Paths.name(path), node, zxid));
     root = Quotas.count(root, path, node.data().length(), 1);
     growthBesideData += Footprint.besideData(path, node);
@@ -147,6 +207,7 @@ public final class Transaction {
     Node parent = Tree.get(root, parentPath);
     replace(parentPath, parent.without(Paths.name(path), zxid));
     root = Quotas.count(root, path, -node.data().length(), -1);
+    refund(node);
     growthBesideData -= Footprint.besideData(path, node);
     changes.add(new Change(Change.Type.DELETED, path, zxid, node, parent.access()));
   }
@@ -202,20 +263,21 @@ public final class Transaction {
     int growth = data.length() - node.data().length();
     checkQuota(path, growth, 0);
     checkVersion(version, node.version());
-    Node changed = node.withData(Records.copy(data), zxid, time);
+    Node changed = charged(path, node.withData(Records.copy(data), zxid, time));
     replace(path, changed);
     root = Quotas.count(root, path, growth, 0);
-    changes.add(new Change(Change.Type.DATA, path, zxid, changed, List.of()));
+    // With the children, a multi would keep a version of the subtree for each of its writes.
+    changes.add(new Change(Change.Type.DATA, path, zxid, changed.withoutChildren(), List.of()));
     return changed;
   }
 
   Node setAccess(String path, List<Access> given, int aversion) {
     Paths.check(path);
-    List<Access> access = AccessRules.resolve(given, identities);
+    List<Access> access = resolve(given);
     Node node = Tree.get(root, path);
     AccessRules.require(node.access(), Access.ADMIN, identities);
     checkVersion(aversion, node.aversion());
-    Node changed = node.withAccess(access);
+    Node changed = charged(path, node.withAccess(access));
     growthBesideData += Footprint.besideData(path, changed) - Footprint.besideData(path, node);
     replace(path, changed);
     return changed;

@@ -22,6 +22,9 @@ public final class TreeParts implements Iterator<Value> {
   /** A part ends once it has this many bytes. */
   private static final int PART_BYTES = 1 << 20;
 
+  /** Added to the kind of a node that has a payer. */
+  private static final int CHARGED = 16;
+
   /** A node whose children are being visited. */
   private record Visit(String name, Node node, Iterator<NodeMap.Named> children) {
     static Visit of(String name, Node node) {
@@ -72,10 +75,13 @@ public final class TreeParts implements Iterator<Value> {
         .putInt(node.children().size())
         .putLong(birth.czxid())
         .putLong(birth.ctime())
-        .putByte(birth.kind().code)
+        .putByte(birth.kind().code | (birth.payer() == 0 ? 0 : CHARGED))
         .putLong(birth.owner())
-        .putLong(birth.ttlMillis())
-        .putValue(node.data());
+        .putLong(birth.ttlMillis());
+    if (birth.payer() != 0) {
+      part.putInt(birth.payer()).putLong(birth.charge());
+    }
+    part.putValue(node.data());
     if (node.access().equals(Access.OPEN)) {
       part.putInt(0);
     } else {
@@ -92,14 +98,15 @@ public final class TreeParts implements Iterator<Value> {
   /**
    * Rebuilds the tree and returns its root.
    *
+   * @param charged whether the nodes keep their payers
    * @throws MalformedValueException if the parts do not form one tree
    */
-  public static Node restore(Iterator<Value> parts) {
+  public static Node restore(Iterator<Value> parts, boolean charged) {
     List<NodeMap.Named> done = new ArrayList<>();
     while (parts.hasNext()) {
       ValueReader reader = new ValueReader(parts.next());
       while (Records.takeBoolean(reader)) {
-        take(reader, done);
+        take(reader, done, charged);
       }
       reader.end();
     }
@@ -109,7 +116,7 @@ public final class TreeParts implements Iterator<Value> {
     return done.get(0).node();
   }
 
-  private static void take(ValueReader reader, List<NodeMap.Named> done) {
+  private static void take(ValueReader reader, List<NodeMap.Named> done, boolean charged) {
     String name = Records.takePath(reader);
     int count = Records.takeCount(reader);
     if (count > done.size()) {
@@ -119,13 +126,16 @@ public final class TreeParts implements Iterator<Value> {
     List<NodeMap.Named> last = done.subList(done.size() - count, done.size());
     NodeMap children = NodeMap.ofSorted(last);
     last.clear();
+    long czxid = reader.takeLong();
+    long ctime = reader.takeLong();
+    int kind = reader.takeByte();
     Node.Birth birth =
         new Node.Birth(
-            reader.takeLong(),
-            reader.takeLong(),
-            Node.Kind.of(reader.takeByte()),
-            reader.takeLong(),
-            reader.takeLong());
+            czxid, ctime, Node.Kind.of(kind & ~CHARGED), reader.takeLong(), reader.takeLong());
+    if ((kind & CHARGED) != 0) {
+      Node.Birth paid = birth.chargedTo(reader.takeInt(), reader.takeLong());
+      birth = charged ? paid : birth;
+    }
     Value data = Records.takeCopy(reader);
     List<Access> access = Records.takeAccess(reader);
     done.add(

@@ -63,7 +63,9 @@ final class LiarRun {
     process = world.process(1);
     replicas = random.nextInt(4) == 0 ? 5 : 3;
     doors = List.of(Origin.client(2), Origin.client(3), Origin.replica(replicas));
-    referee = new Referee(process.clock(), new Trust(replicas, ADMINISTRATOR.number(), 0, broken));
+    referee =
+        new Referee(
+            process.clock(), new Trust(replicas, ADMINISTRATOR.number(), 0, broken, seed % 2 == 0));
     log = new ModelLog(process, random, referee);
     process.execute(this::begin);
     world.run(() -> referee.violation != null || world.now() > END * MILLIS, Long.MAX_VALUE);

@@ -56,10 +56,10 @@ class LiarRunsTest {
     run(33, 33 + Integer.getInteger("remora.campaign.schedules", 2_000));
   }
 
-  /** The seeds are fixed. Most rules fail with the first few. */
+  /** The seeds are fixed. Most rules fail with the first few. {@code RoomTest} has the limits. */
   @Search
   @ParameterizedTest
-  @EnumSource(Rule.class)
+  @EnumSource(value = Rule.class, mode = EnumSource.Mode.MATCH_NONE, names = "LIMITED_.*")
   void withoutARuleSomeRunFails(Rule broken) {
     String violation = null;
     int seed = 0;

@@ -85,7 +85,12 @@ final class Referee implements StateObserver {
     Trust old = state.trust();
     ReplicatedState next =
         new ReplicatedState(
-            new Trust(old.replicas(), old.administrator(), old.log() + 1, old.broken()));
+            new Trust(
+                old.replicas(),
+                old.administrator(),
+                old.log() + 1,
+                old.broken(),
+                old.limitsServers()));
     next.restore(state.capture());
     next.observe(this);
     state = next;

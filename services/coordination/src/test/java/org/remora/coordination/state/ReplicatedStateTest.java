@@ -109,9 +109,9 @@ class ReplicatedStateTest {
   void amongLiarsNoBytesMakeItThrowOrDiverge() {
     Commands commands = new Commands(Seeds.SEED);
     Random random = commands.random;
-    Trust trust = new Trust(3, 1, 0, null);
     List<Origin> senders = List.of(Origin.client(1), Origin.client(2), Origin.replica(1));
     for (int run = 0; run < 100; run++) {
+      Trust trust = new Trust(3, 1, 0, null, run % 2 == 0);
       ReplicatedState one = new ReplicatedState(trust);
       ReplicatedState other = new ReplicatedState(trust);
       ReplicatedState source = new ReplicatedState();

@@ -8,6 +8,7 @@ import static org.remora.tests.support.Await.await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -24,7 +25,20 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.remora.admin.SignedClient;
 import org.remora.apps.Main;
+import org.remora.coordination.state.Batch;
+import org.remora.coordination.state.Command;
+import org.remora.coordination.state.Fragment;
+import org.remora.coordination.tree.Multi;
+import org.remora.coordination.wire.Access;
+import org.remora.coordination.wire.Errors;
+import org.remora.coordination.wire.Identity;
+import org.remora.coordination.wire.Ops;
+import org.remora.coordination.wire.RecordWriter;
+import org.remora.coordination.wire.Records;
+import org.remora.group.Group;
+import org.remora.memory.Value;
 import org.remora.tests.support.Cluster;
 import org.remora.tests.support.Outside;
 import org.remora.tests.support.Ports;
@@ -200,6 +214,7 @@ class LyingReplicaTest {
 
   @Test
   void aLearnerKeepsItsSessionsWhenAReplicaIsReplaced() throws Exception {
+    useDefaultSizes();
     List<Remora> servers = new ArrayList<>();
     try {
       for (int number : Servers.NUMBERS) {
@@ -214,15 +229,100 @@ class LyingReplicaTest {
       servers.add(0, learner);
       try (Client client = new Client(first)) {
         Stat lock = create(client, "/lock", CreateMode.EPHEMERAL);
+        List<EventType> once = new CopyOnWriteArrayList<>();
+        List<EventType> always = new CopyOnWriteArrayList<>();
+        client.zk.exists("/after", event -> once.add(event.getType()));
+        client.zk.addWatch("/after", event -> always.add(event.getType()), AddWatchMode.PERSISTENT);
         administer("replace-replica 3");
         await("the learner to follow")
             .until(() -> learner.said(), seen -> seen.contains("follows the replacement"));
         assertThat(create(client, "/after", CreateMode.EPHEMERAL).getCzxid())
             .isGreaterThan(lock.getCzxid());
         assertThat(retrying(() -> client.zk.exists("/lock", false))).isEqualTo(lock);
+        await("both watches")
+            .until(
+                () ->
+                    once.contains(EventType.NodeCreated) && always.contains(EventType.NodeCreated));
       }
     } finally {
       servers.forEach(Remora::stop);
     }
+  }
+
+  private void useDefaultSizes() throws IOException {
+    Files.writeString(file, Files.readString(file).replace("  checkpoint-entries: 8\n", ""));
+  }
+
+  /** All servers have heaps of 128 MiB. The test appends with the key of the learner "app". */
+  @Test
+  void aGreedyLearnerLeavesRoomAndHeapForAnother() throws Exception {
+    useDefaultSizes();
+    for (int number : Servers.NUMBERS) {
+      start("replica" + number, "--with-memory --number " + number);
+    }
+    administer("allow app digest:*");
+    administer("add-learner other digest:* --clients " + second);
+    try (SignedClient greedy = SignedClient.of(Group.read(file), 2, Duration.ofMinutes(2))) {
+      await("the limit")
+          .until(() -> processes.log("replica1").contains("the limit of the state is"));
+      assertThat(send(greedy, List.of(new Command.Open(Value.of(new byte[60_000]), 1, 0))))
+          .isEqualTo(Errors.QUOTA_EXCEEDED);
+      assertThat(
+              send(
+                  greedy,
+                  Collections.nCopies(
+                      23_000, new Command.Open(Value.of(new byte[32]), Integer.MAX_VALUE, 0))))
+          .isEqualTo(Errors.QUOTA_EXCEEDED);
+      Value huge = new Fragment(1, 0, 0, Fragment.TOTAL_MAX, Value.EMPTY).encode();
+      assertThat(greedy.append(huge).asBuffer().getInt()).isEqualTo(Errors.QUOTA_EXCEEDED);
+      int nodes = 0;
+      while (write(greedy, Ops.CREATE, creation(1_000_000, Access.OPEN)) == Errors.OK) {
+        nodes++;
+      }
+      assertThat(nodes).isBetween(8, 10);
+      List<Access> expanding = Collections.nCopies(70_000, new Access(1, new Identity("auth", "")));
+      assertThat(write(greedy, Ops.CREATE, creation(0, expanding)))
+          .isEqualTo(Errors.QUOTA_EXCEEDED);
+      RecordWriter multi = new RecordWriter();
+      while (multi.length() < 1_170_000) {
+        Multi.putHeader(multi, Ops.SET_DATA, false, 0);
+        multi.putText("/").putText("").putInt(-1);
+      }
+      Multi.putHeader(multi, -1, true, -1);
+      assertThat(write(greedy, Ops.MULTI, multi)).isZero();
+    }
+    start("other", "--learner other --request-bytes-max 3000000");
+    awaitStart("other");
+    try (Client client = new Client(second)) {
+      assertThat(create(client, "/lock", CreateMode.EPHEMERAL)).isNotNull();
+      retrying(() -> client.zk.setData("/lock", new byte[1_000_000], -1));
+      assertThatThrownBy(() -> retrying(() -> client.zk.setData("/lock", new byte[2_000_000], -1)))
+          .hasCauseInstanceOf(KeeperException.QuotaExceededException.class);
+    }
+    for (int number : Servers.NUMBERS) {
+      assertThat(processes.log("replica" + number)).doesNotContain("OutOfMemoryError");
+      assertThat(processes.process("replica" + number).isAlive()).isTrue();
+    }
+  }
+
+  private static RecordWriter creation(int bytes, List<Access> access) {
+    RecordWriter record = new RecordWriter().putText("/n").putValue(Value.of(new byte[bytes]));
+    Records.putAccess(record, access);
+    return record.putInt(CreateMode.PERSISTENT_SEQUENTIAL.toFlag());
+  }
+
+  private static int write(SignedClient learner, int op, RecordWriter record) throws Exception {
+    List<Identity> logins = Collections.nCopies(64, new Identity("digest", "a:b"));
+    return send(learner, List.of(new Command.Request(1, 1, logins, op, record.toValue(), false)));
+  }
+
+  /** The error of the last command. */
+  private static int send(SignedClient learner, List<Command> commands) throws Exception {
+    Value result = Value.EMPTY;
+    for (Value part :
+        Fragment.split(1, 0, new Batch(0, 0, commands).encode(), learner.commandBytes())) {
+      result = learner.append(part);
+    }
+    return result.asBuffer().getInt();
   }
 }
