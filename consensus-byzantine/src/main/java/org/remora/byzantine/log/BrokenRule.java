@@ -259,6 +259,14 @@ public enum BrokenRule {
           return false;
         }
       }),
+  /** After a timeout a replica wishes for the next epoch, even if an active of it is silent. */
+  TRY_EVERY_SET(
+      new ByzantineLogRules() {
+        @Override
+        public boolean skipsSilentActives() {
+          return false;
+        }
+      }),
   /** A client believes the first answer. */
   BELIEVE_ONE_ANSWER(
       new ByzantineLogRules() {

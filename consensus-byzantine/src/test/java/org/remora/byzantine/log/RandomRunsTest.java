@@ -132,6 +132,7 @@ class RandomRunsTest {
         "KEEP_ALL_REQUESTS",
         "KEEP_CERTIFICATES",
         "TRUST_THE_ACTIVES",
+        "TRY_EVERY_SET",
         "BELIEVE_ONE_ANSWER",
         "REOPEN_SESSIONS",
         "NUMBER_FROM_ONE",

@@ -295,14 +295,14 @@ public final class Core {
 
     @Override
     public void vote() {
-      votes.leave();
+      votes.timedOut();
     }
   }
 
   private final class Timeouts implements EpochTimer.Listener {
     @Override
     public void expired() {
-      votes.leave();
+      votes.timedOut();
       boolean lacksState = executor.lastApplied() == 0 && status.certified() > 0;
       if (lacksState && ++timeoutsWithoutState == TIMEOUTS_BEFORE_WARNING) {
         LOG.warn("replica {} makes no progress: {}", context.self(), missingEntries());

@@ -12,6 +12,7 @@ import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.rules.ActiveSets;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.memory.Clock;
 import org.remora.memory.EarlierRuns;
@@ -37,6 +38,7 @@ public final class EpochVotes {
   private final Clock clock;
   private final ByzantineLogRules rules;
   private final Region region;
+  private final ActiveSets sets;
   private final Status status;
   private final Peers peers;
   private final int self;
@@ -86,6 +88,7 @@ public final class EpochVotes {
     clock = context.clock();
     rules = context.rules();
     region = context.region();
+    sets = context.sets();
     status = context.status();
     peers = context.peers();
     self = context.self();
@@ -232,6 +235,20 @@ public final class EpochVotes {
   /** Wishes to leave the current epoch, or repeats that wish. */
   public void leave() {
     want(Math.max(told[self], status.epoch() + 1));
+  }
+
+  /**
+   * As {@link #leave}, after at least a timeout in this epoch. Skips the epochs with a silent
+   * active: one that has not wished for the current epoch, as each process does when it enters.
+   *
+   * <p>The wishes of all correct processes have arrived by now, if the timeout is long enough. So
+   * no correct process wishes past an epoch with only correct actives, and the f others cannot move
+   * a memory past it. Each cycle of epoch numbers therefore still has such an epoch that is tried.
+   */
+  public void timedOut() {
+    long current = status.epoch();
+    boolean skips = current > 0 && rules.skipsSilentActives();
+    want(Math.max(told[self], skips ? sets.next(current, p -> told[p] >= current) : current + 1));
   }
 
   /** Another process wishes for an epoch. */

@@ -2,6 +2,7 @@ package org.remora.byzantine.log.rules;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 import org.remora.memory.ProcessSet;
 
 /**
@@ -66,5 +67,15 @@ public final class ActiveSets {
       }
     }
     return ProcessSet.of(members);
+  }
+
+  /** The first later epoch with another set, whose actives all answer; else the next epoch. */
+  public long next(long epoch, IntPredicate answers) {
+    for (long later = epoch + 1; later < epoch + cycle(); later++) {
+      if (actives(later).stream().allMatch(answers)) {
+        return later;
+      }
+    }
+    return epoch + 1;
   }
 }

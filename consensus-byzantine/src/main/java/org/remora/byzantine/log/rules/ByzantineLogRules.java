@@ -386,6 +386,14 @@ public class ByzantineLogRules {
   }
 
   /**
+   * Whether a replica wishes past the epochs with a silent active. Otherwise f crashes can cost one
+   * timeout for each set of f + 1 replicas.
+   */
+  public boolean skipsSilentActives() {
+    return true;
+  }
+
+  /**
    * How many replicas must give a client the same answer: f + 1. Only then is one of them correct.
    */
   public int equalAnswers(int faults) {
