@@ -259,6 +259,70 @@ public enum BrokenRule {
           return false;
         }
       }),
+  /** A leader judges the other actives only when a follower is late. */
+  BEAR_A_FULL_RING(
+      new ByzantineLogRules() {
+        @Override
+        public boolean judgesAFullRing() {
+          return false;
+        }
+      }),
+  /** A client waits a timeout for the last answers to a disputed read. */
+  AWAIT_ALL_ANSWERS(
+      new ByzantineLogRules() {
+        @Override
+        public boolean ordersDisputedReads() {
+          return false;
+        }
+      }),
+  /** A client keeps to the actives while they answer within 1/64 of the timeout. */
+  ASK_SLOW_ACTIVES(
+      new ByzantineLogRules() {
+        @Override
+        public boolean avoidsSlowActives() {
+          return false;
+        }
+      }),
+  /** A read waits half of the timeout for any entry in the ring. */
+  WAIT_FOR_JUNK(
+      new ByzantineLogRules() {
+        @Override
+        public boolean ordersLateReads() {
+          return false;
+        }
+      }),
+  /** A replica forwards requests at once only while it is late itself. */
+  FORWARD_ONLY_WHEN_LATE(
+      new ByzantineLogRules() {
+        @Override
+        public boolean forwardsForTheLate() {
+          return false;
+        }
+      }),
+  /** A replica judges the leader by its oldest request alone. */
+  IGNORE_THE_PACE(
+      new ByzantineLogRules() {
+        @Override
+        public boolean judgesEachSender() {
+          return false;
+        }
+      }),
+  /** A replica relays only the certificates that it has made itself. */
+  RELAY_ONLY_OWN(
+      new ByzantineLogRules() {
+        @Override
+        public boolean relaysWhatIsRelayed() {
+          return false;
+        }
+      }),
+  /** A replica ignores a relayed certificate whose entries it lacks. */
+  DROP_BARE_CERTIFICATES(
+      new ByzantineLogRules() {
+        @Override
+        public boolean fetchesWhatIsRelayed() {
+          return false;
+        }
+      }),
   /** After a timeout a replica wishes for the next epoch, even if an active of it is silent. */
   TRY_EVERY_SET(
       new ByzantineLogRules() {

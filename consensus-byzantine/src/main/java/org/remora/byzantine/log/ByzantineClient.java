@@ -183,11 +183,7 @@ public final class ByzantineClient {
     numbers = new SessionNumbers(log.config(), clock, rules, new Session(), this::rejected);
     exchanges =
         new Exchanges(
-            log.config(),
-            clock,
-            new Session(),
-            rules.equalAnswers(log.faults()),
-            log.commandBytes() - proofs.keyBytes());
+            log.config(), clock, new Session(), rules, log.commandBytes() - proofs.keyBytes());
   }
 
   /** Signs for a client; throws if the log cannot have one with this number. */

@@ -16,6 +16,7 @@ import org.remora.byzantine.log.liars.Forgeries;
 import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.liars.RequestAttacks;
 import org.remora.byzantine.log.liars.SkippedWrites;
+import org.remora.byzantine.log.liars.Starver;
 import org.remora.byzantine.log.liars.Twin;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.crash.log.StateMachine;
@@ -91,7 +92,13 @@ public enum Liar {
   /** As leader, ignores one request, which has reached only one other replica. */
   CENSORS_ONE_REQUEST,
   /** Sends bursts of validly signed requests, far beyond its quota. They change no state. */
-  FLOODS_REQUESTS;
+  FLOODS_REQUESTS,
+  /**
+   * Treats each replica, memory, client and kind of message in its own way, chosen at random and
+   * for good: correctly, not at all, late, or with damaged or false contents. It may also write
+   * entries that it proposes to nobody, and wish at single memories.
+   */
+  STARVES;
 
   private static final long FAR_EPOCH = 1L << 60;
 
@@ -177,6 +184,10 @@ public enum Liar {
       ProcessContext process, List<ByzantineReplica> replicas, Calls calls) {
     return switch (this) {
       case SILENT, CENSORS, SIGNS_SLOWLY -> request -> new CompletableFuture<>();
+      case STARVES -> {
+        Core core = replicas.get(0).core;
+        yield request -> calls.ask(answer -> Starver.of(core).answer(core, request, answer));
+      }
       case LIES_TO_CLIENTS ->
           request -> {
             var unused = replicas.get(0).answer(request);
@@ -239,6 +250,7 @@ public enum Liar {
                         default -> true;
                       }));
       case DEMANDS_STATE -> List.of(process);
+      case STARVES -> List.of(new Starver(log.config(), process));
       case NEVER_BEGINS ->
           List.of(
               MessageInterceptor.only(
@@ -285,6 +297,7 @@ public enum Liar {
       case CENSORS_ONE_REQUEST -> repeat(core, RequestAttacks.censorOne(core));
       case FLOODS_REQUESTS -> repeat(core, RequestAttacks.flood(core));
       case DEMANDS_STATE -> repeat(core, () -> Forgeries.demandState(core));
+      case STARVES -> repeat(core, Starver.of(core).begin(core));
       case WISHES_FAR -> core.votes.want(FAR_EPOCH);
       case CENSORS -> {
         for (int p = 1; p <= core.context.config().processes(); p++) {

@@ -105,7 +105,7 @@ class CommonCaseTest {
     }
     double start = world.delays();
     assertThat(read(2).word()).isEqualTo(1);
-    assertThat(world.delays() - start).isBetween(1_000.0, 1_010.0);
+    assertThat(world.delays() - start).isEqualTo(12);
     assertThat(replicas.get(1).core.status.epoch()).isEqualTo(1);
   }
 

@@ -11,6 +11,8 @@ import org.remora.byzantine.log.format.Operation;
 import org.remora.byzantine.log.format.Replies;
 import org.remora.byzantine.log.format.Reply;
 import org.remora.byzantine.log.format.Request;
+import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Detour;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;
 
@@ -23,10 +25,14 @@ import org.remora.memory.Value;
  * <p>The actives of an epoch answer first, so the other replicas need not work for the client. If f
  * + 1 actives have answered the last request within {@link Config#promptNanos}, the next one goes
  * to them alone. It goes to all as soon as they disagree, or that time has passed. So a replica
- * that lies about its role delays a request by no more than that.
+ * that lies about its role delays a request by no more than that. The next requests then go to all
+ * ({@link Detour}), as they do if one active was much slower than another.
  */
 public final class Exchanges {
   private static final int DOUBLINGS_MAX = 5;
+
+  /** An active is slow if it takes so many times as long as the first one. */
+  private static final int SLOWER = 3;
 
   /** A request waits one more timeout for so many bytes of unanswered requests. */
   private static final int BYTES_PER_TIMEOUT = 8 * 1024;
@@ -44,6 +50,8 @@ public final class Exchanges {
   private final Clock clock;
   private final Carrier carrier;
   private final int needed;
+  private final ByzantineLogRules rules;
+  private final Detour detour = new Detour();
   private final int commandBytes;
 
   /** All replicas. In each such set, bit p stands for replica p. */
@@ -51,6 +59,12 @@ public final class Exchanges {
 
   /** The replicas that get a request first. */
   private int first;
+
+  /**
+   * The replicas that were too late for the last disputed read. The next one does not wait for
+   * them.
+   */
+  private int missed;
 
   /** The time until which every request goes to all replicas. */
   private long allUntil = Long.MIN_VALUE;
@@ -70,14 +84,15 @@ public final class Exchanges {
   /**
    * The exchanges of a session.
    *
-   * @param needed how many equal replies decide a call
    * @param commandBytes the most bytes in the command of a request
    */
-  public Exchanges(Config config, Clock clock, Carrier carrier, int needed, int commandBytes) {
+  public Exchanges(
+      Config config, Clock clock, Carrier carrier, ByzantineLogRules rules, int commandBytes) {
     this.config = config;
     this.clock = clock;
     this.carrier = carrier;
-    this.needed = needed;
+    this.rules = rules;
+    needed = rules.equalAnswers(config.faults());
     this.commandBytes = commandBytes;
     all = (1 << (config.processes() + 1)) - 2;
     first = all;
@@ -186,6 +201,12 @@ public final class Exchanges {
     /** The bytes of the longest reply on which the replicas have agreed. */
     private int largest = 1;
 
+    /** The duration until the first answer. */
+    private long fastest = Long.MAX_VALUE;
+
+    /** The time until which further answers could settle a disputed read. */
+    private long disputedUntil = Long.MIN_VALUE;
+
     private int attempts;
     private Clock.@Nullable Timer timer;
 
@@ -206,7 +227,7 @@ public final class Exchanges {
         call.exchange = this;
         call.request = request;
       }
-      if (first == all || since < allUntil) {
+      if ((detour.take() && rules.avoidsSlowActives()) || first == all || since < allUntil) {
         ask(all);
       } else {
         asked = first;
@@ -216,6 +237,7 @@ public final class Exchanges {
     }
 
     private void widen() {
+      detour.tried(false);
       first = all;
       ask(all & ~asked);
     }
@@ -271,9 +293,13 @@ public final class Exchanges {
     }
 
     private void received(int from, Value bytes) {
+      if (clock.now() < disputedUntil) {
+        missed &= ~(1 << from);
+      }
       if (open == 0) {
         return;
       }
+      fastest = Math.min(fastest, clock.now() - since);
       heard |= 1 << from;
       Replies replies = Replies.decode(bytes, calls.size());
       if (replies != null) {
@@ -286,6 +312,25 @@ public final class Exchanges {
       } else if (open > 0 && heard == asked && asked != all) {
         widen();
       }
+      if (open > 0
+          && !ordered
+          && asked == all
+          && disputedUntil == Long.MIN_VALUE
+          && Integer.bitCount(heard) >= config.processes() - config.faults()
+          && rules.ordersDisputedReads()) {
+        disputed();
+      }
+    }
+
+    /**
+     * Correct replicas may answer from different states, and the remaining ones may never answer.
+     */
+    private void disputed() {
+      long wait = Math.max(config.jitterNanos(), 2 * (clock.now() - since));
+      disputedUntil = clock.now() + wait;
+      cancel();
+      timer = clock.after((all & ~heard & ~missed) == 0 ? 0 : wait, this::expired);
+      missed |= all & ~heard;
     }
 
     private void count(int from, Replies replies) {
@@ -302,6 +347,9 @@ public final class Exchanges {
         }
       }
       if (open == 0) {
+        if (asked != all) {
+          detour.tried(clock.now() - since <= Math.max(config.jitterNanos(), SLOWER * fastest));
+        }
         boolean prompt = clock.now() - since <= config.promptNanos();
         first = prompt && Integer.bitCount(actives) > config.faults() ? actives : all;
         together = Math.max(1, config.entryBytes() / largest);

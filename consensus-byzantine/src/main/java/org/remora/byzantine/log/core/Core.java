@@ -18,6 +18,7 @@ import org.remora.byzantine.log.epoch.EarlyMessages;
 import org.remora.byzantine.log.epoch.Epoch;
 import org.remora.byzantine.log.epoch.EpochTimer;
 import org.remora.byzantine.log.epoch.LeaderSpeed;
+import org.remora.byzantine.log.epoch.Pace;
 import org.remora.byzantine.log.epoch.Timeout;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
@@ -133,6 +134,7 @@ public final class Core {
   public final Timeout timeout;
 
   private final EpochTimer timer;
+  private final Pace pace;
   private final AnswerLimits answers;
   private final LearnerFeed feed;
   private final Rejoining rejoining;
@@ -200,13 +202,14 @@ public final class Core {
     mark = new CertificateWriter(context, history, decider, checkpoints, writer, this::marked);
     RingWriter ring = new RingWriter(context, mark, writer);
     requests = new RequestPool(context, executor, failures, new Waiting());
-    reads = new Reads(context, history, executor, requests, failures);
+    pace = new Pace(context, history, disk, mark);
+    reads = new Reads(context, history, executor, requests, failures, pace::limitNanos);
     feed = new LearnerFeed(context, history, executor, checkpoints, reads, answers, mark::shown);
     clients = new Clients(context, executor, requests, reads, feed, checkpoints::finalPart);
     timeout = new Timeout(context);
     timer =
         new EpochTimer(context, history, timeout, requests::since, mark::covered, new Timeouts());
-    speed = new LeaderSpeed(context, timeout, this::waitingSince, new Slowness());
+    speed = new LeaderSpeed(context, timeout, pace, this::waitingSince, new Slowness());
     fetcher =
         new HistoryFetcher(
             context,
@@ -230,6 +233,7 @@ public final class Core {
             mark,
             ring,
             timer,
+            pace,
             requests::take);
     epoch = new Epoch(context, parts);
   }
@@ -261,6 +265,21 @@ public final class Core {
     }
 
     @Override
+    public boolean isAnyLate() {
+      return epoch.relay.isAsked();
+    }
+
+    @Override
+    public long decidedBytes() {
+      return history.decided().bytes;
+    }
+
+    @Override
+    public void waited(int sender, long since, long bytesThen) {
+      pace.waited(sender, since, bytesThen);
+    }
+
+    @Override
     public void added() {
       if (!status.isActive() || epoch.relay.isAsked()) {
         peers.await();
@@ -278,7 +297,8 @@ public final class Core {
     if (!status.leads()) {
       return requests.since();
     }
-    boolean judges = epoch.relay.isAsked() && context.rules().judgesTheActives();
+    boolean judges =
+        (epoch.relay.isAsked() || epoch.hasFullRing()) && context.rules().judgesTheActives();
     return judges ? timer.uncoveredSince() : Long.MAX_VALUE;
   }
 

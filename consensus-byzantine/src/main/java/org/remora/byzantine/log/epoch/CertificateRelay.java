@@ -1,8 +1,11 @@
 package org.remora.byzantine.log.epoch;
 
 import java.util.BitSet;
+import java.util.Map;
+import java.util.TreeMap;
 import org.remora.byzantine.Certificate;
 import org.remora.byzantine.Finding;
+import org.remora.byzantine.log.catchup.HistoryFetcher;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.format.LogHead;
@@ -11,6 +14,7 @@ import org.remora.byzantine.log.format.Message.Kind;
 import org.remora.byzantine.log.memory.CertificateWriter;
 import org.remora.byzantine.log.state.History;
 import org.remora.memory.Clock;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 
 /**
@@ -19,7 +23,9 @@ import org.remora.memory.Value;
  * <p>Normally only the actives that do not lead make a certificate for each entry. So a Byzantine
  * active could be slow towards some processes, and prompt towards enough others to escape f + 1
  * votes. A process whose requests are late therefore asks all others for certificates. For the next
- * {@value #TIMEOUTS} timeouts each of them makes every certificate at once, and sends it there.
+ * {@value #TIMEOUTS} timeouts each of them makes every certificate at once, and sends it there. A
+ * process that lacks the entries fetches them from the sender, so the leader cannot starve it
+ * either.
  *
  * <p>If one correct process then has a certificate in time, all have it. Otherwise all correct
  * processes are late, the leader too, and they vote together ({@link LeaderSpeed}). A Byzantine
@@ -35,6 +41,9 @@ public final class CertificateRelay {
   private final long epoch;
   private final History history;
   private final CertificateWriter mark;
+  private final HistoryFetcher fetcher;
+  private final Pace pace;
+  private final Runnable fetched;
 
   /** By process, the time until which it gets certificates. */
   private final long[] until;
@@ -45,7 +54,24 @@ public final class CertificateRelay {
   /** The processes that have sent a false certificate. Their further ones are not checked. */
   private final BitSet forgers = new BitSet();
 
-  CertificateRelay(Context context, History history, CertificateWriter mark) {
+  /** The processes for whose certificates entries are being fetched. */
+  private final BitSet fetching = new BitSet();
+
+  /** By process, the highest certificate that waits for the end of that fetch. */
+  private final Map<Integer, Relayed> waiting = new TreeMap<>();
+
+  private record Relayed(Certificate certificate, LogHead head) {}
+
+  CertificateRelay(
+      Context context,
+      History history,
+      CertificateWriter mark,
+      HistoryFetcher fetcher,
+      Pace pace,
+      Runnable fetched) {
+    this.fetcher = fetcher;
+    this.pace = pace;
+    this.fetched = fetched;
     this.context = context;
     this.history = history;
     this.mark = mark;
@@ -78,11 +104,20 @@ public final class CertificateRelay {
 
   /** This process has made a certificate from checked signatures. */
   void made(Certificate certificate, LogHead head) {
+    take(context.self(), certificate, head);
+  }
+
+  private void take(int from, Certificate certificate, LogHead head) {
+    if (!head.isAbove(mark.shown())) {
+      return;
+    }
+    pace.certified(head.index());
     mark.show(certificate, head);
-    if (isAsked() && context.rules().relaysCertificates()) {
+    boolean passes = from == context.self() || context.rules().relaysWhatIsRelayed();
+    if (passes && isAsked() && context.rules().relaysCertificates()) {
       Message message = Message.of(Kind.CERTIFIED, epoch, certificate.encode());
       for (int process = 1; process < until.length; process++) {
-        if (process != context.self() && clock.now() < until[process]) {
+        if (process != context.self() && process != from && clock.now() < until[process]) {
           peers.send(process, message);
         }
       }
@@ -95,15 +130,51 @@ public final class CertificateRelay {
     LogHead head = certificate == null ? null : LogHead.claimed(certificate);
     if (certificate == null || head == null || head.epoch() != epoch || epoch == 0) {
       peers.guilty(from, Finding.Guilt.MALFORMED_MESSAGE);
-    } else if (!forgers.get(from)
-        && head.isAbove(mark.shown())
-        && history.find(head.hash()) != null) {
-      if (context.proofs().certified(certificate) == null) {
-        forgers.set(from);
-        peers.guilty(from, Finding.Guilt.FALSE_STEP);
-      } else {
-        mark.show(certificate, head);
-      }
+    } else {
+      received(from, new Relayed(certificate, head));
     }
+  }
+
+  private void received(int from, Relayed relayed) {
+    LogHead head = relayed.head;
+    boolean isHeld = history.find(head.hash()) != null;
+    if (forgers.get(from) || !head.isAbove(mark.shown()) || !(isHeld || fetchesFrom(from))) {
+      return;
+    }
+    if (!isHeld && fetching.get(from)) {
+      waiting.merge(from, relayed, (old, next) -> next.head.isAbove(old.head) ? next : old);
+    } else if (context.proofs().certified(relayed.certificate) == null) {
+      forgers.set(from);
+      peers.guilty(from, Finding.Guilt.FALSE_STEP);
+    } else if (isHeld) {
+      take(from, relayed.certificate, head);
+    } else {
+      fetch(from, relayed);
+    }
+  }
+
+  /** The leader is not asked: if it is correct, its proposals are under way already. */
+  private boolean fetchesFrom(int process) {
+    return process != context.status().leader()
+        && clock.now() < until[context.self()]
+        && context.rules().fetchesWhatIsRelayed();
+  }
+
+  private void fetch(int from, Relayed relayed) {
+    fetching.set(from);
+    fetcher.hold(
+        relayed.head,
+        ProcessSet.of(from),
+        node -> {
+          fetching.clear(from);
+          if (node != null) {
+            take(from, relayed.certificate, relayed.head);
+            fetched.run();
+          }
+          Relayed next = waiting.remove(from);
+          if (next != null) {
+            received(from, next);
+          }
+        });
   }
 }

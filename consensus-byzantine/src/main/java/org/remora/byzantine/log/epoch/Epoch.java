@@ -41,6 +41,7 @@ public final class Epoch {
       CertificateWriter mark,
       RingWriter ring,
       EpochTimer timer,
+      Pace pace,
       Supplier<List<Request>> batches) {}
 
   /** The signatures that have arrived in this epoch. */
@@ -73,7 +74,9 @@ public final class Epoch {
     self = context.self();
     History history = parts.history;
     state = new EpochState(context, history, parts.mark::shown);
-    relay = new CertificateRelay(context, history, parts.mark);
+    relay =
+        new CertificateRelay(
+            context, history, parts.mark, parts.fetcher, parts.pace, this::fetched);
     signatures =
         new SignatureCollector(context, state, history, parts.mark, relay, this::signatureAdded);
     proposals =
@@ -96,7 +99,7 @@ public final class Epoch {
                 parts.mark,
                 parts.ring,
                 parts.batches,
-                parts.timer::expects)
+                this::proposed)
             : null;
     cosigner =
         leading == null && state.actives.contains(self)
@@ -138,10 +141,21 @@ public final class Epoch {
   }
 
   private void signatureAdded() {
-    if (cosigner != null || relay.isAsked()) {
+    if (cosigner != null || relay.isAsked() || parts.pace.needsCertificate()) {
       signatures.show();
     } else if (leading != null) {
       leading.signed();
+    }
+  }
+
+  private void fetched() {
+    proposals.retry();
+  }
+
+  private void proposed(long index) {
+    parts.timer.expects(index);
+    if (relay.isAsked()) {
+      parts.pace.proposed(index);
     }
   }
 
@@ -196,6 +210,11 @@ public final class Epoch {
     return leading != null && leading.hasBegun();
   }
 
+  /** Whether this process leads, and cannot append until the other actives have signed. */
+  public boolean hasFullRing() {
+    return leading != null && leading.hasFullRing();
+  }
+
   /** A request is waiting. */
   public void requested() {
     if (leading != null) {
@@ -205,6 +224,7 @@ public final class Epoch {
 
   /** A memory has a new mark of this process in this epoch. */
   public void marked(int memory) {
+    parts.pace.marked();
     if (leading != null) {
       leading.marked(memory);
     }
@@ -269,6 +289,7 @@ public final class Epoch {
 
   /** More is on this replica's disk, so signatures may leave. */
   public void kept() {
+    parts.pace.kept();
     if (leading != null) {
       leading.kept();
     }

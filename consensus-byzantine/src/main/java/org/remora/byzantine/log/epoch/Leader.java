@@ -236,6 +236,12 @@ final class Leader {
     return node != null && node.index - mark.covered() > config.ring() / 2;
   }
 
+  boolean hasFullRing() {
+    return last != null
+        && last.index - mark.shown().index() >= config.ring()
+        && rules.judgesAFullRing();
+  }
+
   /** A memory has a new mark of this process in this epoch. */
   void marked(int memory) {
     // The first certificate must be at a majority before any entry is written. This process may

@@ -25,6 +25,8 @@ import org.remora.memory.Region;
  * timeout: it adds the late time, and subtracts the rest, but not below zero. It votes at a lead of
  * {@value #TIMEOUTS_TO_VOTE} timeouts, so a single short pause of the leader does not cause a vote.
  *
+ * <p>All the time between two updates is late if {@link Pace} has found a starved sender in it.
+ *
  * <p>The cause may be another active, which delays its signatures. The leader decides without them,
  * so its requests are not late. From a lead of one timeout on, a follower therefore asks for
  * certificates ({@link CertificateRelay}). The leader then judges, too, by the age of its oldest
@@ -33,9 +35,9 @@ import org.remora.memory.Region;
  * <p>Three rules protect correct leaders:
  *
  * <ul>
- *   <li>The allowed delay is at least {@value #ROUND_TRIPS} round trips to a majority of the
- *       memories. It therefore grows if the network or this process is slow. Memories do not lie,
- *       so a Byzantine process cannot fake this measure.
+ *   <li>The allowed delay is at least {@value #ROUND_TRIPS} round trips to a quorum of the
+ *       memories. It therefore grows if the network or this process is slow. A correct memory is at
+ *       least as slow, so liars cannot raise this measure.
  *   <li>A Byzantine sender may give a request to the followers but not to the leader, so that the
  *       leader seems slow. Normally a follower forwards only overdue requests to the leader. Once
  *       the lead reaches one timeout, well before the vote, it forwards each request without delay.
@@ -84,6 +86,7 @@ public final class LeaderSpeed {
   private final int majority;
   private final LongSupplier oldestRequest;
   private final Timeout timeout;
+  private final Pace pace;
   private final Listener listener;
 
   /** By memory, from 0: the duration of the last round trip, and the start of the current one. */
@@ -123,7 +126,7 @@ public final class LeaderSpeed {
    *     {@link Long#MAX_VALUE}. At the leader it is the oldest entry without a certificate
    */
   public LeaderSpeed(
-      Context context, Timeout timeout, LongSupplier oldestRequest, Listener listener) {
+      Context context, Timeout timeout, Pace pace, LongSupplier oldestRequest, Listener listener) {
     config = context.config();
     memories = context.memories();
     clock = context.clock();
@@ -133,6 +136,7 @@ public final class LeaderSpeed {
     majority = context.majority();
     this.oldestRequest = oldestRequest;
     this.timeout = timeout;
+    this.pace = pace;
     this.listener = listener;
     allowed = config.promptNanos();
     took = new long[context.process().memories()];
@@ -151,6 +155,7 @@ public final class LeaderSpeed {
     late = 0;
     oldest = Long.MAX_VALUE;
     voted = false;
+    pace.entered();
     watch();
   }
 
@@ -192,12 +197,16 @@ public final class LeaderSpeed {
     long age = oldest < Long.MAX_VALUE ? looked - oldest : 0;
     // The time for which this process itself has stood still does not count against the leader.
     long lateTime = doublings == DOUBLINGS_MAX ? 0 : Math.max(0, late - overdue);
+    boolean onlyStarved = 2 * lateTime <= pause;
+    if (pace.sample(roundTrip()) && doublings < DOUBLINGS_MAX) {
+      lateTime = Math.max(lateTime, pause - overdue);
+    }
     late = 0;
     allowed = Math.max(config.promptNanos(), ROUND_TRIPS * roundTrip()) << doublings;
     if (lateTime > 0 || age > config.promptNanos() << doublings) {
       measure();
     }
-    fast = age <= allowed / 4 ? fast + 1 : Math.max(0, fast - 1);
+    fast = age <= allowed / 4 && lateTime < pause / 2 ? fast + 1 : Math.max(0, fast - 1);
     if (fast == LEAD_TO_HALVE) {
       allow(Math.max(0, doublings - 1));
     }
@@ -211,14 +220,15 @@ public final class LeaderSpeed {
     if (!voted && before < toSpread && lead >= toSpread) {
       listener.spread();
     } else if (!voted && lead == toVote) {
-      tooSlow();
+      tooSlow(onlyStarved);
     }
     watch();
   }
 
-  private void tooSlow() {
+  private void tooSlow(boolean onlyStarved) {
     if (firstVote > 0 && status.epoch() - firstVote >= sets.cycle()) {
-      allow(doublings + 1);
+      pace.suspend();
+      allow(onlyStarved ? doublings : doublings + 1);
       lead = 0;
       return;
     }

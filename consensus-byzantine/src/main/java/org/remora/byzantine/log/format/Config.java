@@ -86,6 +86,11 @@ public record Config(
     return Math.max(1, patienceNanos / 64);
   }
 
+  /** The delay that never counts as slow, however fast the machines are: 1/256 of the timeout. */
+  public long jitterNanos() {
+    return Math.max(1, patienceNanos / 256);
+  }
+
   /** The pause before a memory or process that could not help is asked again. */
   public long pauseNanos() {
     return Math.max(1, patienceNanos / 32);

@@ -117,7 +117,7 @@ public final class Learner {
     Session carrier = new Session(transport);
     int needed = rules.equalAnswers(config.faults());
     int commandBytes = config.commandBytes() - proofs.keyBytes();
-    Exchanges exchanges = new Exchanges(config, clock, carrier, needed, commandBytes);
+    Exchanges exchanges = new Exchanges(config, clock, carrier, rules, commandBytes);
     executor = new RequestExecutor(config, rules, process.signer(), machine, new Results());
     submissions = new Submissions(config, clock, rules, exchanges, this::rejected);
     sources = new Sources(config, clock, carrier, needed, this::rejected, submissions::resend);

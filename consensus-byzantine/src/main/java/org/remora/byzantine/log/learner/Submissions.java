@@ -318,7 +318,7 @@ public final class Submissions {
     }
     submission.timer =
         clock.after(
-            Math.max(1, config.promptNanos() / 2),
+            config.jitterNanos(),
             () -> {
               askAll();
               resendLater(number, submission);

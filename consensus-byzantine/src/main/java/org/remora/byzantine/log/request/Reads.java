@@ -3,6 +3,7 @@ package org.remora.byzantine.log.request;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Status;
@@ -10,6 +11,7 @@ import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.memory.ReadIndex;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.byzantine.log.rules.Detour;
 import org.remora.byzantine.log.state.History;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Clock;
@@ -24,7 +26,8 @@ import org.remora.memory.Value;
  *
  * <p>A Byzantine leader can write entries that are never decided, and the queries would then wait
  * for ever. So if an answer takes too long, or a new epoch begins, the queries are appended to the
- * log like commands.
+ * log like commands. After such a wait the next rounds are appended at once ({@link Detour}). Each
+ * is a request, so its delay counts against the leader.
  */
 public final class Reads {
   private final Context context;
@@ -36,6 +39,8 @@ public final class Reads {
   private final RequestExecutor executor;
   private final RequestPool requests;
   private final Failures failures;
+  private final LongSupplier limit;
+  private final Detour detour = new Detour();
 
   /** Questions that arrived after the current round began. */
   private final List<Question> waiting = new ArrayList<>();
@@ -57,13 +62,21 @@ public final class Reads {
   /** Whether the current round is to be ordered as soon as there is room for a request. */
   private boolean awaitsRoom;
 
-  /** The reads of one replica. It orders late ones through {@code requests}. */
+  /** The number of requests for rounds that are not applied yet. */
+  private int placing;
+
+  /**
+   * The reads of one replica. It orders late ones through {@code requests}. {@code limit} supplies
+   * the nanoseconds in which a correct leader gets an entry decided.
+   */
   public Reads(
       Context context,
       History history,
       RequestExecutor executor,
       RequestPool requests,
-      Failures failures) {
+      Failures failures,
+      LongSupplier limit) {
+    this.limit = limit;
     this.context = context;
     config = context.config();
     clock = context.clock();
@@ -133,20 +146,44 @@ public final class Reads {
     if (readIndex == null) {
       readIndex = new ReadIndex(context, history);
     }
+    long began = clock.now();
     readIndex.begin(
         index -> {
           if (index == ReadIndex.NOTHING) {
             order();
           } else {
             reach = index;
+            awaitEntries(clock.now() - began);
             decided();
           }
         });
+    // A look may answer its round first, so requests could pile up while the log stands.
+    if (placing < 2 && detour.take()) {
+      order();
+    }
+  }
+
+  /** A look has ended after so many nanoseconds. The entries that it has found may be junk. */
+  private void awaitEntries(long looked) {
+    long wait = Math.max(looked, limit.getAsLong() - looked);
+    if (timer != null && history.decided().index < reach && rules.ordersLateReads()) {
+      timer.cancel();
+      timer =
+          clock.after(
+              Math.max(1, Math.min(wait, config.patienceNanos() / 2 - looked)),
+              () -> {
+                detour.tried(false);
+                order();
+              });
+    }
   }
 
   /** More entries are decided and applied here. */
   public void decided() {
     if (!asked.isEmpty() && history.decided().index >= reach) {
+      if (timer != null) {
+        detour.tried(true);
+      }
       answer();
     } else if (awaitsRoom) {
       order();
@@ -184,6 +221,7 @@ public final class Reads {
     var unused =
         placed.whenComplete(
             (place, failure) -> {
+              placing--;
               if (number != round || asked.isEmpty()) {
                 return; // The round was answered meanwhile.
               }
@@ -194,6 +232,7 @@ public final class Reads {
                 begin();
               }
             });
+    placing++;
     requests.append(Value.BOTTOM, placed);
   }
 

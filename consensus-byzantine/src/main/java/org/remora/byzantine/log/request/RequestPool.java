@@ -58,6 +58,9 @@ public final class RequestPool {
   /** So many bytes of requests can be repeated in each timeout without harm to a thin link. */
   private static final int COPIED_BYTES = 2 * 1024;
 
+  /** While at most so many bytes wait, new requests are spread for the sake of a late replica. */
+  private static final int HELPED_BYTES = 2 * COPIED_BYTES;
+
   /** Watches the requests. */
   public interface Listener {
     /** Whether a new request is spread without waiting; {@code own} if it is this process's. */
@@ -65,6 +68,15 @@ public final class RequestPool {
 
     /** A request has begun to wait. */
     void added();
+
+    /** The bytes of the entries that are decided here. */
+    long decidedBytes();
+
+    /** A request was applied. It has waited since a time, at which so many bytes were decided. */
+    void waited(int sender, long since, long bytesThen);
+
+    /** Whether some replica has reported late requests. */
+    boolean isAnyLate();
   }
 
   private final Config config;
@@ -156,6 +168,9 @@ public final class RequestPool {
     int asked;
 
     long since;
+
+    /** {@link Listener#decidedBytes} when it arrived. */
+    long bytesThen;
 
     /** Whether this process, as leader of the current epoch, has put the request into an entry. */
     boolean appended;
@@ -253,8 +268,14 @@ public final class RequestPool {
     Waiting waiting = new Waiting(request, source, held.cost(request), answer, clock.now());
     known.put(id(request), waiting);
     held.add(source, waiting.bytes);
-    waiting.spreads = listener.spreadsAtOnce(answer != null) ? 1 : 0;
-    if (!status.leads() && (answer != null || waiting.spreads > 0)) {
+    waiting.bytesThen = listener.decidedBytes();
+    // The leader may ignore the late replica. Many copies would add to an overload, though.
+    boolean helps =
+        listener.isAnyLate() && held.bytes() <= HELPED_BYTES && rules.forwardsForTheLate();
+    boolean isLate = listener.spreadsAtOnce(answer != null);
+    waiting.spreads = helps || isLate ? 1 : 0;
+    // A late leader needs the votes of followers, which judge by the requests that they know.
+    if (status.leads() ? answer != null && isLate : answer != null || waiting.spreads > 0) {
       unsent.add(waiting);
       send();
     }
@@ -483,6 +504,9 @@ public final class RequestPool {
     Waiting waiting = remove(id(request));
     if (waiting == null) {
       return;
+    }
+    if (!status.leads()) {
+      listener.waited(request.client(), waiting.since, waiting.bytesThen);
     }
     if (waiting.answer == null) {
       reply(waiting);

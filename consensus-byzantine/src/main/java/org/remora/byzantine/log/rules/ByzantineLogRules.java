@@ -386,6 +386,70 @@ public class ByzantineLogRules {
   }
 
   /**
+   * Whether a leader whose ring is full judges the other actives unasked. Otherwise one of them
+   * could throttle the commands of the leader, for which no other replica waits.
+   */
+  public boolean judgesAFullRing() {
+    return true;
+  }
+
+  /**
+   * Whether a client orders a read soon after n − f replicas have disagreed. Otherwise a silent
+   * replica delays by a timeout each read that meets a command.
+   */
+  public boolean ordersDisputedReads() {
+    return true;
+  }
+
+  /**
+   * Whether a client asks all replicas after an active has answered late. Otherwise that active
+   * could delay each call by 1/64 of the timeout.
+   */
+  public boolean avoidsSlowActives() {
+    return true;
+  }
+
+  /**
+   * Whether a read is ordered as soon as the entries that it waits for are late. Otherwise junk in
+   * the ring delays each read by half of the timeout.
+   */
+  public boolean ordersLateReads() {
+    return true;
+  }
+
+  /**
+   * Whether all replicas forward new requests while one of them is late. Otherwise a leader could
+   * ignore one replica, and serve the others.
+   */
+  public boolean forwardsForTheLate() {
+    return true;
+  }
+
+  /**
+   * Whether a replica compares the requests of each sender with its own pace. Otherwise a leader
+   * could delay each request by 1/32 of the timeout.
+   */
+  public boolean judgesEachSender() {
+    return true;
+  }
+
+  /**
+   * Whether a replica passes on the certificates that it receives. Otherwise an active could keep
+   * the leader content with certificates, and give the others nothing.
+   */
+  public boolean relaysWhatIsRelayed() {
+    return true;
+  }
+
+  /**
+   * Whether a late replica fetches the entries of a relayed certificate at once. Otherwise a leader
+   * that sends it nothing delays each of its decisions by half of the timeout.
+   */
+  public boolean fetchesWhatIsRelayed() {
+    return true;
+  }
+
+  /**
    * Whether a replica wishes past the epochs with a silent active. Otherwise f crashes can cost one
    * timeout for each set of f + 1 replicas.
    */
