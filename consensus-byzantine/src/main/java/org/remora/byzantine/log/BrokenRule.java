@@ -259,6 +259,14 @@ public enum BrokenRule {
           return false;
         }
       }),
+  /** After its help has ended, a replica asks again only with a lead of a whole timeout. */
+  FORGET_THE_HELP(
+      new ByzantineLogRules() {
+        @Override
+        public boolean asksAgainAtOnce() {
+          return false;
+        }
+      }),
   /** A leader judges the other actives only when a follower is late. */
   BEAR_A_FULL_RING(
       new ByzantineLogRules() {

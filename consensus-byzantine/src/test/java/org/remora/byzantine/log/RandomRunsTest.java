@@ -132,6 +132,7 @@ class RandomRunsTest {
         "KEEP_ALL_REQUESTS",
         "KEEP_CERTIFICATES",
         "TRUST_THE_ACTIVES",
+        "FORGET_THE_HELP",
         "BEAR_A_FULL_RING",
         "AWAIT_ALL_ANSWERS",
         "ASK_SLOW_ACTIVES",

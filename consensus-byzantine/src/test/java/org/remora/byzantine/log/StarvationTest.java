@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.remora.byzantine.log.StarvedRun.Lie;
 import org.remora.byzantine.log.core.Core;
 import org.remora.byzantine.log.format.Message;
@@ -164,6 +165,12 @@ class StarvationTest {
                 (to, kind) -> to == 3 ? NEVER : kind == Kind.SIGNED ? 8 : 0,
                 NEVER,
                 StarvationTest::certifyToTheLeader)),
+        arguments(
+            BrokenRule.FORGET_THE_HELP,
+            1,
+            "command at client",
+            5,
+            late((to, kind) -> to == 3 ? 24 : 0, NEVER)),
         arguments(BrokenRule.IGNORE_THE_PACE, 1, "command at client", 8, late((to, kind) -> 24, 0)),
         arguments(
             BrokenRule.IGNORE_THE_PACE, 2, "command at client", 8, late((to, kind) -> 24, NEVER)),
@@ -275,5 +282,12 @@ class StarvationTest {
     assertThat(disputedRead(ByzantineLogRules.KEPT)).isLessThanOrEqualTo(16);
     assertThat(disputedRead(BrokenRule.AWAIT_ALL_ANSWERS.rules()))
         .isGreaterThan(StarvedRun.TIMEOUT);
+  }
+
+  /** In these runs the help for a late replica once paused for long, or came late. */
+  @ParameterizedTest
+  @ValueSource(longs = {58, 339, 352})
+  void earlierFindingsStayMended(long seed) {
+    check(Liar.STARVES, seed);
   }
 }

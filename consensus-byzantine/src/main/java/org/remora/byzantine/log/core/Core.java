@@ -314,6 +314,11 @@ public final class Core {
     }
 
     @Override
+    public boolean isHelped() {
+      return epoch.relay.isHelped() && context.rules().asksAgainAtOnce();
+    }
+
+    @Override
     public void vote() {
       votes.timedOut();
     }
@@ -332,6 +337,9 @@ public final class Core {
     @Override
     public void late() {
       epoch.signatures.show();
+      if (epoch.hasFullRing()) {
+        epoch.relay.ask();
+      }
       requests.spread();
       checkpoints.repeat();
     }

@@ -87,6 +87,11 @@ public final class CertificateRelay {
     return last > 0 && clock.now() < last;
   }
 
+  /** Whether this process has asked in this epoch, and its request or another is in force. */
+  public boolean isHelped() {
+    return until[context.self()] > 0 && isAsked();
+  }
+
   /** Asks all processes for certificates, this one included; at most once within a timeout. */
   public void ask() {
     long own = until[context.self()];
@@ -156,7 +161,7 @@ public final class CertificateRelay {
   /** The leader is not asked: if it is correct, its proposals are under way already. */
   private boolean fetchesFrom(int process) {
     return process != context.status().leader()
-        && clock.now() < until[context.self()]
+        && isHelped()
         && context.rules().fetchesWhatIsRelayed();
   }
 

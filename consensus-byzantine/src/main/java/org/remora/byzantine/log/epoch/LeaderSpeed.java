@@ -73,6 +73,9 @@ public final class LeaderSpeed {
     /** Asks the other processes for certificates. */
     void askForCertificates();
 
+    /** Whether this process has asked, and the others still help it or another one. */
+    boolean isHelped();
+
     /** Votes to leave the epoch. */
     void vote();
   }
@@ -116,6 +119,9 @@ public final class LeaderSpeed {
   /** The epoch of the first vote with the current allowed delay; 0 if there was none. */
   private long firstVote;
 
+  /** The remaining samples after the end of help, in which a single late one renews it. */
+  private int probation;
+
   private boolean voted;
   private boolean sampling;
 
@@ -155,6 +161,7 @@ public final class LeaderSpeed {
     late = 0;
     oldest = Long.MAX_VALUE;
     voted = false;
+    probation = 0;
     pace.entered();
     watch();
   }
@@ -214,7 +221,7 @@ public final class LeaderSpeed {
     long toVote = TIMEOUTS_TO_VOTE * toSpread;
     long before = lead;
     lead = Math.max(0, Math.min(toVote, lead + 2 * lateTime - pause));
-    if (lead >= toSpread && lateTime > 0) {
+    if (relapses(2 * lateTime > pause) || (lead >= toSpread && lateTime > 0)) {
       listener.askForCertificates();
     }
     if (!voted && before < toSpread && lead >= toSpread) {
@@ -223,6 +230,21 @@ public final class LeaderSpeed {
       tooSlow(onlyStarved);
     }
     watch();
+  }
+
+  /** The help hides its cause. So this process finds out only afterwards whether that lasts. */
+  private boolean relapses(boolean isLate) {
+    if (listener.isHelped()) {
+      probation = SAMPLES;
+      return false;
+    }
+    if (probation == 0) {
+      return false;
+    }
+    if (probation-- == SAMPLES) {
+      pace.suspect();
+    }
+    return isLate;
   }
 
   private void tooSlow(boolean onlyStarved) {

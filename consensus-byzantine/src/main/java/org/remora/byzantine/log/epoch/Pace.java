@@ -126,6 +126,11 @@ public final class Pace {
     suspendedAt = clock.now();
   }
 
+  /** From now on, a sender is starved if its next request is slow. */
+  void suspect() {
+    Arrays.fill(excess, EXCESS - 1);
+  }
+
   void entered() {
     Arrays.fill(excess, 0);
     starved = false;

@@ -386,6 +386,14 @@ public class ByzantineLogRules {
   }
 
   /**
+   * Whether a replica that is late again when its help ends asks for more at once. Otherwise a liar
+   * could delay most requests if they are rare.
+   */
+  public boolean asksAgainAtOnce() {
+    return true;
+  }
+
+  /**
    * Whether a leader whose ring is full judges the other actives unasked. Otherwise one of them
    * could throttle the commands of the leader, for which no other replica waits.
    */
