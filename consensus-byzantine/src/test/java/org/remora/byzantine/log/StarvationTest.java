@@ -284,9 +284,9 @@ class StarvationTest {
         .isGreaterThan(StarvedRun.TIMEOUT);
   }
 
-  /** In these runs the help for a late replica once paused for long, or came late. */
+  /** In these runs the help for a late replica or learner once paused for long, or came late. */
   @ParameterizedTest
-  @ValueSource(longs = {58, 339, 352})
+  @ValueSource(longs = {58, 339, 352, 811})
   void earlierFindingsStayMended(long seed) {
     check(Liar.STARVES, seed);
   }

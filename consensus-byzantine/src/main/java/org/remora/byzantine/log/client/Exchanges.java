@@ -347,9 +347,6 @@ public final class Exchanges {
         }
       }
       if (open == 0) {
-        if (asked != all) {
-          detour.tried(clock.now() - since <= Math.max(config.jitterNanos(), SLOWER * fastest));
-        }
         boolean prompt = clock.now() - since <= config.promptNanos();
         first = prompt && Integer.bitCount(actives) > config.faults() ? actives : all;
         together = Math.max(1, config.entryBytes() / largest);
@@ -359,6 +356,10 @@ public final class Exchanges {
     /** A call has been stopped, or has moved to another request. */
     void left() {
       if (--open == 0) {
+        // Judged here, because a learner stops its calls when it has applied them, answered or not.
+        if (asked != all && heard != 0) {
+          detour.tried(clock.now() - since <= Math.max(config.jitterNanos(), SLOWER * fastest));
+        }
         openBytes -= request.length();
         cancel();
       }
