@@ -340,169 +340,49 @@ public enum BrokenRule {
         }
       }),
   /** A client believes the first answer. */
-  BELIEVE_ONE_ANSWER(
-      new ByzantineLogRules() {
-        @Override
-        public int equalAnswers(int faults) {
-          return 1;
-        }
-      }),
+  BELIEVE_ONE_ANSWER(BrokenClientRules.BELIEVE_ONE_ANSWER),
   /** A client takes the highest session number from one replica. */
-  NUMBER_FROM_ONE(
-      new ByzantineLogRules() {
-        @Override
-        public int equalNumbers(int faults) {
-          return 1;
-        }
-      }),
+  NUMBER_FROM_ONE(BrokenClientRules.NUMBER_FROM_ONE),
 
   /** A new session has the next number, without a random step. */
-  TAKE_THE_NEXT_NUMBER(
-      new ByzantineLogRules() {
-        @Override
-        public boolean stepsAtRandom() {
-          return false;
-        }
-      }),
+  TAKE_THE_NEXT_NUMBER(BrokenClientRules.TAKE_THE_NEXT_NUMBER),
 
   /** A client repeats the commands of an ended session in its next one. */
-  REPEAT_ENDED_COMMANDS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean failsEndedCommands() {
-          return false;
-        }
-      }),
+  REPEAT_ENDED_COMMANDS(BrokenClientRules.REPEAT_ENDED_COMMANDS),
 
   /** Freeing the session numbers also frees the numbers of requests. */
-  FREE_REQUEST_NUMBERS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean raisesTheBase() {
-          return false;
-        }
-      }),
+  FREE_REQUEST_NUMBERS(BrokenClientRules.FREE_REQUEST_NUMBERS),
 
   /** A client's session that has ended begins anew when an old request of it arrives. */
-  REOPEN_SESSIONS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean endsSessionsForGood() {
-          return false;
-        }
-      }),
+  REOPEN_SESSIONS(BrokenClientRules.REOPEN_SESSIONS),
   /** A request counts as proven only if this replica's table of clients has its key. */
-  PROVE_BY_THE_TABLE(
-      new ByzantineLogRules() {
-        @Override
-        public boolean provesWithoutTheTable() {
-          return false;
-        }
-      }),
+  PROVE_BY_THE_TABLE(BrokenClientRules.PROVE_BY_THE_TABLE),
   /** A request takes effect whichever key has signed it. */
-  APPLY_FOR_STRANGERS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean skipsStrangers() {
-          return false;
-        }
-      }),
+  APPLY_FOR_STRANGERS(BrokenClientRules.APPLY_FOR_STRANGERS),
   /** A replica checks the key of a question only on arrival, when it may be behind. */
-  READ_FOR_STRANGERS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean readsForClientsOnly() {
-          return false;
-        }
-      }),
+  READ_FOR_STRANGERS(BrokenClientRules.READ_FOR_STRANGERS),
   /** A replica keeps waiting for the requests of a key that was removed. */
-  WAIT_FOR_THE_REMOVED(
-      new ByzantineLogRules() {
-        @Override
-        public boolean dropsTheRemoved() {
-          return false;
-        }
-      }),
+  WAIT_FOR_THE_REMOVED(BrokenClientRules.WAIT_FOR_THE_REMOVED),
   /** Every client can change the table of clients. */
-  CHANGE_FOR_ANY_CLIENT(
-      new ByzantineLogRules() {
-        @Override
-        public boolean changesClientsForTheAdministrator() {
-          return false;
-        }
-      }),
+  CHANGE_FOR_ANY_CLIENT(BrokenClientRules.CHANGE_FOR_ANY_CLIENT),
   /** An added client may get the number of a removed one. */
-  REUSE_NUMBERS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean usesNumbersOnce() {
-          return false;
-        }
-      }),
+  REUSE_NUMBERS(BrokenClientRules.REUSE_NUMBERS),
   /** A new key makes the replicas forget the client's sessions. */
-  REKEY_ENDS_SESSIONS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean keepsSessionsWithANewKey() {
-          return false;
-        }
-      }),
+  REKEY_ENDS_SESSIONS(BrokenClientRules.REKEY_ENDS_SESSIONS),
   /** A successor begins with its founding clients, whatever the administrator has changed. */
-  FORGET_CLIENTS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean keepsClients() {
-          return false;
-        }
-      }),
+  FORGET_CLIENTS(BrokenClientRules.FORGET_CLIENTS),
   /** Unconfirmed results are kept whatever their size. */
-  KEEP_ALL_RESULTS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean limitsResults() {
-          return false;
-        }
-      }),
+  KEEP_ALL_RESULTS(BrokenClientRules.KEEP_ALL_RESULTS),
   /** Requests take effect after the one that ends the log. */
-  APPLY_AFTER_THE_END(
-      new ByzantineLogRules() {
-        @Override
-        public boolean endsForGood() {
-          return false;
-        }
-      }),
+  APPLY_AFTER_THE_END(BrokenClientRules.APPLY_AFTER_THE_END),
   /** Every client can end the log. */
-  END_FOR_ANY_CLIENT(
-      new ByzantineLogRules() {
-        @Override
-        public boolean endsForTheAdministrator() {
-          return false;
-        }
-      }),
+  END_FOR_ANY_CLIENT(BrokenClientRules.END_FOR_ANY_CLIENT),
   /** Replicas answer reads from the state at the end of the log. */
-  READ_AFTER_THE_END(
-      new ByzantineLogRules() {
-        @Override
-        public boolean leavesReadsToTheSuccessor() {
-          return false;
-        }
-      }),
+  READ_AFTER_THE_END(BrokenClientRules.READ_AFTER_THE_END),
   /** A log begins with any certified state of its predecessor. */
-  BEGIN_ANYWHERE(
-      new ByzantineLogRules() {
-        @Override
-        public boolean beginsWhereNamed() {
-          return false;
-        }
-      }),
+  BEGIN_ANYWHERE(BrokenClientRules.BEGIN_ANYWHERE),
   /** The sessions of clients end with the log, and begin anew in its successor. */
-  FORGET_SESSIONS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean keepsSessions() {
-          return false;
-        }
-      }),
+  FORGET_SESSIONS(BrokenClientRules.FORGET_SESSIONS),
   /** A memory answers a read in any epoch, as if the read had no tag. */
   READ_IN_ANY_EPOCH(
       new ByzantineLogRules() {
@@ -624,77 +504,23 @@ public enum BrokenRule {
         }
       }),
   /** A learner applies an entry that f replicas report, not f + 1. */
-  LEARN_FROM_ONE(
-      new ByzantineLogRules() {
-        @Override
-        public int reportsOfADecision(int faults) {
-          return faults;
-        }
-      }),
+  LEARN_FROM_ONE(BrokenClientRules.LEARN_FROM_ONE),
   /** A replica reports a history to learners as soon as it has its certificate. */
-  REPORT_CERTIFIED(
-      new ByzantineLogRules() {
-        @Override
-        public boolean reportsOnlyDecided() {
-          return false;
-        }
-      }),
+  REPORT_CERTIFIED(BrokenClientRules.REPORT_CERTIFIED),
   /** A learner does not check an entry against the reported hash. */
-  LEARN_ANY_ENTRY(
-      new ByzantineLogRules() {
-        @Override
-        public boolean checksLearnedEntries() {
-          return false;
-        }
-      }),
+  LEARN_ANY_ENTRY(BrokenClientRules.LEARN_ANY_ENTRY),
   /** A learner does not check the signatures of a checkpoint. */
-  LEARN_ANY_STATE(
-      new ByzantineLogRules() {
-        @Override
-        public boolean provesLearnedStates() {
-          return false;
-        }
-      }),
+  LEARN_ANY_STATE(BrokenClientRules.LEARN_ANY_STATE),
   /** A learner answers a request as soon as f + 1 replicas have. */
-  ANSWER_BEFORE_LEARNING(
-      new ByzantineLogRules() {
-        @Override
-        public boolean answersWhatItHasLearned() {
-          return false;
-        }
-      }),
+  ANSWER_BEFORE_LEARNING(BrokenClientRules.ANSWER_BEFORE_LEARNING),
   /** A learner always fetches entries from the same replica. */
-  KEEP_THE_SOURCE(
-      new ByzantineLogRules() {
-        @Override
-        public boolean leavesSlowSources() {
-          return false;
-        }
-      }),
+  KEEP_THE_SOURCE(BrokenClientRules.KEEP_THE_SOURCE),
   /** A replica serves learners whose key is not in the table of clients. */
-  FEED_STRANGERS(
-      new ByzantineLogRules() {
-        @Override
-        public boolean feedsClientsOnly() {
-          return false;
-        }
-      }),
+  FEED_STRANGERS(BrokenClientRules.FEED_STRANGERS),
   /** A replica accepts the ticket that a learner has signed for another replica. */
-  FEED_ANY_TICKET(
-      new ByzantineLogRules() {
-        @Override
-        public boolean checksTickets() {
-          return false;
-        }
-      }),
+  FEED_ANY_TICKET(BrokenClientRules.FEED_ANY_TICKET),
   /** A replica answers all polls of learners at once. */
-  FEED_WITHOUT_LIMIT(
-      new ByzantineLogRules() {
-        @Override
-        public boolean limitsLearners() {
-          return false;
-        }
-      }),
+  FEED_WITHOUT_LIMIT(BrokenClientRules.FEED_WITHOUT_LIMIT),
   /** A replica enters an epoch as soon as one memory has reached it. */
   ENTER_WITH_ONE_MEMORY(
       new ByzantineLogRules() {

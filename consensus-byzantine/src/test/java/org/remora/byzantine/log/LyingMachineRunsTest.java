@@ -17,7 +17,7 @@ class LyingMachineRunsTest {
   }
 
   @ParameterizedTest(name = "{0} replicas")
-  @CsvSource({"3, 30", "5, 4"})
+  @CsvSource({"3, 20", "4, 10", "5, 4"})
   void theOthersAgreeAndAnswerWhileWholeMachinesLie(int replicas, int runs) {
     assertThat(executions(replicas).withLyingMachines().run(Seeds.SEED, runs, System.out))
         .isEmpty();
@@ -38,9 +38,9 @@ class LyingMachineRunsTest {
   /** Takes the properties of {@link RandomRunsTest#campaign}. */
   @Search
   @ParameterizedTest(name = "{0} replicas")
-  @CsvSource({"3, 50000", "5, 10000"})
+  @CsvSource({"3, 40000", "4, 10000", "5, 10000"})
   void campaign(int replicas, int runs) {
-    assumeTrue(System.getProperty("remora.campaign.replicas", "3,5").contains("" + replicas));
+    assumeTrue(System.getProperty("remora.campaign.replicas", "3,4,5").contains("" + replicas));
     int count =
         Integer.getInteger("remora.runs", Integer.getInteger("remora.campaign.schedules", runs));
     assertThat(executions(replicas).withLyingMachines().run(Seeds.SEED, count, System.out))

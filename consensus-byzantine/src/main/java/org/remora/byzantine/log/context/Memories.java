@@ -320,13 +320,18 @@ public final class Memories {
   /** Describes the loss of a majority of the memories, for an operator; null if there is none. */
   public @Nullable String loss() {
     List<Integer> lost = those(memory -> client(memory).answeredIn() >= 0 && !counts(memory));
-    return clients.size() - lost.size() >= config.quorum(clients.size())
+    int spare = clients.size() - config.quorum(clients.size());
+    // Until a certificate is read, a replica with entries counts no memory, not even an intact one.
+    List<Integer> restarted =
+        lost.stream().filter(memory -> client(memory).hasRestarted()).toList();
+    return lost.size() <= spare
         ? null
         : "memories "
-            + lost
+            + (restarted.size() > spare ? restarted : lost)
             + " have lost their contents, and the others are no majority. The log decides nothing"
             + " more, because it could miss an answered command. Start these memories with their"
-            + " stores again, or restore a backup into a log with another 'run'";
+            + " stores again. If those are lost, stop the replicas, run 'remora client backup FILE"
+            + " --from-stores', and restore that backup into a new group";
   }
 
   /** The memories that lack earlier contents, and have not begun a new incarnation yet. */

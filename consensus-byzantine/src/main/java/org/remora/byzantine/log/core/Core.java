@@ -488,7 +488,8 @@ public final class Core {
               "the store of replica "
                   + context.self()
                   + " has entries of this log, but the memories know nothing of it. Start the"
-                  + " memories with their stores"));
+                  + " memories with their stores. If those are lost, run 'remora client backup FILE"
+                  + " --from-stores', and restore that backup into a new group"));
       return;
     }
     status.signedUpTo(highest);
