@@ -138,7 +138,9 @@ public final class BenchCommand implements Callable<Integer> {
       names = "--byzantine",
       description =
           "For 'bench log': also measures logs that tolerate a Byzantine replica. These are"
-              + " Remora's Byzantine log (three replicas), Hybster (three) and PBFT (four). Hybster"
+              + " Remora's Byzantine log with three trusted memories, the same with four of which"
+              + " one may lie ('untrusted'; not over rdma),"
+              + " Hybster (three replicas) and PBFT (four). Hybster"
               + " is measured twice: once with its trusted counters in the replicas' JVM, and once"
               + " with each counter in a separate JVM. Each log is measured with every transport"
               + " given in --over. With --durable, and over rdma, only Remora's is measured.")
@@ -327,7 +329,7 @@ public final class BenchCommand implements Callable<Integer> {
     for (LogSubjects.Way way : withoutCard(LogSubjects.Way.TCP)) {
       contenders.add(LogSubjects.durable(way, stateMib));
       if (byzantine) {
-        contenders.add(ByzantineSubject.durable(way));
+        ByzantineSubject.durable(way).forEach(contenders::add);
       }
     }
     return contenders;

@@ -40,6 +40,7 @@ class BenchCommandTest {
     assertThat(measured("--over local --byzantine"))
         .contains("Remora, local")
         .contains("Remora Byzantine log, n = 3")
+        .contains("Remora untrusted, n = 3", "Remora untrusted, n = 4")
         .contains("Hybster, n = 3")
         .contains("Hybster, counters apart")
         .contains("PBFT, n = 4");
@@ -52,7 +53,8 @@ class BenchCommandTest {
     Path disk = Files.createTempDirectory(Files.createDirectories(Path.of("target")), "disk");
     assertThat(measured("--durable --byzantine --state-mib 2 --directory " + disk))
         .contains("p99.9", "disk B/command", "resident MiB")
-        .contains("floor: forced echo", "Remora, TCP", "Remora Byzantine, tcp");
+        .contains(
+            "floor: forced echo", "Remora, TCP", "Remora Byzantine, tcp", "Remora untrusted, tcp");
     assertThat(disk).isEmptyDirectory();
     Files.delete(disk);
   }

@@ -55,8 +55,6 @@ public final class ByzantineSubject implements Subject {
 
   private static final String LIAR = "liar";
 
-  private static final int MEMORIES = 3;
-
   /** The key of the trusted counters. */
   private static final Value KEY = Value.of("key of the counters");
 
@@ -87,8 +85,10 @@ public final class ByzantineSubject implements Subject {
   }
 
   /** Our log alone, for a run with disks: the other protocols keep nothing there. */
-  public static Contender durable(Way way) {
-    return contender("Remora Byzantine", way, PROTOCOL, Protocol.FENCED);
+  public static Stream<Contender> durable(Way way) {
+    return Stream.of(
+        contender("Remora Byzantine", way, PROTOCOL, Protocol.FENCED),
+        contender("Remora untrusted", way, PROTOCOL, Protocol.UNTRUSTED));
   }
 
   /** Our log, whose first leader lies. */
@@ -104,25 +104,27 @@ public final class ByzantineSubject implements Subject {
         Map.of(option, value.name(), WAY, way.name()));
   }
 
-  /** A way to order the commands: its replicas and its clients. */
+  /** A way to order the commands: its replicas and its clients, by default those of our log. */
   private enum Protocol {
-    FENCED("Remora Byzantine log, n = 3") {
+    FENCED("Remora Byzantine log, n = 3", 3) {
       @Override
       ByzantineLog log() {
         return ByzantineLog.of(0, 3).withClients(1);
       }
-
+    },
+    UNTRUSTED("Remora untrusted, n = 3", 4) {
       @Override
-      Function<Value, CompletableFuture<Value>> join(ProcessContext process, StateMachine state) {
-        return log().join(process, state)::answer;
-      }
-
-      @Override
-      ByzantineClient client(ProcessContext process, int session, ClientLinks links) {
-        return new ByzantineClient(log(), 1, process.signer(), session, process.clock(), links);
+      ByzantineLog log() {
+        return FENCED.log().withLyingMemories(1);
       }
     },
-    HYBSTER("Hybster, n = 3") {
+    UNTRUSTED_FOUR("Remora untrusted, n = 4", 4) {
+      @Override
+      ByzantineLog log() {
+        return ByzantineLog.of(0, 4).withClients(1).withLyingMemories(1);
+      }
+    },
+    HYBSTER("Hybster, n = 3", 0) {
       @Override
       ByzantineLog log() {
         return Hybster.of(0, 3, 1).log();
@@ -139,7 +141,7 @@ public final class ByzantineSubject implements Subject {
         return new Hybster(log()).client(1, process.signer(), session, process.clock(), links);
       }
     },
-    HYBSTER_APART("Hybster, counters apart") {
+    HYBSTER_APART("Hybster, counters apart", 0) {
       @Override
       ByzantineLog log() {
         return HYBSTER.log();
@@ -157,7 +159,7 @@ public final class ByzantineSubject implements Subject {
         return HYBSTER.client(process, session, links);
       }
     },
-    PBFT("PBFT, n = 4") {
+    PBFT("PBFT, n = 4", 0) {
       @Override
       ByzantineLog log() {
         return Pbft.of(0, 4, 1).log();
@@ -175,8 +177,10 @@ public final class ByzantineSubject implements Subject {
     };
 
     final String title;
+    final int memories;
 
-    Protocol(String title) {
+    Protocol(String title, int memories) {
+      this.memories = memories;
       this.title = title;
     }
 
@@ -184,10 +188,14 @@ public final class ByzantineSubject implements Subject {
     abstract ByzantineLog log();
 
     /** Starts a replica. Returns how it answers clients. */
-    abstract Function<Value, CompletableFuture<Value>> join(
-        ProcessContext process, StateMachine state) throws IOException;
+    Function<Value, CompletableFuture<Value>> join(ProcessContext process, StateMachine state)
+        throws IOException {
+      return log().join(process, state)::answer;
+    }
 
-    abstract ByzantineClient client(ProcessContext process, int session, ClientLinks links);
+    ByzantineClient client(ProcessContext process, int session, ClientLinks links) {
+      return new ByzantineClient(log(), 1, process.signer(), session, process.clock(), links);
+    }
   }
 
   @Override
@@ -199,7 +207,7 @@ public final class ByzantineSubject implements Subject {
     Membership members = new Membership(keys.stream().map(PrivateKey::publicKey).toList());
     IntFunction<Signer> signers =
         p -> new Ed25519Signer(Ed25519.best(), p, keys.get(p - 1), members);
-    int memories = protocol == Protocol.FENCED ? MEMORIES : 0;
+    int memories = protocol.memories;
     String disk = options.get(DISK);
     SocketMachine.Settings sockets = SocketMachine.of(keys.size(), memories).signers(signers);
     if (disk != null) {
@@ -214,7 +222,7 @@ public final class ByzantineSubject implements Subject {
         };
     String liar = options.get(LIAR);
     machine = started;
-    if (protocol == Protocol.FENCED) {
+    if (memories > 0) {
       started.defineEverywhere(log.region());
     }
     for (int p = 1; p <= log.processes(); p++) {
