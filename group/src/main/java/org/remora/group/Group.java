@@ -13,6 +13,7 @@ import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Starts;
 import org.remora.group.config.Transport;
+import org.remora.group.config.Trust;
 import org.remora.memory.Host;
 import org.remora.socket.Endpoint;
 
@@ -172,7 +173,7 @@ public interface Group {
    * replicas or memories than may lie.
    */
   default String trusts() {
-    return Trust.of(this);
+    return Trust.of(this).line();
   }
 
   /** The settings with which the crash log begins. */

@@ -21,6 +21,7 @@ import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.GroupFile;
 import org.remora.group.config.Ownership;
 import org.remora.group.config.Starts;
+import org.remora.group.config.Trust;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
 import org.remora.log.SignedRequests;
@@ -280,7 +281,7 @@ public final class MemberStarter {
           self,
           group);
     }
-    if (group.lyingMemories() > 0 && !forTests && !Trust.crowdedHosts(group).isEmpty()) {
+    if (group.lyingMemories() > 0 && !forTests && !Trust.of(group).crowdedHosts().isEmpty()) {
       LOG.warn("replica {}: use this group for trials only. It trusts {}", self, group.trusts());
     } else if (group.lyingMemories() == 0 && withMemory && !forTests) {
       LOG.warn(

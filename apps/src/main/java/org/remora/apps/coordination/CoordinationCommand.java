@@ -186,6 +186,12 @@ public final class CoordinationCommand implements Callable<Integer> {
       if (export != null) {
         return export(new Export(export));
       }
+      if (group != null
+          && number != null
+          && liars.isEmpty()
+          && hosting.isOnlyMemory(file(group), number)) {
+        return hosting.runMemory(spec, file(group), number, json);
+      }
       return serve(config);
     } catch (IOException e) {
       throw new BadInputException(String.valueOf(e.getMessage()));
@@ -313,7 +319,8 @@ public final class CoordinationCommand implements Callable<Integer> {
       data.checkSource(directory == null ? null : directory.resolve("replica"));
       return service.start(alone(address, settings), directory);
     } else if (learner == null) {
-      return service.start(member(group), hosting.withMemory());
+      MemberStarter member = member(group);
+      return service.start(member, member.hostsMemory());
     }
     Group file = byzantine(group);
     LearnerFile named = LearnerFile.read(group, learner);
@@ -421,7 +428,7 @@ public final class CoordinationCommand implements Callable<Integer> {
       copy.restore(backups.capture().get(CAPTURE_MAX.toSeconds(), TimeUnit.SECONDS).parts());
     } catch (ExecutionException | TimeoutException | ClosedReplicaException e) {
       throw new IOException(
-          "nothing was exported; a majority of the memories must be running: " + e.getMessage(), e);
+          "nothing was exported; a quorum of the memories must be running: " + e.getMessage(), e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("nothing was exported: interrupted", e);

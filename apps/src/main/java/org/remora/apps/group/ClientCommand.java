@@ -578,7 +578,7 @@ public final class ClientCommand implements Runnable {
           if (waitReady) {
             client.awaitReady();
           }
-          GroupStatus status = GroupStatus.of(client, file.toleratesLies());
+          GroupStatus status = GroupStatus.of(client, file);
           if (json) {
             print(status::write);
           } else {

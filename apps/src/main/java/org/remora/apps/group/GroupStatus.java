@@ -10,22 +10,26 @@ import org.remora.admin.AdminClient.Confirmed;
 import org.remora.admin.AdminException;
 import org.remora.admin.LossJson;
 import org.remora.admin.text.JsonText;
+import org.remora.group.Group;
 
 /**
  * The result of {@code remora client status}.
  *
+ * @param group says whom it trusts, so that no replica has to be believed on that
  * @param replicas a JSON object for each replica
  * @param confirmed in a Byzantine group, the facts that f + 1 replicas report
  * @param liars the replicas that f + 1 replicas have proven Byzantine
  * @param lack why the answers are too few to say anything
  */
 record GroupStatus(
+    Group group,
     List<String> replicas,
     Optional<Confirmed> confirmed,
     List<Integer> liars,
     Optional<String> lack) {
-  static GroupStatus of(AdminClient client, boolean mayLie)
+  static GroupStatus of(AdminClient client, Group group)
       throws AdminException, InterruptedException {
+    boolean mayLie = group.toleratesLies();
     List<Optional<String>> statuses = client.statuses();
     List<String> all = new ArrayList<>();
     for (Optional<String> status : statuses) {
@@ -39,7 +43,7 @@ record GroupStatus(
     } else if (mayLie && confirmed.isEmpty()) {
       lack = Optional.of("too few replicas answer: all of them could be Byzantine");
     }
-    return new GroupStatus(all, confirmed, Confirmed.liars(statuses), lack);
+    return new GroupStatus(group, all, confirmed, Confirmed.liars(statuses), lack);
   }
 
   private static String noAnswer(int replica, String why) {
@@ -54,8 +58,8 @@ record GroupStatus(
   /** A JSON object for each line. */
   List<String> lines() {
     List<String> lines = new ArrayList<>(replicas);
-    if (confirmed.isPresent()) {
-      lines.add(JsonText.object(this::writeConfirmed));
+    if (group.toleratesLies()) {
+      lines.add(JsonText.object(this::writeSummary));
     }
     return lines;
   }
@@ -67,10 +71,10 @@ record GroupStatus(
       object.writeRawValue(each);
     }
     object.writeEndArray();
-    writeConfirmed(object);
+    writeSummary(object);
   }
 
-  private void writeConfirmed(JsonGenerator object) throws IOException {
+  private void writeSummary(JsonGenerator object) throws IOException {
     if (confirmed.isPresent()) {
       object.writeObjectFieldStart("confirmed");
       object.writeNumberField("leader", confirmed.get().leader());
@@ -79,5 +83,7 @@ record GroupStatus(
       LossJson.write("liars", liars, object);
       object.writeEndObject();
     }
+    object.writeStringField("trusts", group.trusts());
+    object.writeNumberField("lyingMemories", group.lyingMemories());
   }
 }

@@ -36,7 +36,7 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
    * @throws BadInputException if the hand-over is not possible
    */
   static HandOver of(Group file, Path next) {
-    OrderingLimits.refuseSuccessor(file);
+
     ByzantineGroup from = file.toleratesLies() ? ByzantineGroup.of(file) : null;
     if (from == null || from.log().administrator() == 0) {
       throw new BadInputException(
@@ -45,6 +45,9 @@ record HandOver(ByzantineGroup from, ByzantineGroup to, String name, OutputFile 
     }
     Group successor = Group.readAsWritten(next, null);
     ByzantineGroup to = successor.toleratesLies() ? ByzantineGroup.of(successor) : null;
+    if (successor.replicas().size() != file.replicas().size()) {
+      OrderingLimits.refuseSuccessor(file); // The channels' block policies count these orderers.
+    }
     if (to == null || !to.succeeds(from)) {
       throw new BadInputException(
           next

@@ -2,7 +2,9 @@ package org.remora.apps.group;
 
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Optional;
@@ -11,6 +13,7 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.admin.ServiceHost;
+import org.remora.admin.text.JsonText;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.Ending;
 import org.remora.apps.common.ExitCode;
@@ -20,6 +23,7 @@ import org.remora.group.Member;
 import org.remora.group.MemberStarter;
 import org.remora.group.config.Transport;
 import org.remora.memory.Names;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 
@@ -34,6 +38,13 @@ public final class Hosting {
           "Also hosts the memory that has this replica's number, so you need not start 'remora"
               + " memory' for it.")
   private boolean withMemory;
+
+  @Option(
+      names = "--auto-memory",
+      description =
+          "As --with-memory, if the group file gives that memory the replica's host, or an address"
+              + " of this machine.")
+  private boolean autoMemory;
 
   @Option(
       names = "--transport",
@@ -52,9 +63,9 @@ public final class Hosting {
 
   Hosting() {}
 
-  /** Whether {@code --with-memory} is given. */
+  /** Whether {@code --with-memory} or {@code --auto-memory} is given. */
   public boolean withMemory() {
-    return withMemory;
+    return withMemory || autoMemory;
   }
 
   /** Whether {@code --transport} is given. */
@@ -96,7 +107,53 @@ public final class Hosting {
           number,
           group.memories().size());
     }
-    return group.member(number).withMemory(withMemory);
+    MemberStarter member = group.member(number);
+    return member.withMemory(
+        withMemory || (autoMemory && (member.hostsMemory() || hasAddressOfMemory(group, number))));
+  }
+
+  /** A machine may have one name for its replica, and another for its memory. */
+  private static boolean hasAddressOfMemory(Group group, int number) {
+    if (number > group.memories().size()) {
+      return false;
+    }
+    try {
+      return NetworkInterface.getByInetAddress(
+              InetAddress.getByName(group.memories().get(number - 1).host()))
+          != null;
+    } catch (IOException e) {
+      // Not an error: a replica must start while the machine of a memory is gone.
+      LoggerFactory.getLogger(Hosting.class)
+          .warn("memory {} is taken to be on another machine: {}", number, e.toString());
+      return false;
+    }
+  }
+
+  /** Whether the command is to host the memory of a machine that has no replica. */
+  public boolean isOnlyMemory(Group group, int number) {
+    return withMemory()
+        && group.toleratesLies()
+        && number > group.replicas().size()
+        && number <= group.memories().size();
+  }
+
+  /** Runs the memory of a machine that has no replica, and returns the exit code. */
+  public int runMemory(CommandSpec spec, Group group, int number, boolean json) {
+    String listen = group.memories().get(number - 1).toString();
+    String line =
+        json
+            ? JsonText.object(
+                object -> {
+                  object.writeNumberField("memory", number);
+                  object.writeStringField("listen", listen);
+                })
+            : "memory " + number + " listens at " + listen + "; this machine has no replica";
+    try {
+      ServiceHost host = ServiceHost.start(group, number, newest -> newest.startMemory(number));
+      return run(spec, host, () -> Optional.of(line), false);
+    } catch (IOException e) {
+      throw new BadInputException(String.valueOf(e.getMessage()));
+    }
   }
 
   /**

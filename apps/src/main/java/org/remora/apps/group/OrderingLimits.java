@@ -22,7 +22,7 @@ final class OrderingLimits {
   static void refuseSuccessor(Group file) {
     if (appliesTo(file) && file.toleratesLies()) {
       throw new BadInputException(
-          "a Byzantine ordering service cannot change its log's members, keys or sizes; move its"
+          "a Byzantine ordering service cannot change its orderers; move its"
               + " channels to a new group, as ORDERING.md describes. Its clients are set in each"
               + " channel's configuration");
     }

@@ -102,8 +102,12 @@ public final class ReplicaCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     Group file = hosting.read(group, "store");
-    MemberStarter member = hosting.member(file, number);
+
     checkFaults(file.toleratesLies());
+    if (liar == null && hosting.isOnlyMemory(file, number)) {
+      return hosting.runMemory(spec, file, number, json);
+    }
+    MemberStarter member = hosting.member(file, number);
     StoreService store = new StoreService(file, number, restore, spec.commandLine().getErr());
     if (liar != null) {
       member.liar(Names.of(liar), store::machine);

@@ -151,7 +151,7 @@ public final class CertificatesCommand implements Callable<Integer> {
     return all.stream().filter(each -> names.isEmpty() || names.contains(each.name())).toList();
   }
 
-  private static List<String> hostsForClients(Group group, int replica) {
+  static List<String> hostsForClients(Group group, int replica) {
     return Stream.concat(group.clients(replica).stream(), group.admin(replica).stream())
         .filter(at -> at.isUnresolved() || !at.getAddress().isAnyLocalAddress())
         .map(InetSocketAddress::getHostString)
@@ -162,6 +162,10 @@ public final class CertificatesCommand implements Callable<Integer> {
     if (aliases != null) {
       return InitCommand.aliases("--aliases", aliases);
     }
+    return keptAliases(directory);
+  }
+
+  static List<String> keptAliases(Path directory) {
     Path kept = directory.resolve(NewGroup.ALIASES);
     return Files.exists(kept)
         ? InitCommand.aliases(kept.toString(), InputFile.read(kept, ALIASES_BYTES_MAX))

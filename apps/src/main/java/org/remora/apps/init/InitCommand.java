@@ -22,8 +22,10 @@ import org.remora.apps.common.CommandLineText;
 import org.remora.apps.common.ExitCode;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Version;
+import org.remora.byzantine.log.ByzantineLog;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
@@ -43,16 +45,28 @@ import picocli.CommandLine.Spec;
       "",
       "Examples:",
       "  remora init demo",
-      "  remora init chain --service ordering --byzantine",
+      "  remora init chain --service ordering --byzantine --members 4",
       "  remora init shop --hosts a.example,b.example,c.example --tls --data /var/lib/remora",
       "  remora init trial --transport rdma --cards 10.0.0.1",
       "  remora init fast --transport rdma --hosts a,b,c --cards 10.0.0.1,10.0.0.2,10.0.0.3 --tls",
-      "  remora init locks --service coordination --byzantine",
-      "  remora init bank --byzantine --hosts a,b,c --memory-hosts d,e,f --clients 2"
+      "  remora init locks --service coordination --byzantine --members 4",
+      "  remora init bank --byzantine --hosts a,b,c,d",
+      "  remora init trusting --byzantine --hosts a,b,c --memory-hosts d,e,f --clients 2"
     })
 public final class InitCommand implements Callable<Integer> {
   private static final int MEMBERS_MAX = 63;
   private static final int CLIENTS_MAX = 1_000;
+  private static final int BYZANTINE_MEMORIES_MAX = 29;
+  private static final List<String> SUCCESSOR_OPTIONS =
+      List.of(
+          "--succeeds",
+          "--byzantine",
+          "--hosts",
+          "--members",
+          "--lying-memories",
+          "--days",
+          "--aliases",
+          "--json");
 
   @Spec private CommandSpec spec;
 
@@ -85,8 +99,8 @@ public final class InitCommand implements Callable<Integer> {
       names = "--memory-hosts",
       paramLabel = "D,E,F",
       description =
-          "Other machines for the memories. Required with --byzantine and --hosts, because a"
-              + " machine that lies must not control a memory. With RDMA, name their cards.")
+          "Other machines for the memories. A Byzantine group trusts each of them, unless you give"
+              + " --lying-memories. With RDMA, name their cards.")
   private @Nullable String memoryHosts;
 
   @Option(
@@ -134,9 +148,35 @@ public final class InitCommand implements Callable<Integer> {
   @Option(
       names = "--byzantine",
       description =
-          "Tolerates f of 2f+1 replicas that lie. Implies --tls. A coordination service also gets"
-              + " the learner 'app'.")
+          "Tolerates f of 3f+1 machines that lie, so give at least 4. With 3 --members or with"
+              + " --memory-hosts, f of 2f+1 replicas may lie, but no memory. Implies --tls. A"
+              + " coordination service also gets the learner 'app'.")
   private boolean byzantine;
+
+  @Option(
+      names = "--replicas",
+      paramLabel = "N",
+      description =
+          "With --byzantine: only the first N machines run the service, and the others hold just a"
+              + " memory. 3 of 4 and 5 of 7 are enough. By default all run it.")
+  private @Nullable Integer replicas;
+
+  @Option(
+      names = "--lying-memories",
+      paramLabel = "B",
+      description =
+          "With --byzantine: how many of at least 3B+1 memories may lie; 0 trusts them all. By"
+              + " default as many as possible, but 0 with --memory-hosts.")
+  private @Nullable Integer lyingMemories;
+
+  @Option(
+      names = "--succeeds",
+      paramLabel = "FILE.yaml",
+      description =
+          "Writes the files that move this Byzantine group to memories that may lie. It keeps its"
+              + " replicas, clients and settings. --hosts names the machines of its replicas, and"
+              + " then further ones; with RDMA, their cards.")
+  private @Nullable Path succeeds;
 
   @Option(
       names = "--clients",
@@ -160,19 +200,31 @@ public final class InitCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    NewGroup group = group();
+    Predecessor old = succeeds == null ? null : new Predecessor(succeeds);
+    NewGroup group = old == null ? group() : successor(old);
     Duration lifetime = lifetime(days);
     checkUnused(group);
     List<String> written;
     try (NewFiles files = new NewFiles(directory)) {
-      group.write(files, lifetime, aliases("--aliases", aliases));
+      if (old == null) {
+        group.write(files, lifetime, aliases("--aliases", aliases));
+      } else {
+        old.writeSuccessor(group, files, lifetime, aliases("--aliases", aliases));
+      }
       written = files.keep();
     } catch (IOException e) {
       throw new BadInputException("cannot write to " + directory + ": " + OutputFile.reason(e));
     }
     PrintWriter out = spec.commandLine().getOut();
+    List<NewGroup.Machine> machines =
+        isLocal()
+            ? List.of()
+            : old == null ? group.machines() : Predecessor.machines(group, written);
     if (json) {
-      out.print(JsonText.line(object -> json(object, group, written)));
+      out.print(JsonText.line(object -> json(object, group, written, machines)));
+    } else if (old != null) {
+      old.report(out, directory, group, machines);
+      reportAuthority(out);
     } else {
       report(out, group);
     }
@@ -214,9 +266,11 @@ public final class InitCommand implements Callable<Integer> {
         data.isBlank() || data.matches("(?s).*\\p{C}.*"),
         "--data must be a path without control characters");
     refuseIf(
-        byzantine && !isLocal() && memoryHosts == null,
-        "--byzantine on several machines needs --memory-hosts: a replica that lies could corrupt a"
-            + " memory on its own machine");
+        (replicas != null || lyingMemories != null) && !byzantine,
+        "--replicas and --lying-memories need --byzantine");
+    refuseIf(
+        replicas != null && memoryHosts != null,
+        "give either --replicas or --memory-hosts, not both");
     List<String> ofReplicas = replicaHosts();
     List<String> ofCards = isOverRdma() ? cards(ofReplicas) : List.of();
     List<String> ofMemories = isOverRdma() ? ofCards : ofReplicas;
@@ -233,19 +287,90 @@ public final class InitCommand implements Callable<Integer> {
       ofCards.forEach(InitCommand::checkCard);
       ofMemories.forEach(InitCommand::checkCard);
     }
+    int serving = count("--replicas", replicas, ofReplicas.size(), ofReplicas.size());
+    int lying = byzantine ? lyingMemories(serving, ofMemories.size()) : 0;
     refuseIf(
-        byzantine && ofReplicas.size() < 3,
-        "--byzantine needs at least 3 replicas to tolerate one that lies");
+        service.equals("ordering")
+            && memoryHosts == null
+            && serving - NewOrderers.answersForGateway(serving) < lying,
+        "Fabric's gateway needs answers from %d of %d orderers, so %d machines could not fail; leave out --replicas"
+            .formatted(NewOrderers.answersForGateway(serving), serving, lying));
     return new NewGroup(
         service,
-        ofReplicas,
-        ofCards,
+        ofReplicas.subList(0, serving),
+        isOverRdma() ? ofCards.subList(0, serving) : ofCards,
         ofMemories,
-        isLocal() ? FreePorts.block(NewGroup.ports(ofReplicas.size())) : 0,
+        firstPort(ofMemories),
         tls || byzantine,
         byzantine ? count("--clients", clients, 1, CLIENTS_MAX) : 0,
+        lying,
         data,
         bind);
+  }
+
+  private int firstPort(List<String> ofMemories) {
+    return isLocal() ? FreePorts.block(NewGroup.ports(ofMemories.size())) : 0;
+  }
+
+  /** Checks the sizes of a Byzantine group, and returns how many of its memories may lie. */
+  private int lyingMemories(int serving, int memories) {
+    refuseIf(serving < 3, "--byzantine needs at least 3 replicas to tolerate one that lies");
+    refuseIf(
+        serving > ByzantineLog.PROCESSES_MAX || memories > BYZANTINE_MEMORIES_MAX,
+        "a Byzantine group has at most %d replicas and %d memories"
+            .formatted(ByzantineLog.PROCESSES_MAX, BYZANTINE_MEMORIES_MAX));
+    int most = (memories - 1) / 3;
+    // More lying memories than lying replicas would enlarge the quorum, and allow no further
+    // machine to lie.
+    int standard = memoryHosts == null ? Math.min(most, (serving - 1) / 2) : 0;
+    int lying = lyingMemories == null ? standard : lyingMemories;
+    refuseIf(
+        lying < 0 || lying > most,
+        "--lying-memories must be in 0..%d with %d memories, not %d"
+            .formatted(most, memories, lying));
+    refuseIf(
+        lying == 0 && succeeds != null,
+        "--succeeds needs at least 4 machines, and a memory that may lie");
+    refuseIf(
+        lying == 0 && !isLocal() && memoryHosts == null,
+        "a machine that lies controls its memory too, so --byzantine needs 4 machines and a memory"
+            + " that may lie, or it needs --memory-hosts that you trust");
+    return lying;
+  }
+
+  /** The old group's replicas, with a memory on each machine. */
+  private NewGroup successor(Predecessor old) {
+    for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
+      refuseIf(
+          !SUCCESSOR_OPTIONS.contains(option.longestName()),
+          option.longestName()
+              + " cannot be combined with --succeeds, which keeps the group's settings");
+    }
+    refuseIf(members != null && hosts != null, "give either --members or --hosts, not both");
+    List<String> own = old.hosts();
+    int enough = Math.max(own.size(), 3 * ((own.size() - 1) / 2) + 1);
+    List<String> all =
+        hosts == null
+            ? Collections.nCopies(count("--members", members, enough, MEMBERS_MAX), own.get(0))
+            : hosts("--hosts", hosts);
+    refuseIf(
+        Collections.indexOfSubList(all, own) != 0,
+        "the replicas stay where they are, so the machines (--hosts) must begin with "
+            + String.join(",", own));
+    if (old.group.isOverRdma()) {
+      all.forEach(InitCommand::checkCard);
+    }
+    return new NewGroup(
+        old.group.service().orElse("store"),
+        own,
+        old.group.isOverRdma() ? own : List.of(),
+        all,
+        firstPort(all),
+        true,
+        1,
+        lyingMemories(own.size(), all.size()),
+        data,
+        null);
   }
 
   private boolean isOverRdma() {
@@ -340,32 +465,33 @@ public final class InitCommand implements Callable<Integer> {
 
   private void report(PrintWriter out, NewGroup group) {
     String file = directory.resolve(NewGroup.FILE).toString();
-    int replicas = group.hosts().size();
+    int serving = group.hosts().size();
     out.printf(
         "Wrote %s: %s with %d %s. %s may %s.%n",
         file,
         group.isStore()
             ? "a key-value store"
             : group.isOrdering() ? "an ordering service" : "a coordination service",
-        replicas,
-        replicas == 1 ? "replica" : "replicas",
+        serving,
+        serving == 1 ? "replica" : "replicas",
         group.tolerated() == 0 ? "No machine" : group.tolerated() + " of them",
         byzantine ? "lie" : "fail");
+    out.println("It trusts " + group.trusts() + ".");
     if (isLocal()) {
       out.println("\nStart it on this machine, and use it from another terminal:");
       out.println("  " + CommandLineText.line(List.of("up", directory.toString())));
       out.println("  " + firstRequest(file, group.isStore()));
       if (byzantine) {
-        out.println("\nThis group is for trials: its memories run beside its replicas.");
+        out.println(
+            group.lyingMemories() > 0
+                ? "\nThis group is for trials: all its members and keys are on one machine."
+                : "\nThis group is for trials: its memories run beside its replicas."
+                    + "\nWith --members 4, a whole member may lie.");
       }
     } else {
       out.println("\nCopy these files from " + directory + " to each machine, with their paths.");
       out.println("Run the command there, in the directory that has " + NewGroup.FILE + ".");
-      for (NewGroup.Machine machine : group.machines()) {
-        out.println("\n" + machine.name());
-        out.println("  copy: " + String.join(" ", machine.files()));
-        out.println("  run:  remora " + machine.command());
-      }
+      group.machines().forEach(machine -> machine.print(out));
       if (!group.tls()) {
         out.println(
             isOverRdma()
@@ -389,14 +515,23 @@ public final class InitCommand implements Callable<Integer> {
     if (group.isOrdering()) {
       new NewOrderers(group).report(out, directory);
     }
-    if (group.tls()) {
+    if (byzantine && !isLocal()) {
       out.printf(
-          "%nCopy %s to no member: its key can certify anybody.%n"
-              + "It renews the certificates, which expire in %d days:%n  %s%n",
-          directory.resolve(NewGroup.AUTHORITY),
-          lifetime(days).toDays(),
-          CommandLineText.line(List.of("certificates", directory.toString())));
+          "%nCopy %s to no member: it is the administrator's key.%n",
+          directory.resolve("keys/client-1.pem"));
     }
+    if (group.tls()) {
+      reportAuthority(out);
+    }
+  }
+
+  private void reportAuthority(PrintWriter out) {
+    out.printf(
+        "%nCopy %s to no member: its key can certify anybody.%n"
+            + "It renews the certificates, which expire in %d days:%n  %s%n",
+        directory.resolve(NewGroup.AUTHORITY),
+        lifetime(days).toDays(),
+        CommandLineText.line(List.of("certificates", directory.toString())));
   }
 
   /** A command that uses a running group. */
@@ -405,21 +540,25 @@ public final class InitCommand implements Callable<Integer> {
         + (isStore ? " put colour red" : " status");
   }
 
-  private void json(JsonGenerator object, NewGroup group, List<String> written) throws IOException {
+  private void json(
+      JsonGenerator object, NewGroup group, List<String> written, List<NewGroup.Machine> machines)
+      throws IOException {
     object.writeStringField("group", directory.resolve(NewGroup.FILE).toString());
-    object.writeStringField("service", service);
-    object.writeStringField("transport", transport);
+    object.writeStringField("service", group.service());
+    object.writeStringField("transport", group.isOverRdma() ? "rdma" : "tcp");
     object.writeNumberField("replicas", group.hosts().size());
     object.writeNumberField("memories", group.memoryHosts().size());
     object.writeNumberField("tolerates", group.tolerated());
     object.writeBooleanField("tls", group.tls());
-    object.writeBooleanField("byzantine", byzantine);
+    object.writeBooleanField("byzantine", group.isByzantine());
+    object.writeNumberField("lyingMemories", group.lyingMemories());
+    object.writeStringField("trusts", group.trusts());
     strings(object, "files", written);
-    if (group.isOrdering()) {
+    if (group.isOrdering() && succeeds == null) {
       new NewOrderers(group).json(object);
     }
     object.writeArrayFieldStart("machines");
-    for (NewGroup.Machine machine : isLocal() ? List.<NewGroup.Machine>of() : group.machines()) {
+    for (NewGroup.Machine machine : machines) {
       object.writeStartObject();
       object.writeStringField("name", machine.name());
       strings(object, "files", machine.files());

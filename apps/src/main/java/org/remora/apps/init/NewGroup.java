@@ -2,11 +2,13 @@ package org.remora.apps.init;
 
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.security.KeyPair;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -15,6 +17,7 @@ import org.remora.apps.group.LearnerFile;
 import org.remora.byzantine.keys.Membership;
 import org.remora.byzantine.keys.PrivateKey;
 import org.remora.byzantine.keys.PublicKey;
+import org.remora.group.config.Trust;
 import org.remora.socket.Endpoint;
 
 /**
@@ -27,6 +30,7 @@ import org.remora.socket.Endpoint;
  * @param firstPort of a block with each {@link Port} of each member; 0 for the same ports on every
  *     host
  * @param signingClients the number of clients of a Byzantine group; 0 for crash faults
+ * @param lyingMemories how many memories may lie
  * @param data the value of {@code directory} in the group file
  * @param bind the value of {@code bind} in the group file; null for none
  */
@@ -38,6 +42,7 @@ record NewGroup(
     int firstPort,
     boolean tls,
     int signingClients,
+    int lyingMemories,
     String data,
     @Nullable String bind) {
   static final String FILE = "group.yaml";
@@ -51,8 +56,8 @@ record NewGroup(
   private static final String LEARNER = "app";
   private static final String LEARNER_FILE = LearnerFile.FOLDER + "/" + LEARNER + ".yaml";
   private static final String KEY = "group.key";
-  private static final String KEYS = "keys";
-  private static final String MEMBERS = "members";
+  static final String KEYS = "keys";
+  static final String MEMBERS = "members";
   static final String MEMORIES = "memories";
 
   /** The names in the directory that a group may use. */
@@ -83,7 +88,13 @@ record NewGroup(
    *
    * @param command the arguments of {@code remora} there, in the directory with the files
    */
-  record Machine(String name, List<String> files, String command) {}
+  record Machine(String name, List<String> files, String command) {
+    void print(PrintWriter out) {
+      out.println("\n" + name);
+      out.println("  copy: " + String.join(" ", files));
+      out.println("  run:  remora " + command);
+    }
+  }
 
   boolean isByzantine() {
     return signingClients > 0;
@@ -123,10 +134,15 @@ record NewGroup(
     return Port.values().length * members + 1;
   }
 
-  /** The number of machines that may fail. */
+  /** The number of machines that may fail, or lie. */
   int tolerated() {
-    int memories = (memoryHosts.size() - 1) / 2;
+    int memories = lyingMemories > 0 ? lyingMemories : (memoryHosts.size() - 1) / 2;
     return Math.min(memories, isByzantine() ? (hosts.size() - 1) / 2 : hosts.size() - 1);
+  }
+
+  String trusts() {
+    return new Trust(isByzantine(), addresses(Port.REPLICA), addresses(Port.MEMORY), lyingMemories)
+        .line();
   }
 
   private List<String> hostsOf(Port port) {
@@ -140,7 +156,7 @@ record NewGroup(
   Endpoint address(Port port, int member) {
     String host = hostsOf(port).get(member - 1);
     if (firstPort > 0) {
-      int before = List.of(Port.values()).indexOf(port) * hosts.size();
+      int before = List.of(Port.values()).indexOf(port) * memoryHosts.size();
       return Endpoint.tcp(host, firstPort + before + member - 1);
     }
     // The clients of Fabric and of ZooKeeper expect their usual ports.
@@ -151,7 +167,15 @@ record NewGroup(
   /** Writes all files. The group file is the last, so that it never names a missing one. */
   void write(NewFiles files, Duration lifetime, List<String> aliases) throws IOException {
     if (tls) {
-      writeCertificates(files, lifetime, aliases);
+      writeCertificates(
+          files,
+          lifetime,
+          aliases,
+          Holder.all(
+              addresses(Port.REPLICA),
+              addresses(Port.MEMORY),
+              n -> List.of(hosts.get(n - 1)),
+              aliases));
     }
     if (hasKey()) {
       byte[] key = new byte[32];
@@ -161,12 +185,10 @@ record NewGroup(
     if (isByzantine()) {
       List<String> signers = new ArrayList<>(numbered("process", hosts.size()));
       signers.addAll(numbered("client", signingClients + (hasLearner() ? 1 : 0)));
-      writeKeys(files, signers, MEMBERS);
-      if (hasMemoryKeys()) {
-        writeKeys(files, numbered("memory", memoryHosts.size()), MEMORIES);
-      }
+      files.write(MEMBERS, new Membership(writeKeys(files, signers)));
+      writeMemoryKeys(files);
       if (hasLearner()) {
-        int last = firstPort + ports(hosts.size()) - 1;
+        int last = firstPort + ports(memoryHosts.size()) - 1;
         String port = firstPort > 0 ? "" + last : LearnerFile.CLIENTS_DEFAULT;
         files.write(LEARNER_FILE, LearnerFile.text(signingClients + 1, port));
       }
@@ -177,19 +199,26 @@ record NewGroup(
     files.write(FILE, yaml());
   }
 
-  /** Writes a private key for each signer, and the list of their public keys. */
-  private static void writeKeys(NewFiles files, List<String> signers, String list)
-      throws IOException {
+  void writeMemoryKeys(NewFiles files) throws IOException {
+    if (hasMemoryKeys()) {
+      files.write(
+          MEMORIES, new Membership(writeKeys(files, numbered("memory", memoryHosts.size()))));
+    }
+  }
+
+  /** Writes a private key for each signer, and returns their public keys. */
+  static List<PublicKey> writeKeys(NewFiles files, List<String> signers) throws IOException {
     List<PublicKey> keys = new ArrayList<>();
     for (String name : signers) {
       PrivateKey key = PrivateKey.generate();
       files.write(KEYS + "/" + name + ".pem", key);
       keys.add(key.publicKey());
     }
-    files.write(list, new Membership(keys));
+    return keys;
   }
 
-  private void writeCertificates(NewFiles files, Duration lifetime, List<String> aliases)
+  static void writeCertificates(
+      NewFiles files, Duration lifetime, List<String> aliases, List<Holder> holders)
       throws IOException {
     Instant now = Instant.now();
     Authority authority = Authority.create(now);
@@ -199,12 +228,7 @@ record NewGroup(
     if (!aliases.isEmpty()) {
       files.write(ALIASES, String.join(",", aliases) + "\n");
     }
-    for (Holder holder :
-        Holder.all(
-            addresses(Port.REPLICA),
-            addresses(Port.MEMORY),
-            n -> List.of(hosts.get(n - 1)),
-            aliases)) {
+    for (Holder holder : holders) {
       KeyPair pair = Authority.newKey();
       files.writeSecret(holder.keyFile(), Authority.text(pair));
       files.write(
@@ -221,7 +245,7 @@ record NewGroup(
         .toList();
   }
 
-  private static List<String> numbered(String kind, int count) {
+  static List<String> numbered(String kind, int count) {
     return IntStream.rangeClosed(1, count).mapToObj(number -> kind + "-" + number).toList();
   }
 
@@ -263,6 +287,9 @@ record NewGroup(
       if (service.equals("coordination")) {
         text.append("  limit-servers: true\n");
       }
+      if (lyingMemories > 0) {
+        text.append("  lying-memories: " + lyingMemories + " # only a successor can change it\n");
+      }
     }
     text.append("memories:\n");
     addresses(Port.MEMORY).forEach(at -> text.append("  - listen: ").append(at).append('\n'));
@@ -293,12 +320,15 @@ record NewGroup(
    */
   List<Machine> machines() {
     List<Machine> machines = new ArrayList<>();
-    boolean together = memoryHosts.equals(hostsOf(Port.REPLICA));
+    boolean together = Collections.indexOfSubList(memoryHosts, hostsOf(Port.REPLICA)) == 0;
     for (int n = 1; n <= hosts.size(); n++) {
       List<String> files =
           together ? memberNeeds("process-" + n, "memory-" + n) : memberNeeds("process-" + n);
       if (isByzantine()) {
         files.add(KEYS + "/process-" + n + ".pem");
+      }
+      if (together && hasMemoryKeys()) {
+        files.add(KEYS + "/memory-" + n + ".pem");
       }
       String command = (isStore() ? "replica" : service) + " --group " + FILE + " --number " + n;
       if (isOrdering()) {
@@ -308,7 +338,7 @@ record NewGroup(
       machines.add(
           new Machine(hosts.get(n - 1), files, together ? command + " --with-memory" : command));
     }
-    for (int n = 1; !together && n <= memoryHosts.size(); n++) {
+    for (int n = together ? hosts.size() + 1 : 1; n <= memoryHosts.size(); n++) {
       List<String> files = memberNeeds("memory-" + n);
       if (hasMemoryKeys()) {
         files.add(KEYS + "/memory-" + n + ".pem");

@@ -38,6 +38,11 @@ record NewOrderers(NewGroup group) {
     return List.of(OrderingModule.configName(number), BLOCK, folder(number));
   }
 
+  /** The quorum of Fabric's own BFT orderers, which its gateway also demands of these. */
+  static int answersForGateway(int orderers) {
+    return (orderers + (orderers - 1) / 3) / 2 + 1;
+  }
+
   private static String folder(int number) {
     return ORDERERS + "/orderers/o" + number + ".orderer.test";
   }

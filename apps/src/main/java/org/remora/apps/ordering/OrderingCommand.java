@@ -125,6 +125,9 @@ public final class OrderingCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     Group file = read();
+    if (!explain && hosting.isOnlyMemory(file, number)) {
+      return hosting.runMemory(spec, file, number, json);
+    }
     MemberStarter member = hosting.member(file, number);
     sources.forEach(OrderingCommand::checkSource);
     OrderingModule module = OrderingLoader.load();

@@ -170,6 +170,9 @@ final class Site {
               });
     }
     tuning.remove("rdma.answer-from"); // --durable decides that.
+    if (machines() <= 3 * group.lyingMemories()) {
+      tuning.remove("byzantine.lying-memories"); // The trial has memories only beside replicas.
+    }
     return tuning;
   }
 

@@ -38,6 +38,7 @@ import org.snakeyaml.engine.v2.api.LoadSettings;
 /** {@code remora init} and {@code remora certificates}. No member is started. */
 class InitCommandTest {
   private static final String HOSTS = "--hosts 127.0.0.1,127.0.0.2,127.0.0.3";
+  private static final String FOUR = HOSTS + ",127.0.0.4 --byzantine";
   private static final String RDMA = "--transport rdma --cards 127.0.1.1,127.0.1.2,127.0.1.3";
 
   @TempDir Path parent;
@@ -98,6 +99,12 @@ class InitCommandTest {
         "--hosts a,b,c --byzantine | needs --memory-hosts",
         "--hosts a,b,c --memory-hosts c,d,e --byzantine | c is in both",
         "--memory-hosts d | needs --hosts",
+        "--replicas 3 | need --byzantine",
+        "--byzantine --members 4 --replicas 5 | must be in 1..4",
+        "--byzantine --members 6 --lying-memories 2 | must be in 0..1",
+        "--byzantine --hosts a,b,c,d --lying-memories 0 | needs --memory-hosts",
+        "--byzantine --members 16 | at most 15 replicas",
+        "--byzantine --service ordering --members 7 --replicas 5 | from 4 of 5 orderers",
         "--transport unix | must be tcp or rdma",
         "--transport rdma | needs --cards",
         "--cards a | needs --transport rdma",
@@ -220,13 +227,17 @@ class InitCommandTest {
         "--tls",
         RDMA + " --service coordination --byzantine --memory-hosts 127.0.1.4",
         "--byzantine --clients 2 --memory-hosts 127.0.0.4",
+        FOUR + " --replicas 3",
+        FOUR + " --service coordination " + RDMA + ",127.0.1.4",
         "--service coordination --byzantine --memory-hosts 127.0.0.4"
       })
   void eachMachineGetsWhatItNeedsAndNoSecretOfAnother(String options) throws IOException {
     Map<?, ?> report =
         (Map<?, ?>)
             new Load(LoadSettings.builder().build())
-                .loadFromString(init(HOSTS + " --json " + options).out());
+                .loadFromString(
+                    init((options.startsWith(FOUR) ? "" : HOSTS + " ") + options + " --json")
+                        .out());
     assertThat((List<?>) report.get("files"))
         .map(String::valueOf)
         .containsExactlyInAnyOrderElementsOf(contents().keySet());
@@ -251,6 +262,45 @@ class InitCommandTest {
     assertThat(secrets).containsOnlyKeys("authority/ca.key", "certificates/client.key");
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--byzantine | the host of every memory: 1 of 3 replicas",
+        FOUR + " | no single machine: 1 of 4 replicas and 1 of 4 memories",
+        "--byzantine --members 6 | no single member: 2 of 6 replicas and 1 of 6 memories",
+        "--byzantine --members 7 --replicas 5 | no single member: 2 of 5 replicas and 2 of 7 memories",
+        "--byzantine --members 5 --lying-memories 0 | the host of every memory: 2 of 5 replicas",
+        HOSTS + " --byzantine --memory-hosts d,e,f,g | the host of every memory"
+      })
+  void saysWhomTheGroupTrusts(String options, String trusts) {
+    assertThat(init(options).out()).contains("\nIt trusts " + trusts);
+    assertThat(Group.read(directory.resolve("group.yaml")).trusts()).startsWith(trusts);
+  }
+
+  @Test
+  void theFilesOfASuccessorSufficeOnANewMachine() throws IOException {
+    Path old = parent.resolve("old/group.yaml");
+    Ran.remora("init --byzantine --memory-hosts 127.0.0.4 " + HOSTS, old.getParent().toString());
+    Files.writeString(old, Files.readString(old).replace("run: first", "run: 1.10"));
+    String succeeds = " --succeeds " + old;
+    assertRefused(Ran.remora("init" + succeeds, "" + directory), "must begin with 127.0.0.1,");
+    assertRefused(Ran.remora("init " + HOSTS + succeeds, "" + directory), "at least 4 machines");
+    assertRefused(Ran.remora("init --data x" + succeeds, "" + directory), "--data cannot be");
+    List<String> lines = init(FOUR + succeeds).lines();
+    Path there = parent.resolve("fourth");
+    for (String name :
+        lines.get(lines.indexOf("127.0.0.4") + 1).replace("  copy: ", "").split(" ", -1)) {
+      assertThat(name).doesNotContain("process", "authority", ".pem");
+      Files.createDirectories(there.resolve(name).getParent());
+      Files.copy(directory.resolve(name), there.resolve(name));
+    }
+    GroupFile next = GroupFile.read(there.resolve("group.yaml"));
+    assertThat(next.byzantine().succeeds(GroupFile.read(old).byzantine())).isTrue();
+    assertThat(next.trusts()).startsWith("no single machine");
+    loadCredentials(next, "remora memory --number 4 ");
+  }
+
   /** Reads all that this command would read. */
   private static void loadCredentials(GroupFile group, String command) {
     String number = command.replaceAll(".*--(?:number|client) (\\d+) .*", "$1");
@@ -261,6 +311,9 @@ class InitCommandTest {
     if (group.isOverRdma() && command.contains("--number")) {
       int before = isReplica ? 0 : group.replicas().size();
       group.byzantine().ofMember(before + Integer.parseInt(number));
+      if (command.contains("--with-memory")) {
+        group.byzantine().ofMember(group.replicas().size() + Integer.parseInt(number));
+      }
     }
     if (!command.startsWith("remora memory")) {
       assertThat(group.tls(isReplica ? "process-" + number : "client")).isPresent();

@@ -82,13 +82,22 @@ class OrderingCommandTest {
           client backup file                      | has no backup and restore
           client restore file                     | has no backup and restore
           client replace-replica 1                | move its channels to a new group
-          client hand-over next.yaml              | move its channels to a new group
+          client hand-over next.yaml              | next.yaml
           client add-client                       | move its channels to a new group
           client members add-replica 1            | move its channels to a new group
           client get colour                       | need the key-value store
           """)
   void aMistakeGetsOneLine(String command, String message) {
     assertRefused(Ran.remora(command, "--group", shared + "/group.yaml"), message);
+  }
+
+  @Test
+  void aSuccessorMustHaveTheSameOrderers() {
+    Ran.remora("init --byzantine --members 4", directory.toString());
+    assertRefused(
+        Ran.remora(
+            "client hand-over", directory + "/group.yaml", "--group", shared + "/group.yaml"),
+        "move its channels to a new group");
   }
 
   @Test

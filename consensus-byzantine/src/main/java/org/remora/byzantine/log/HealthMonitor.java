@@ -31,7 +31,7 @@ import org.remora.memory.Value;
  * passes if all of this holds:
  *
  * <ul>
- *   <li>The epoch has begun, and the steps of a linearizable read succeed. So a majority of the
+ *   <li>The epoch has begun, and the steps of a linearizable read succeed. So a quorum of the
  *       memories answers, and this replica has applied everything that they hold.
  *   <li>The leader answers, and f + 1 replicas in all: so many must sign an entry.
  *   <li>If requests were waiting, an entry was decided. A leader's earlier entries have a
@@ -429,7 +429,9 @@ final class HealthMonitor {
           hasSigners()
               ? Objects.requireNonNullElse(
                   core.context.memories().loss(),
-                  "it reaches no majority of the memories in its epoch"
+                  "it reaches no "
+                      + (config.lyingMemories() > 0 ? "quorum" : "majority")
+                      + " of the memories in its epoch"
                       + (core.context.memories().emptied().isEmpty()
                           ? ""
                           : ": " + String.join("; ", weakMemories())))

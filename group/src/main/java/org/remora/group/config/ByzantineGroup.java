@@ -326,6 +326,11 @@ public final class ByzantineGroup {
         && predecessor.members.equals(old.members);
   }
 
+  /** The first of this group's predecessors; this group if it has none. */
+  ByzantineGroup first() {
+    return predecessor == null ? this : predecessor.first();
+  }
+
   /** The file with the final state of the predecessor. */
   public Path stateFile() {
     return step == null ? settings.path("state") : Successions.file(step.before(), ".state");

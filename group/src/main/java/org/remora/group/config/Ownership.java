@@ -70,6 +70,11 @@ public final class Ownership {
     return byzantine == null ? "%08x".formatted(file.id()) : byzantine.region().name();
   }
 
+  /** As {@link #nameOf}, for files that a successor inherits. */
+  public static String firstNameOf(Group group) {
+    return group.toleratesLies() ? ByzantineGroup.of(group).first().region().name() : nameOf(group);
+  }
+
   /** The evidence that a group with an id has had a log; empty if there is none. */
   public static String foundedBefore(GroupFile file) {
     return file.id() != 0 && Files.exists(founded(file))

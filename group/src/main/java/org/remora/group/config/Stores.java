@@ -143,7 +143,10 @@ final class Stores {
     String advice = ". To keep everything, set 'directory' in " + top.file();
     if (answersFromRam && journals > 0) {
       return Optional.of(
-          "with 'answer-from: ram', memories reach the disk only at an orderly stop. If a majority of them crashes at once, "
+          "with 'answer-from: ram', memories reach the disk only at an orderly stop. If "
+              + (top.has("byzantine")
+                  ? "so many crash at once that no quorum is left, "
+                  : "a majority of them crashes at once, ")
               + (top.has("byzantine")
                   ? "the log cannot continue, and all commands since the last backup are lost"
                   : "the log can lose the last acknowledged commands, and may wait for 'remora client accept-loss'"));

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -223,6 +224,18 @@ public final class Successions {
   /** The replacement that has made this group; empty if there was none. */
   public static Optional<Replacement> replacement(Group group) {
     return Optional.ofNullable(GroupFile.of(group).step()).map(Step::replacement);
+  }
+
+  /**
+   * The notes that lead from its file to this group, by their paths relative to a client's file.
+   */
+  public static Map<String, Value> notes(Group group) {
+    Map<String, Value> notes = new TreeMap<>();
+    for (Step step = GroupFile.of(group).step(); step != null; step = step.before.step()) {
+      notes.put(
+          FOLDER + "/" + file(step.before, ".note").getFileName(), note(step.before).orElseThrow());
+    }
+    return notes;
   }
 
   /** Keeps the note of a group that has ended, durably, for a member. */

@@ -73,7 +73,7 @@ public final class AdminServer implements AutoCloseable {
     member.group().boundAdmin(member.number()).ifPresent(builder::listen);
     builder.page.add(member);
     member.stateLimit().ifPresent(builder::stateLimit);
-    if (member.log().toleratesLies() && SignedRoutes.areServedIn(member.group())) {
+    if (member.log().toleratesLies()) {
       SignedRoutes.of(member, builder.access).forEach(builder::route);
     }
     return builder;

@@ -180,7 +180,7 @@ public final class Orderer implements AutoCloseable {
     host.abort();
   }
 
-  /** The blocks and the ports. An ordering group has no successor, so the host runs them once. */
+  /** The blocks and the ports. Orderers follow no replacement, so the host runs them once. */
   @SuppressWarnings("NullAway.Init") // the host has called machine and open when its start returns
   private static final class Parts implements HostedService {
     final CompletableFuture<Orderer> orderer = new CompletableFuture<>();
@@ -218,7 +218,7 @@ public final class Orderer implements AutoCloseable {
       ledgers =
           Ledgers.open(
               settings.directory(),
-              Ownership.nameOf(group),
+              Ownership.firstNameOf(group),
               settings.reserveBytes(),
               certificates.forLedgers());
       files.add(ledgers);

@@ -61,7 +61,7 @@ public final class SignedRoutes {
   private static final Response NO_ANSWER_YET =
       Response.text(
           503,
-          "no answer yet: check that a majority of the memories and at least f + 1 replicas "
+          "no answer yet: check that a quorum of the memories and at least f + 1 replicas "
               + "are running, where f is the number of Byzantine replicas tolerated");
 
   /** Refuses the unsigned requests of a client that expects the crash log. */
@@ -111,13 +111,6 @@ public final class SignedRoutes {
       groups.put(Successions.label(each), each);
     }
     first = number + 1 - groups.size();
-  }
-
-  /**
-   * Whether a Byzantine group has these routes. Orderers have no signing clients, and no successor.
-   */
-  public static boolean areServedIn(Group group) {
-    return !group.service().orElse("").equals("ordering");
   }
 
   /** The routes of a running replica. */

@@ -1,0 +1,64 @@
+package org.remora.group.config;
+
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.remora.group.Group;
+import org.remora.socket.Endpoint;
+
+/**
+ * Says whom a group trusts. Members with the same host in their addresses share a machine.
+ *
+ * @param byzantine whether fewer than half of the replicas may lie
+ * @param lyingMemories how many memories may lie
+ */
+public record Trust(
+    boolean byzantine, List<Endpoint> replicas, List<Endpoint> memories, int lyingMemories) {
+  /** The trust of a group. */
+  public static Trust of(Group group) {
+    return new Trust(
+        group.toleratesLies(), group.replicas(), group.memories(), group.lyingMemories());
+  }
+
+  /** See {@link Group#trusts}. */
+  public String line() {
+    if (!byzantine) {
+      return "every machine: members may crash, but none may lie";
+    }
+    String liars = faults() + " of " + replicas.size() + " replicas";
+    if (lyingMemories == 0) {
+      return "the host of every memory: " + liars + " may lie, but no memory";
+    }
+    String bounds =
+        liars + " and " + lyingMemories + " of " + memories.size() + " memories may lie";
+    Set<String> crowded = crowdedHosts();
+    return crowded.isEmpty()
+        ? "no single machine: " + bounds
+        : "no single member: "
+            + bounds
+            + "; but more than that run on "
+            + String.join(" and ", crowded);
+  }
+
+  /** The hosts with more replicas or memories than may lie. Each of them can fork the log. */
+  public Set<String> crowdedHosts() {
+    Set<String> hosts = new TreeSet<>(withMoreThan(faults(), replicas));
+    hosts.addAll(withMoreThan(lyingMemories, memories));
+    return hosts;
+  }
+
+  private int faults() {
+    return (replicas.size() - 1) / 2;
+  }
+
+  private static List<String> withMoreThan(int most, List<Endpoint> members) {
+    List<String> hosts =
+        members.stream()
+            .map(at -> Objects.requireNonNullElse(at.host(), "localhost").toLowerCase(Locale.ROOT))
+            .toList();
+    return hosts.stream().filter(host -> Collections.frequency(hosts, host) > most).toList();
+  }
+}
