@@ -1,5 +1,6 @@
 package org.remora.tests.fabric;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -31,12 +32,29 @@ public final class DemoChannel {
       int blocks = channel.awaitBlocksWith(first, 1, sent).size();
       BatchTimeout timeout = BatchTimeout.newBuilder().setTimeout((100 + blocks) + "ms").build();
       channel.reconfigure(first, "BatchTimeout", timeout);
-      List<String> hashes = new ArrayList<>();
-      for (Block block : channel.commonChain(channel.orderers(), channel.height(first) - 1)) {
-        byte[] hash = Messages.sha256(List.of(Messages.der(block.getHeader()))).toByteArray();
-        hashes.add(HexFormat.of().formatHex(hash));
-      }
-      return hashes;
+      return hashes(channel.commonChain(channel.orderers(), channel.height(first) - 1));
     }
+  }
+
+  /**
+   * Orders one envelope at an orderer, and returns the hashes of its verified chain up to there.
+   */
+  public static List<String> order(Path directory, int port) throws Exception {
+    try (Channel channel = new Channel(Network.read(directory, "demo", List.of(port)))) {
+      Client orderer = channel.orderer(1);
+      channel.awaitBlock(orderer, 0);
+      int last =
+          channel.awaitBlocksWith(orderer, 1, List.of(channel.awaitAnyAccepted(orderer))).size();
+      return hashes(channel.commonChain(channel.orderers(), last));
+    }
+  }
+
+  private static List<String> hashes(List<Block> blocks) throws IOException {
+    List<String> hashes = new ArrayList<>();
+    for (Block block : blocks) {
+      byte[] hash = Messages.sha256(List.of(Messages.der(block.getHeader()))).toByteArray();
+      hashes.add(HexFormat.of().formatHex(hash));
+    }
+    return hashes;
   }
 }

@@ -42,6 +42,10 @@ final class MemberRun {
 
   private final Random random;
   private final int size;
+
+  /** The members, and after them a machine with only a memory, if there is one. */
+  private final int machines;
+
   private final History history;
   private final Workload workload;
   private final TestGroup<Member> group;
@@ -92,17 +96,22 @@ final class MemberRun {
 
   MemberRun(long seed, boolean byzantine) throws IOException {
     random = new Random(new SplittableRandom(seed).nextLong());
+    int layout = random.nextInt(16);
+    boolean untrusted = byzantine && layout >= 8;
     size =
-        switch (random.nextInt(16)) {
+        switch (layout) {
           case 0 -> 5;
           case 1 -> byzantine ? 3 : 1;
+          case 8, 9, 10, 11 -> untrusted ? 4 : 3;
           default -> 3;
         };
+    machines = untrusted ? 4 : size;
     workload = Workload.draw(random, size, byzantine);
     history = new History(workload);
     var builder = TestGroup.of(size, () -> made).seed(seed);
     if (byzantine) {
-      builder.byzantine();
+      builder.lyingMemories(untrusted ? 1 : 0);
+      story.add(size + " members on " + machines + " machines");
     }
     if (random.nextInt(3) == 0) {
       builder.productionSizes();
@@ -142,11 +151,15 @@ final class MemberRun {
   }
 
   private List<Integer> all() {
-    return IntStream.rangeClosed(1, size).boxed().toList();
+    return IntStream.rangeClosed(1, machines).boxed().toList();
+  }
+
+  private List<Integer> members() {
+    return all().subList(0, size);
   }
 
   private int any() {
-    return 1 + random.nextInt(size);
+    return 1 + random.nextInt(machines);
   }
 
   /** A time of any magnitude, from a ten-thousandth of the longest. */
@@ -163,10 +176,14 @@ final class MemberRun {
     if (stopping.remove(number) && machine.isRunning()) {
       group.stop(number);
     }
-    if (machine.isRunning() && group.member(number).failure().isEmpty()) {
+    // A lone memory is restarted whenever its disk may have stopped it.
+    if (machine.isRunning()
+        && (number > size
+            ? !badDisks.contains(number)
+            : group.member(number).failure().isEmpty())) {
       return;
     }
-    if (machine.isRunning()) {
+    if (machine.isRunning() && number <= size) {
       // A supervisor restarts a member that has stopped. Only its disk may be the cause.
       history.require(badDisks.contains(number), "stopped: " + group.member(number).failure());
     }
@@ -177,7 +194,11 @@ final class MemberRun {
             () -> cluster.spend(number == slowAtSnapshots ? Duration.ofSeconds(2) : snapshotTime));
     replicas.put(number, made);
     try {
-      group.restart(number);
+      if (number > size) {
+        group.restartMemory(number);
+      } else {
+        group.restart(number);
+      }
     } catch (IOException | RuntimeException e) {
       history.require(!machine.isRunning() || badDisks.contains(number), "no start: " + e);
       note("no start: " + e);
@@ -195,7 +216,7 @@ final class MemberRun {
       case KILL -> machine.kill();
       case KILL_AT_DISK -> atDisk(machine, machine::kill);
       case STOP -> {
-        if (machine.isRunning() && stopping.add(number)) {
+        if (number <= size && machine.isRunning() && stopping.add(number)) {
           // On the event loop it returns at once, so later faults can meet the stop half way.
           Member member = group.member(number);
           member.node().execute(member::close);
@@ -254,7 +275,7 @@ final class MemberRun {
   private void work() {
     Duration patience = upTo(5_000);
     for (int left = random.nextInt(random.nextInt(4) == 0 ? 40 : 5); left > 0; left--) {
-      int number = any();
+      int number = 1 + random.nextInt(size);
       if (cluster.machine(number).isRunning()) {
         CompletableFuture<?> request = random.nextInt(5) == 0 ? read(number) : submit(number);
         if (random.nextInt(4) > 0 && !cluster.runUntil(request::isDone, patience)) {
@@ -272,7 +293,7 @@ final class MemberRun {
     group.await(
         "a whole group",
         () ->
-            all().stream()
+            members().stream()
                 .allMatch(number -> group.member(number).log().summary().join().health().serves()));
     int slow = random.nextBoolean() ? group.leader().number() : any();
     Slowness kind = Slowness.values()[random.nextInt(Slowness.values().length)];
@@ -357,16 +378,16 @@ final class MemberRun {
     repair();
     all().forEach(number -> cluster.machine(number).onDisk((operation, path) -> {}));
     all().forEach(this::start);
-    for (int number : all()) {
+    for (int number : members()) {
       await("a command at member " + number, submit(number));
     }
     group.await("the end of all requests", () -> requests.stream().allMatch(Future::isDone));
-    for (int number : all()) {
+    for (int number : members()) {
       await("a read at member " + number, read(number));
     }
     assertThat(history.violations).isEmpty();
     Value expected = history.expectedState();
-    for (int number : all()) {
+    for (int number : members()) {
       assertThat(replicas.get(number).service.snapshot().equals(expected))
           .as("member %d has the state of the history", number)
           .isTrue();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.remora.tests.upgrade.GroupDirectory.remora;
 
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,8 +20,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.admin.ServiceHost;
 import org.remora.group.Group;
+import org.remora.group.Service;
 import org.remora.group.StoreReport;
+import org.remora.socket.Endpoint;
 import org.remora.tests.fabric.DemoChannel;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
@@ -125,6 +129,85 @@ class EarlierServicesTest {
     assertThat(run("Shop", "group.yaml", "milk", "1"))
         .isEqualTo(Collections.nCopies(3, "4 orders [tea, milk, coffee] [2, 2] [60, 3, 1]"));
     assertThat(intactStores(6)).isEqualTo(stores);
+  }
+
+  /** The second move has a predecessor and a replaced replica to carry along. */
+  @Test
+  void theStoreMovesToFourMachines() throws Exception {
+    unpack("store-byzantine");
+    Jvm up = up();
+    move(up::stop);
+    up = up();
+    group.client("cas", "snapshot", "größer", "again");
+    assertThat(group.client("status", "--wait-ready", "--json"))
+        .contains("\"trusts\":\"no single member", "\"lyingMemories\":1");
+    group.client("replace-replica", "3", "--listen=tcp:127.0.0.1:" + Ports.reserve());
+    group.client("status", "--wait-ready");
+    List<Endpoint> replicas = Group.read(group.file()).replicas();
+    move(up::stop);
+    up();
+    assertThat(Group.read(group.file()).replicas()).isEqualTo(replicas);
+    assertThat(group.client("get", "snapshot")).isEqualTo("again");
+    group.client("replace-replica", "2");
+    assertThat(group.client("get", "records")).isEqualTo("größer");
+  }
+
+  @Test
+  void theCoordinationServiceMovesToFourMachines() throws Exception {
+    unpack("coordination-byzantine");
+    move(up()::stop);
+    continueSession(jvms.remora("up .").awaitClientAddress());
+  }
+
+  @Test
+  void theOrderingServiceMovesToFourMachines() throws Exception {
+    unpack("ordering-byzantine");
+    List<String> recorded = Files.readAllLines(directory.resolve("blocks.txt"));
+    move(up()::stop);
+    up();
+    assertThat(DemoChannel.extend(directory, group.clientPorts(), 3))
+        .startsWith(recorded.toArray(String[]::new))
+        .hasSizeGreaterThan(recorded.size());
+  }
+
+  /** The hand-over needs admin ports, which a host opens. The program itself runs on unchanged. */
+  @Test
+  void aTypedServiceMovesToFourMachines() throws Exception {
+    unpack("typed-byzantine");
+    Jvm hosts = jvms.start(Records.path("programs-45a2114b"), HostedShop.class.getName());
+    hosts.readLine();
+    move(hosts::stop);
+    jvms.remora("memory --group group.yaml --number 4").readLine();
+    assertThat(run("Shop", "group.yaml", "tea", "20"))
+        .isEqualTo(Collections.nCopies(3, "3 orders [tea, coffee] [2, 1] [60, 3]"));
+  }
+
+  static final class HostedShop {
+    public static void main(String[] args) throws Exception {
+      Field service = Class.forName("Shop").getDeclaredField("SERVICE");
+      service.setAccessible(true);
+      for (int number = 1; number <= 3; number++) {
+        ServiceHost.start(
+            Group.read(Path.of("group.yaml")).member(number), (Service<?>) service.get(null));
+      }
+      System.out.println("started");
+    }
+  }
+
+  private Jvm up() throws IOException {
+    Jvm up = jvms.remora("up .");
+    up.readLine();
+    return up;
+  }
+
+  /** Takes the steps that {@code init --succeeds} prints. */
+  private void move(AutoCloseable running) throws Exception {
+    GroupDirectory next = new GroupDirectory(Files.createTempDirectory(directory, "next"));
+    remora("init", next.path().toString(), "--succeeds=" + group.file());
+    group.client("hand-over", next.file().toString());
+    running.close();
+    next.copyTo(directory);
+    assertThat(Group.read(group.file()).lyingMemories()).isOne();
   }
 
   @Test

@@ -2,9 +2,12 @@ package org.remora.tests.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -30,6 +33,17 @@ public record GroupDirectory(Path path) {
   public String client(String... action) {
     Stream<String> options = Stream.of("client", "--group=" + file(), "--patience=120");
     return remora(Stream.concat(options, Stream.of(action)).toArray(String[]::new));
+  }
+
+  /** Copies all files into another directory, over those that are there. */
+  public void copyTo(Path other) throws IOException {
+    try (Stream<Path> files = Files.walk(path)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        Path copy = other.resolve(path.relativize(file));
+        Files.createDirectories(copy.getParent());
+        Files.copy(file, copy, StandardCopyOption.REPLACE_EXISTING);
+      }
+    }
   }
 
   /** Writes a backup into this directory. */

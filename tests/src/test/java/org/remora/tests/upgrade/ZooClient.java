@@ -95,12 +95,12 @@ public final class ZooClient implements AutoCloseable {
   }
 
   /** Creates a node, and returns its path. */
-  String create(String path, String data, int flags) throws IOException {
+  public String create(String path, String data, int flags) throws IOException {
     return text(call(CREATE, path, data, OPEN, flags));
   }
 
   /** One line for each node of a subtree: path, data, all fields of its Stat, and access list. */
-  List<String> dump(String path) throws IOException {
+  public List<String> dump(String path) throws IOException {
     ByteBuffer node = call(GET_DATA, path, false);
     StringBuilder line = new StringBuilder(path + " '" + text(node) + "'");
     for (String field : List.of("czxid", "mzxid", "ctime", "mtime")) {

@@ -28,6 +28,7 @@ import org.remora.apps.group.LearnerFile;
 import org.remora.group.Group;
 import org.remora.socket.Endpoint;
 import org.remora.tests.support.Ports;
+import org.remora.tests.upgrade.GroupDirectory;
 
 /**
  * The unedited groups of {@code remora init --transport rdma}, with each command on a thread;
@@ -38,7 +39,7 @@ class InitCommands {
   private static final int SESSION_MILLIS = 100_000;
 
   @TempDir private Path directory;
-  private final ExecutorService commands = Executors.newCachedThreadPool();
+  private ExecutorService commands = Executors.newCachedThreadPool();
 
   @AfterEach
   void stop() throws InterruptedException {
@@ -96,6 +97,23 @@ class InitCommands {
     members.get(0).cancel(true);
     client("cas colour red blue");
     assertThat(client("get colour")).isEqualTo("blue\n");
+  }
+
+  @Test
+  void fourMembersServeAndMoveToSixMemories() throws Exception {
+    init("--byzantine --members 4");
+    up();
+    client("put colour red");
+    GroupDirectory next = new GroupDirectory(directory.resolve("next"));
+    GroupDirectory.remora("init", "" + next.path(), "--members=6", "--succeeds=" + file());
+    client("hand-over " + next.file());
+    commands.shutdownNow();
+    assertThat(commands.awaitTermination(2, TimeUnit.MINUTES)).isTrue();
+    commands = Executors.newCachedThreadPool();
+    next.copyTo(directory);
+    up();
+    client("cas colour red blue");
+    assertThat(client("status")).contains("1 of 6 memories may lie");
   }
 
   private Path file() {
