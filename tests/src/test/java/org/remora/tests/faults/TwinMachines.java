@@ -81,8 +81,8 @@ final class TwinMachines implements AutoCloseable {
       start("" + machine, 0);
     }
     if (service.equals("coordination")) {
-      written.client("allow", "replica-2");
-      written.client("allow", "replica-3");
+      written.client("allow", "replica-2", "world:anyone");
+      written.client("allow", "replica-3", "world:anyone");
     }
     List<List<String>> seen = new ArrayList<>(List.of(write(2), write(3)));
     written.client("status", "--wait-ready");
