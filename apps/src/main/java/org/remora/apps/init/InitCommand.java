@@ -292,9 +292,9 @@ public final class InitCommand implements Callable<Integer> {
     refuseIf(
         service.equals("ordering")
             && memoryHosts == null
-            && serving - NewOrderers.answersForGateway(serving) < lying,
+            && serving - NewOrderers.fabricQuorum(serving) < lying,
         "Fabric's gateway needs answers from %d of %d orderers, so %d machines could not fail; leave out --replicas"
-            .formatted(NewOrderers.answersForGateway(serving), serving, lying));
+            .formatted(NewOrderers.fabricQuorum(serving), serving, lying));
     return new NewGroup(
         service,
         ofReplicas.subList(0, serving),

@@ -39,7 +39,7 @@ record NewOrderers(NewGroup group) {
   }
 
   /** The quorum of Fabric's own BFT orderers, which its gateway also demands of these. */
-  static int answersForGateway(int orderers) {
+  static int fabricQuorum(int orderers) {
     return (orderers + (orderers - 1) / 3) / 2 + 1;
   }
 
@@ -52,8 +52,12 @@ record NewOrderers(NewGroup group) {
         group.addresses(Port.CLIENTS).stream()
             .map(at -> InetSocketAddress.createUnresolved(String.valueOf(at.host()), at.port()))
             .toList();
+    // With trusted memories, f of 2f + 1 orderers may be down, which leaves no such quorum.
+    int signatures = group.lyingMemories() > 0 ? fabricQuorum(endpoints.size()) : 0;
     for (Map.Entry<String, Value> file :
-        OrderingLoader.load().network(endpoints, CHANNEL, group.isByzantine()).entrySet()) {
+        OrderingLoader.load()
+            .network(endpoints, CHANNEL, group.isByzantine(), signatures)
+            .entrySet()) {
       if (file.getKey().matches(".*(_sk|\\.key)")) {
         files.writeSecret(file.getKey(), file.getValue().asText());
       } else {

@@ -49,9 +49,11 @@ public interface OrderingModule {
    * Generates the keys and certificates of a development network, and block 0 of one channel.
    *
    * @param orderers their addresses for clients
+   * @param signatures how many orderers must sign a block of a BFT channel; 0 for f + 1
    * @return the files by their relative paths; the block is in {@code CHANNEL.block}
    */
-  Map<String, Value> network(List<InetSocketAddress> orderers, String channel, boolean isBft);
+  Map<String, Value> network(
+      List<InetSocketAddress> orderers, String channel, boolean isBft, int signatures);
 
   /**
    * Verifies an orderer's directory of blocks. Returns a report for each channel, or one for all.

@@ -61,9 +61,12 @@ public final class Ordering implements OrderingModule {
 
   @Override
   public Map<String, Value> network(
-      List<InetSocketAddress> orderers, String channel, boolean isBft) {
+      List<InetSocketAddress> orderers, String channel, boolean isBft, int signatures) {
     DevelopmentNetwork network = DevelopmentNetwork.generate(orderers);
-    ChannelProfile profile = isBft ? ChannelProfile.bft(channel) : ChannelProfile.raft(channel);
+    ChannelProfile profile =
+        isBft
+            ? ChannelProfile.bft(channel).withSignatures(signatures)
+            : ChannelProfile.raft(channel);
     Map<String, Value> files = new LinkedHashMap<>();
     network.files().forEach((name, text) -> files.put(name, Value.of(text)));
     files.put(channel + ".block", Value.of(network.genesis(profile).toByteArray()));
