@@ -83,7 +83,9 @@ record GroupStatus(
       LossJson.write("liars", liars, object);
       object.writeEndObject();
     }
-    object.writeStringField("trusts", group.trusts());
-    object.writeNumberField("lyingMemories", group.lyingMemories());
+    if (group.toleratesLies()) {
+      object.writeStringField("trusts", group.trusts());
+      object.writeNumberField("lyingMemories", group.lyingMemories());
+    }
   }
 }

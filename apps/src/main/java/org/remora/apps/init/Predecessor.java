@@ -111,6 +111,7 @@ final class Predecessor {
   private static void moveReplaced(Group newest, List<?> entries) {
     Successions.predecessor(newest).ifPresent(before -> moveReplaced(before, entries));
     Successions.replacement(newest)
+        .filter(step -> !step.addresses().isEmpty())
         .ifPresent(step -> map(entries.get(step.replica() - 1)).putAll(step.addresses()));
   }
 

@@ -131,7 +131,7 @@ class EarlierServicesTest {
     assertThat(intactStores(6)).isEqualTo(stores);
   }
 
-  /** The second move has a predecessor and a replaced replica to carry along. */
+  /** The second move has a predecessor and replaced members to carry along. */
   @Test
   void theStoreMovesToFourMachines() throws Exception {
     unpack("store-byzantine");
@@ -143,6 +143,7 @@ class EarlierServicesTest {
         .contains("\"trusts\":\"no single member", "\"lyingMemories\":1");
     group.client("replace-replica", "3", "--listen=tcp:127.0.0.1:" + Ports.reserve());
     group.client("status", "--wait-ready");
+    group.client("replace-memory", "4");
     List<Endpoint> replicas = Group.read(group.file()).replicas();
     move(up::stop);
     up();
