@@ -10,7 +10,6 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
-import org.remora.group.config.GroupFile;
 import org.remora.group.config.Replacement;
 import org.remora.group.config.Successions;
 import org.remora.socket.Endpoint;
@@ -96,8 +95,7 @@ final class ReplaceReplica extends Replace {
         new Replacement(
             replaced, key == null ? keys.apply(member()) : ClientKeys.load(key), addresses);
     boolean isBeside =
-        ByzantineGroup.of(file).log().lyingMemories() > 0
-            && GroupFile.of(file).hasMemoryBeside(replaced);
+        ByzantineGroup.of(file).log().lyingMemories() > 0 && file.member(replaced).hostsMemory();
     String moved = memory;
     if (moved == null && isBeside && listen != null) {
       Endpoint old = file.memories().get(replaced - 1);

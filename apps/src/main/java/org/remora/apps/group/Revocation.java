@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
 import org.remora.group.Group;
 import org.remora.group.config.ByzantineGroup;
-import org.remora.group.config.GroupFile;
 import org.remora.group.config.InputFile;
 import org.remora.group.config.Replacement;
+import org.remora.group.config.Successions;
 import org.remora.memory.remote.Authentication;
 import org.remora.socket.TlsSecurity;
 import picocli.CommandLine;
@@ -54,7 +54,7 @@ public final class Revocation {
 
   /** Whether a file exists, and has a certificate that a replacement has revoked. */
   public static boolean isRevoked(Group group, Path certificate) {
-    Set<String> hashes = GroupFile.of(group).revoked();
+    Set<String> hashes = Successions.revoked(group);
     return !hashes.isEmpty()
         && Files.exists(certificate)
         && hashes.contains(TlsSecurity.keyHash(read(certificate)));
@@ -198,6 +198,6 @@ public final class Revocation {
   }
 
   private static Path file(Group group, String name) {
-    return GroupFile.of(group).credentials().certificateFile(name).orElseThrow();
+    return Successions.certificateFile(group, name);
   }
 }

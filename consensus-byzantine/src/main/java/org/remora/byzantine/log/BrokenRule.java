@@ -27,12 +27,12 @@ public enum BrokenRule {
           return faults;
         }
       }),
-  /** Marks and entries are read at one memory less than a majority. */
+  /** Marks and entries are read at one memory less than a quorum. */
   READ_AT_A_MINORITY(
       new ByzantineLogRules() {
         @Override
-        public int answers(int majority) {
-          return majority - 1;
+        public int answers(int quorum) {
+          return quorum - 1;
         }
       }),
   /** An epoch drops entries that only the previous leader has signed. */
@@ -51,7 +51,7 @@ public enum BrokenRule {
           return false;
         }
       }),
-  /** A certificate decides at once, before a majority of the memories has it. */
+  /** A certificate decides at once, before a quorum of the memories has it. */
   DECIDE_WITHOUT_MARK(
       new ByzantineLogRules() {
         @Override
@@ -67,7 +67,7 @@ public enum BrokenRule {
           return false;
         }
       }),
-  /** A new leader writes entries before its first certificate is at a majority. */
+  /** A new leader writes entries before its first certificate is at a quorum. */
   WRITE_BEFORE_MARKING(
       new ByzantineLogRules() {
         @Override
@@ -439,7 +439,7 @@ public enum BrokenRule {
           return false;
         }
       }),
-  /** An announced incarnation is admitted before a majority has the announcement. */
+  /** An announced incarnation is admitted before a quorum has the announcement. */
   ADMIT_UNCOMMITTED(
       new ByzantineLogRules() {
         @Override
@@ -525,7 +525,7 @@ public enum BrokenRule {
   ENTER_WITH_ONE_MEMORY(
       new ByzantineLogRules() {
         @Override
-        public boolean entersWithAMajority() {
+        public boolean entersWithAQuorum() {
           return false;
         }
       }),

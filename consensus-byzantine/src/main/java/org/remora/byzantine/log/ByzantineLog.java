@@ -27,9 +27,9 @@ import org.remora.memory.ValueWriter;
 /**
  * A replicated log that tolerates Byzantine replicas. This record is its configuration, which must
  * be equal at all replicas. Correct replicas apply the same commands in the same order as long as
- * at most f of n ≥ 2·f + 1 replicas are Byzantine. The log makes progress as long as, in addition,
- * a majority of the memories answers and the network has recurring periods in which messages arrive
- * in time.
+ * at most f of n ≥ 2·f + 1 replicas are Byzantine, and at most {@link #lyingMemories} memories lie.
+ * The log makes progress as long as, in addition, a {@linkplain #quorum quorum} of correct memories
+ * answers and the network has recurring periods in which messages arrive in time.
  *
  * <p>The log takes one region of every memory, with a {@linkplain
  * org.remora.memory.LegalChange.Fenced fence}. The fence lets a memory refuse the operations of

@@ -63,9 +63,9 @@ final class Executions {
   }
 
   /** Gives every plan 3f + 1 machines, of which f lie with replica, disk and memory. */
-  Executions withLyingMachines() {
+  Executions withLyingMachines(int f) {
     wholeMachines = true;
-    return withLyingMemories(3 * ((replicas - 1) / 2) + 1);
+    return withLyingMemories(3 * f + 1);
   }
 
   /** Generates the plan of a seed. */
@@ -83,14 +83,17 @@ final class Executions {
     if (random.nextInt(4) == 0) {
       worlds = worlds.setting("lost-checkpoints", 1, 1);
     }
-    int f = (replicas - 1) / 2;
+    int f = Math.min((replicas - 1) / 2, (memories - 1) / 3);
     if (memories > 0) {
       worlds =
           worlds
               .memories(memories, memories)
               .setting(LyingMemories.SETTING, f, f)
               .memoryCrashes(m -> (m - 3 * f - 1) / 2);
-      worlds = wholeMachines ? worlds.atTheBounds() : worlds.setting(LyingMemories.APART, 1, 1);
+      worlds =
+          wholeMachines
+              ? worlds.faulty(n -> f).atTheBounds()
+              : worlds.setting(LyingMemories.APART, 1, 1);
     }
     Plan plan = atTheMemories(worlds, seed, memories == 0 || memories >= 3 * f + 3);
     return random.nextBoolean() ? RandomDisks.add(plan, replicas, random) : plan;

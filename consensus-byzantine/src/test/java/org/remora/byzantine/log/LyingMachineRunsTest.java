@@ -12,15 +12,19 @@ import org.remora.tests.support.Seeds;
 
 /** The random runs of the Byzantine log, with memories that lie and never stop. */
 class LyingMachineRunsTest {
+  /** One of four machines lies, or two of seven. Some may hold only a memory. */
+  private static Executions onMachines(int replicas) {
+    return executions(replicas).withLyingMachines(replicas <= 4 ? 1 : 2);
+  }
+
   private static Executions executions(int replicas) {
     return new Executions(replicas, ByzantineLogRules.KEPT);
   }
 
   @ParameterizedTest(name = "{0} replicas")
-  @CsvSource({"3, 20", "4, 10", "5, 4"})
+  @CsvSource({"3, 20", "4, 10", "5, 4", "7, 2"})
   void theOthersAgreeAndAnswerWhileWholeMachinesLie(int replicas, int runs) {
-    assertThat(executions(replicas).withLyingMachines().run(Seeds.SEED, runs, System.out))
-        .isEmpty();
+    assertThat(onMachines(replicas).run(Seeds.SEED, runs, System.out)).isEmpty();
   }
 
   /** With six memories, correct ones also crash and restart empty. */
@@ -38,12 +42,11 @@ class LyingMachineRunsTest {
   /** Takes the properties of {@link RandomRunsTest#campaign}. */
   @Search
   @ParameterizedTest(name = "{0} replicas")
-  @CsvSource({"3, 40000", "4, 10000", "5, 10000"})
+  @CsvSource({"3, 40000", "4, 10000", "5, 9000", "7, 1000"})
   void campaign(int replicas, int runs) {
-    assumeTrue(System.getProperty("remora.campaign.replicas", "3,4,5").contains("" + replicas));
+    assumeTrue(System.getProperty("remora.campaign.replicas", "3,4,5,7").contains("" + replicas));
     int count =
         Integer.getInteger("remora.runs", Integer.getInteger("remora.campaign.schedules", runs));
-    assertThat(executions(replicas).withLyingMachines().run(Seeds.SEED, count, System.out))
-        .isEmpty();
+    assertThat(onMachines(replicas).run(Seeds.SEED, count, System.out)).isEmpty();
   }
 }

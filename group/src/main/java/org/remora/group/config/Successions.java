@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -236,6 +237,16 @@ public final class Successions {
           FOLDER + "/" + file(step.before, ".note").getFileName(), note(step.before).orElseThrow());
     }
     return notes;
+  }
+
+  /** As {@link GroupFile#revoked}. */
+  public static Set<String> revoked(Group group) {
+    return GroupFile.of(group).revoked();
+  }
+
+  /** The certificate that a replacement of this member revokes. The group must use TLS. */
+  public static Path certificateFile(Group group, String member) {
+    return GroupFile.of(group).credentials().certificateFile(member).orElseThrow();
   }
 
   /** Keeps the note of a group that has ended, durably, for a member. */

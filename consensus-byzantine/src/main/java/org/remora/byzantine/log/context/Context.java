@@ -61,7 +61,7 @@ public record Context(
   }
 
   /** The size of a quorum of the memories. */
-  public int majority() {
+  public int quorum() {
     return rules.countsQuorums()
         ? config.quorum(process.memories())
         : Quorum.majority(process.memories());

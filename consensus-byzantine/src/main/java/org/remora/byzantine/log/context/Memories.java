@@ -21,8 +21,8 @@ import org.remora.memory.ProcessContext;
 import org.remora.memory.Value;
 
 /**
- * Decides which incarnations of the memories count in a majority. A memory that restarts without
- * its contents is a new incarnation: it has lost entries, marks and its epoch.
+ * Decides which incarnations of the memories count in a quorum. A memory that restarts without its
+ * contents is a new incarnation: it has lost entries, marks and its epoch.
  *
  * <p>Each epoch has a {@link Roster}, which its actives sign. A replica counts only the
  * incarnations in the roster of the highest certificate that it has seen. An epoch takes over the
@@ -32,20 +32,20 @@ import org.remora.memory.Value;
  * <ol>
  *   <li>It <em>announces</em> a new incarnation. Then no incarnation of that memory counts.
  *   <li>It <em>admits</em> the announced one. A correct active signs that only if the base's roster
- *       was <em>committed</em>: its own mark with that roster has reached a majority.
+ *       was <em>committed</em>: its own mark with that roster has reached a quorum.
  *   <li>It writes down the number of a first incarnation, which counted before as well.
  * </ol>
  *
- * <p>Call an epoch committed if a correct replica's mark of that epoch has reached a majority.
- * Every decision is made in such an epoch. By induction over the epochs, each certificate descends
- * from all earlier committed epochs:
+ * <p>Call an epoch committed if a correct replica's mark of that epoch has reached a quorum. Every
+ * decision is made in such an epoch. By induction over the epochs, each certificate descends from
+ * all earlier committed epochs:
  *
  * <ul>
  *   <li>If two rosters count different incarnations of a memory, then one of them was admitted
- *       after an epoch that was committed between the two. Otherwise their majorities intersect.
- *   <li>A reader has answers from a majority of the roster of a certificate C, and no answer shows
- *       a higher epoch. It would have found the first committed epoch after C, so there is none
- *       before its own epoch. So its majority also intersects that of the last committed epoch.
+ *       after an epoch that was committed between the two. Otherwise their quorums intersect.
+ *   <li>A reader has answers from a quorum of the roster of a certificate C, and no answer shows a
+ *       higher epoch. It would have found the first committed epoch after C, so there is none
+ *       before its own epoch. So its quorum also intersects that of the last committed epoch.
  * </ul>
  *
  * <p>An admitted memory needs no copy of the others: the certificate that admits it covers all
@@ -71,7 +71,7 @@ public final class Memories {
   private long seenIn;
   private long changes;
 
-  /** The highest epoch in which this run's mark has reached a majority. */
+  /** The highest epoch in which this run's mark has reached a quorum. */
   private long committed;
 
   /** The places in the cycle of epochs at which this leader's last proposal had a change. */
@@ -192,7 +192,7 @@ public final class Memories {
     }
     for (Value register : registers) {
       CertificateRecord mark = CertificateRecord.decode(register, config.processes());
-      // The roster of a later epoch says nothing about the majorities of this one.
+      // The roster of a later epoch says nothing about the quorums of this one.
       if (mark != null
           && mark.head().epoch() > seenIn
           && mark.head().epoch() <= status.epoch()
@@ -220,12 +220,12 @@ public final class Memories {
     return changes;
   }
 
-  /** This replica's mark of the current epoch has reached a majority. */
+  /** This replica's mark of the current epoch has reached a quorum. */
   public void committed() {
     committed = status.epoch();
   }
 
-  /** Whether this replica's mark with the roster has reached a majority. */
+  /** Whether this replica's mark with the roster has reached a quorum. */
   public boolean isCommitted() {
     return committed >= roster.since();
   }
@@ -317,7 +317,7 @@ public final class Memories {
                 && (!counts(memory) || (client(memory).hasRestarted() && !isCommitted())));
   }
 
-  /** Describes the loss of a majority of the memories, for an operator; null if there is none. */
+  /** Describes the loss of a quorum of the memories, for an operator; null if there is none. */
   public @Nullable String loss() {
     List<Integer> lost = those(memory -> client(memory).answeredIn() >= 0 && !counts(memory));
     int spare = clients.size() - config.quorum(clients.size());
@@ -328,7 +328,7 @@ public final class Memories {
         ? null
         : "memories "
             + (restarted.size() > spare ? restarted : lost)
-            + " have lost their contents, and the others are no majority. The log decides nothing"
+            + " have lost their contents, and the others are no quorum. The log decides nothing"
             + " more, because it could miss an answered command. Start these memories with their"
             + " stores again. If those are lost, stop the replicas, run 'remora client backup FILE"
             + " --from-stores', and restore that backup into a new group";

@@ -20,7 +20,7 @@ public final class Status {
   /** The highest epoch in which an earlier run of this process may have signed something. */
   private long signedBefore = Long.MAX_VALUE;
 
-  /** The last epoch in which a majority of the memories was read, and the highest index found. */
+  /** The last epoch in which a quorum of the memories was read, and the highest index found. */
   private long lastRead = -1;
 
   private long certified;
@@ -68,13 +68,13 @@ public final class Status {
     begun = Math.max(begun, number);
   }
 
-  /** A majority of the memories was read, and their best certificate has this index. */
+  /** A quorum of the memories was read, and their best certificate has this index. */
   public void found(long index) {
     lastRead = epoch;
     certified = Math.max(certified, index);
   }
 
-  /** Whether a majority of the memories has answered in the current epoch; for reports only. */
+  /** Whether a quorum of the memories has answered in the current epoch; for reports only. */
   public boolean hasReadMemories() {
     return lastRead == epoch;
   }

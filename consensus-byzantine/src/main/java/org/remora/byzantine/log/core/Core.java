@@ -60,21 +60,21 @@ import org.slf4j.LoggerFactory;
  *
  * <ul>
  *   <li>The leader writes signed entries into its ring buffer at every memory. It decides an entry
- *       as soon as a majority of the memories has that entry, without waiting for other signatures.
+ *       as soon as a quorum of the memories has that entry, without waiting for other signatures.
  *       See {@code Leader}.
  *   <li>The other replicas cannot trust the leader, so they need a certificate. The leader and f
  *       other replicas, fixed for the epoch, sign histories, that is, prefixes of the log. Their f
  *       + 1 signatures over one history are a certificate. A replica that has a certificate,
  *       whether it signed or not, writes it into its own registers at every memory. It decides the
- *       history as soon as a majority of the memories has the certificate. See {@code Cosigner} for
+ *       history as soon as a quorum of the memories has the certificate. See {@code Cosigner} for
  *       the signing, and {@link CertificateWriter} for the writing.
  * </ul>
  *
  * <p>Replicas send their votes for the next epoch to the memories. A memory that has counted f + 1
- * votes refuses all operations of the current epoch. Once a majority of the memories does so, no
- * further write of that epoch can reach a majority. So a replica that reads a majority afterwards
- * finds everything that was decided. See {@link EpochVotes} for the votes, and {@code EpochChange}
- * for that read.
+ * votes refuses all operations of the current epoch. Once a quorum of the memories does so, no
+ * further write of that epoch can reach a quorum. So a replica that reads a quorum afterwards finds
+ * everything that was decided. See {@link EpochVotes} for the votes, and {@code EpochChange} for
+ * that read.
  */
 public final class Core {
   private static final Logger LOG = LoggerFactory.getLogger(Core.class);
@@ -506,7 +506,7 @@ public final class Core {
   }
 
   /**
-   * Enters an epoch that a majority of the memories has reached, if it is higher than the current
+   * Enters an epoch that a quorum of the memories has reached, if it is higher than the current
    * one.
    */
   private void enter(long number) {

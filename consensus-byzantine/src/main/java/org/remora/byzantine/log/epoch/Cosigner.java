@@ -93,7 +93,7 @@ final class Cosigner {
     return signed;
   }
 
-  /** A majority of the memories refuses all operations of lower epochs. */
+  /** A quorum of the memories refuses all operations of lower epochs. */
   void arrived() {
     arrived = true;
     beginIfReady();

@@ -36,9 +36,9 @@ import org.remora.memory.Value;
  * comparing first by epoch and then by the length of the prefix. It then reads the entries after
  * that prefix from the ring buffer of the leader of that certificate's epoch.
  *
- * <p>The process reads a majority of the memories. A memory answers these reads only after it has
- * begun to refuse all operations of earlier epochs. Every earlier decision was written to a
- * majority too. Any two majorities share a memory, so the process misses no decision.
+ * <p>The process reads a quorum of the memories. A memory answers these reads only after it has
+ * begun to refuse all operations of earlier epochs. Every earlier decision was written to a quorum
+ * too. Any two quorums share a correct memory, so the process misses no decision.
  */
 final class EpochChange {
   /** Gets what the reads have found. */
@@ -46,7 +46,7 @@ final class EpochChange {
     /** A later epoch has begun already. */
     void overtaken(long later);
 
-    /** The marks were read at a majority of memories, all of them in this epoch. */
+    /** The marks were read at a quorum of memories, all of them in this epoch. */
     void arrived();
 
     /** A certified history of this epoch is now held. */
@@ -144,7 +144,7 @@ final class EpochChange {
 
   private void found(Certificate certificate, LogHead head) {
     if (head.epoch() > epoch.number) {
-      // That epoch has begun, so a majority of the memories has reached it.
+      // That epoch has begun, so a quorum of the memories has reached it.
       listener.overtaken(head.epoch());
       return;
     }
@@ -181,7 +181,7 @@ final class EpochChange {
 
   /**
    * Reads the entries after a certificate. They are usually few, so a large ring is read in growing
-   * pieces. The pieces may come from different majorities: each decided entry is at a majority, and
+   * pieces. The pieces may come from different quorums: each decided entry is at a quorum, and
    * stays there until this epoch or a later one has begun.
    */
   private final class Tail {

@@ -79,10 +79,10 @@ final class Leader {
   /** The history with which the epoch begins; null until it is chosen. */
   private @Nullable Node beginning;
 
-  /** The last entry; null until a majority of the memories has the epoch's first certificate. */
+  /** The last entry; null until a quorum of the memories has the epoch's first certificate. */
   private @Nullable Node last;
 
-  /** Entries not yet known to be at a majority of the memories, by index. */
+  /** Entries not yet known to be at a quorum of the memories, by index. */
   private final TreeMap<Long, Node> underWay = new TreeMap<>();
 
   /** The message that begins the epoch, while it waits for the disk. */
@@ -244,7 +244,7 @@ final class Leader {
 
   /** A memory has a new mark of this process in this epoch. */
   void marked(int memory) {
-    // The first certificate must be at a majority before any entry is written. This process may
+    // The first certificate must be at a quorum before any entry is written. This process may
     // have led an earlier epoch and decided entries alone. New entries would overwrite those in the
     // ring, and processes that look for them would find no higher mark.
     if (last == null && mark.covered() >= 0) {
@@ -332,11 +332,11 @@ final class Leader {
     return rules.marksCheckpoints() ? checkpoints.limit(mark.provenStable()) : checkpoints.limit();
   }
 
-  /** Decides, in order, the entries that a majority of the memories has. */
+  /** Decides, in order, the entries that a quorum of the memories has. */
   private void acknowledged() {
     underWay.headMap(history.decided().index, true).clear();
     Node decided = null;
-    while (!underWay.isEmpty() && ring.isAtMajority(underWay.firstKey())) {
+    while (!underWay.isEmpty() && ring.isAtQuorum(underWay.firstKey())) {
       decided = underWay.pollFirstEntry().getValue();
     }
     if (decided != null) {

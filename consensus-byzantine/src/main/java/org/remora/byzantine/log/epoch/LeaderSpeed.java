@@ -86,7 +86,7 @@ public final class LeaderSpeed {
   private final Region region;
   private final ActiveSets sets;
   private final Status status;
-  private final int majority;
+  private final int quorum;
   private final LongSupplier oldestRequest;
   private final Timeout timeout;
   private final Pace pace;
@@ -139,7 +139,7 @@ public final class LeaderSpeed {
     region = context.region();
     sets = context.sets();
     status = context.status();
-    majority = context.majority();
+    quorum = context.quorum();
     this.oldestRequest = oldestRequest;
     this.timeout = timeout;
     this.pace = pace;
@@ -290,7 +290,7 @@ public final class LeaderSpeed {
     }
   }
 
-  /** The duration of a round trip to a majority of the memories; 0 before the first one. */
+  /** The duration of a round trip to a quorum of the memories; 0 before the first one. */
   private long roundTrip() {
     long now = clock.now();
     long[] ascending = took.clone();
@@ -300,6 +300,6 @@ public final class LeaderSpeed {
       }
     }
     Arrays.sort(ascending);
-    return ascending[majority - 1];
+    return ascending[quorum - 1];
   }
 }

@@ -10,7 +10,7 @@ import org.remora.memory.Clock;
  *
  * <ul>
  *   <li>A timer of this process ran more than a quarter of the timeout late.
- *   <li>A round trip to a majority of the memories took more than an eighth of the timeout.
+ *   <li>A round trip to a quorum of the memories took more than an eighth of the timeout.
  *   <li>A whole cycle of short epochs has ended, and in each this process waited for half of the
  *       timeout. One of these epochs had only correct actives, so they too were too slow.
  * </ul>
@@ -73,7 +73,7 @@ public final class Timeout {
     return busy;
   }
 
-  /** A majority of the memories has answered after so many nanoseconds. */
+  /** A quorum of the memories has answered after so many nanoseconds. */
   void answered(long nanos) {
     if (nanos > nanos() / 8) {
       raise();

@@ -23,7 +23,7 @@ import org.remora.memory.Value;
  * mark ({@link CertificateRecord}). A process reads the marks to learn how far the log may have
  * been decided.
  *
- * <p>An object of this class reads in one given epoch, and needs answers from a majority of the
+ * <p>An object of this class reads in one given epoch, and needs answers from a quorum of the
  * memories. A memory that is in another epoch refuses the read, and is asked again later.
  */
 public final class CertificateReader {
@@ -61,7 +61,7 @@ public final class CertificateReader {
         context.clock(),
         context.region(),
         context.config().pauseNanos(),
-        context.rules().answers(context.majority()));
+        context.rules().answers(context.quorum()));
   }
 
   /** Cancels all reads: they never complete. */

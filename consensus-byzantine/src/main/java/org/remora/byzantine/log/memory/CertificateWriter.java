@@ -32,16 +32,16 @@ import org.remora.memory.Value;
  * <p>A certificate has f + 1 signatures over a prefix of the log, all from one epoch. A certificate
  * from a later epoch is higher. Within an epoch, the one for the longer prefix is higher.
  *
- * <p>There are two ways to decide. Any process decides a prefix once a majority of the memories
- * hold certificates, all from the same epoch, for this prefix or a longer one. The leader also
- * decides an entry as soon as a majority of the memories hold the entry itself. So an entry without
- * a certificate may already be decided.
+ * <p>There are two ways to decide. Any process decides a prefix once a quorum of the memories hold
+ * certificates, all from the same epoch, for this prefix or a longer one. The leader also decides
+ * an entry as soon as a quorum of the memories hold the entry itself. So an entry without a
+ * certificate may already be decided.
  *
  * <p>A checkpoint identifies the state after one log entry. It is stable once enough processes have
  * signed it, and their signatures are its proof (see {@link Checkpoints}). Each stable checkpoint
  * sets a limit: a leader may append only a fixed number of entries after it. Before the leader goes
- * beyond that limit, it must write the proof of a newer checkpoint into its mark at a majority of
- * the memories.
+ * beyond that limit, it must write the proof of a newer checkpoint into its mark at a quorum of the
+ * memories.
  *
  * <p>When a new epoch begins, the processes read the marks and take the newest checkpoint that they
  * know. They discard all entries that lie beyond that checkpoint's limit and have no certificate.
@@ -62,7 +62,7 @@ public final class CertificateWriter {
   private final Proofs proofs;
   private final Status status;
   private final int self;
-  private final int majority;
+  private final int quorum;
   private final History history;
   private final Decider decider;
   private final Checkpoints checkpoints;
@@ -113,7 +113,7 @@ public final class CertificateWriter {
     proofs = context.proofs();
     status = context.status();
     self = context.self();
-    majority = context.majority();
+    quorum = context.quorum();
     this.history = history;
     this.decider = decider;
     this.checkpoints = checkpoints;
@@ -156,11 +156,11 @@ public final class CertificateWriter {
     write();
   }
 
-  /** The index of the newest stable checkpoint that this process's marks prove at a majority. */
+  /** The index of the newest stable checkpoint that this process's marks prove at a quorum. */
   public long provenStable() {
     long[] indexes = Arrays.copyOfRange(proven, 1, proven.length);
     Arrays.sort(indexes);
-    return indexes[indexes.length - majority];
+    return indexes[indexes.length - quorum];
   }
 
   /** Whether a memory has a mark of this process of the current epoch. */
@@ -171,7 +171,7 @@ public final class CertificateWriter {
 
   /**
    * The highest index up to which this process's marks of the current epoch cover the history at a
-   * majority of memories; −1 if there is none.
+   * quorum of memories; −1 if there is none.
    */
   public long covered() {
     long[] indexes = new long[held.length - 1];
@@ -179,7 +179,7 @@ public final class CertificateWriter {
       indexes[memory - 1] = isAt(memory) ? coveredAt(memory) : -1;
     }
     Arrays.sort(indexes);
-    return indexes[indexes.length - majority];
+    return indexes[indexes.length - quorum];
   }
 
   long coveredAt(int memory) {

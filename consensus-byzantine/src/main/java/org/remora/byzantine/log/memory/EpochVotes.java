@@ -42,7 +42,7 @@ public final class EpochVotes {
   private final Status status;
   private final Peers peers;
   private final int self;
-  private final int majority;
+  private final int quorum;
   private final LongConsumer reached;
   private final SignedWishes wishes;
 
@@ -78,7 +78,7 @@ public final class EpochVotes {
   /**
    * Votes of a process that has wished for nothing yet.
    *
-   * @param reached gets the epoch of a majority of the memories, after each answer
+   * @param reached gets the epoch of a quorum of the memories, after each answer
    */
   public EpochVotes(Context context, SignedWishes wishes, LongConsumer reached) {
     this.wishes = wishes;
@@ -92,7 +92,7 @@ public final class EpochVotes {
     status = context.status();
     peers = context.peers();
     self = context.self();
-    majority = context.majority();
+    quorum = context.quorum();
     this.reached = reached;
     told = new long[config.processes() + 1];
     asked = new int[process.memories() + 1];
@@ -102,7 +102,7 @@ public final class EpochVotes {
 
   /**
    * Finds an epoch at least as high as any in which an earlier run of this process has signed
-   * something. That run signed in an epoch only after a majority of the memories had reached it.
+   * something. That run signed in an epoch only after a quorum of the memories had reached it.
    *
    * @param highest gets the epoch. It gets a higher one later, before this run signs anything, if a
    *     memory that has answered turns out not to count
@@ -120,11 +120,11 @@ public final class EpochVotes {
       find(
           memory,
           epoch -> {
-            if (searched.size() < majority) {
+            if (searched.size() < quorum) {
               // Epoch 0 would mean that the log is new, which an emptied memory cannot know.
               found[memory.number()] = Math.max(epoch, memory.hasRestarted() ? 1 : 0);
               searched.put(memory.number(), memory.incarnation());
-              if (searched.size() == majority) {
+              if (searched.size() == quorum) {
                 searched(found);
               }
             }
@@ -164,7 +164,7 @@ public final class EpochVotes {
     return ascending[ascending.length - count];
   }
 
-  /** The marks were read at a majority in the current epoch. Called before anything is signed. */
+  /** The marks were read at a quorum in the current epoch. Called before anything is signed. */
   public void arrived() {
     if (firstRead > 0) {
       return;
@@ -177,7 +177,7 @@ public final class EpochVotes {
     }
     if (doubted > 0) {
       endDoubt();
-    } else if (searched.size() == majority && status.maySignIn(unsureUpTo())) {
+    } else if (searched.size() == quorum && status.maySignIn(unsureUpTo())) {
       searcher.accept(firstRead);
     }
   }
@@ -185,7 +185,7 @@ public final class EpochVotes {
   /**
    * The highest epoch that {@link #findEpoch} may have missed; 0 if none. It cannot know the
    * roster, and an emptied memory has forgotten its epoch. An earlier run has not signed after the
-   * epoch of this run's first read: a majority of the roster was still in that epoch.
+   * epoch of this run's first read: a quorum of the roster was still in that epoch.
    */
   private long unsureUpTo() {
     boolean sure = counted.entrySet().containsAll(searched.entrySet());
@@ -337,8 +337,8 @@ public final class EpochVotes {
     long before = backed();
     epochs[memory] = Math.max(epochs[memory], epoch);
     boolean backsMore = backed() > before;
-    // With a majority in the new epoch, the replicas in the old one are refused, and follow.
-    reached.accept(rules.entersWithAMajority() ? highestOf(majority, epochs) : epoch);
+    // With a quorum in the new epoch, the replicas in the old one are refused, and follow.
+    reached.accept(rules.entersWithAQuorum() ? highestOf(quorum, epochs) : epoch);
     if (believed(epochs) > told[self]) {
       // A correct memory serves no earlier epoch, and a correct process has wished for this one.
       want(believed(epochs));

@@ -10,8 +10,8 @@ import org.remora.memory.Clock;
 
 /**
  * Holds back the writes that no decision waits for: those to the memories outside the fastest
- * majority. They start together, when they are many or after {@link Config#promptNanos}. The
- * majority is then chosen anew, so a memory that stops delays decisions by about that time.
+ * quorum. They start together, when they are many or after {@link Config#promptNanos}. The quorum
+ * is then chosen anew, so a memory that stops delays decisions by about that time.
  *
  * <p>For safety this is only a slower connection. As with messages, nothing is held back until the
  * log {@linkplain Peers#servesClients serves clients}. Nor is it if memories may lie: one could be
@@ -21,7 +21,7 @@ final class HeldWrites {
   private final Config config;
   private final Clock clock;
   private final Peers peers;
-  private final int majority;
+  private final int quorum;
 
   /** By memory, from 0. */
   private final List<Connection> connections = new ArrayList<>();
@@ -50,10 +50,10 @@ final class HeldWrites {
     config = context.config();
     clock = context.clock();
     peers = context.peers();
-    majority = context.majority();
+    quorum = context.quorum();
     for (int memory = 0; memory < context.process().memories(); memory++) {
       connections.add(new Connection());
-      connections.get(memory).spare = memory >= majority;
+      connections.get(memory).spare = memory >= quorum;
     }
   }
 
@@ -108,7 +108,7 @@ final class HeldWrites {
     List<Connection> fastestFirst = new ArrayList<>(connections);
     fastestFirst.sort((one, other) -> Long.compare(one.delay(now), other.delay(now)));
     for (int place = 0; place < fastestFirst.size(); place++) {
-      fastestFirst.get(place).spare = place >= majority;
+      fastestFirst.get(place).spare = place >= quorum;
     }
     List<Runnable> due = List.copyOf(held);
     held.clear();

@@ -21,7 +21,7 @@ import org.remora.memory.Clock;
 import org.remora.memory.Value;
 
 /**
- * Finds the highest log index that may have been decided so far, by reading a majority of the
+ * Finds the highest log index that may have been decided so far, by reading a quorum of the
  * memories. Linearizable reads need this index. One such search is called a look.
  *
  * <p>A look runs in one epoch, but it misses no earlier decision, whichever epoch made it. There
@@ -30,12 +30,12 @@ import org.remora.memory.Value;
  * <ul>
  *   <li>If the look succeeds, there is no decision of a later epoch to find. Each memory stores its
  *       current epoch number, and answers a look only while that number is the look's epoch. A
- *       later epoch can decide only after a majority of the memories has switched to it. So if a
- *       majority answers the look, no later epoch had decided before the look began.
- *   <li>A decision of this epoch is stored at a majority of the memories, in one of two forms. It
- *       is either an entry in the leader's ring buffer, or a certificate: f + 1 signatures over a
+ *       later epoch can decide only after a quorum of the memories has switched to it. So if a
+ *       quorum answers the look, no later epoch had decided before the look began.
+ *   <li>A decision of this epoch is stored at a quorum of the memories, in one of two forms. It is
+ *       either an entry in the leader's ring buffer, or a certificate: f + 1 signatures over a
  *       prefix of the log. Each process stores its latest certificate in its mark ({@link
- *       CertificateRecord}). A look reads both the ring buffer and the marks at a majority.
+ *       CertificateRecord}). A look reads both the ring buffer and the marks at a quorum.
  *   <li>Decisions of earlier epochs are in the prefix of the log with which this epoch began. The
  *       epoch's first certificate proves that prefix. Without a certificate of this epoch the
  *       length of that prefix is unknown, so the look ends without a result.
@@ -91,7 +91,7 @@ public final class ReadIndex {
 
   /** Starts a new look; {@code found} gets the index, or {@link #NOTHING}. */
   public void begin(LongConsumer found) {
-    // The majorities of this epoch are known only with one of its certificates.
+    // The quorums of this epoch are known only with one of its certificates.
     long signed = status.hasBegun() ? proofs.signedIn(epoch) : NOTHING;
     if (signed >= 0 && status.leads()) {
       // Nothing is decided that the leader has not signed. Any register shows that the epoch lasts.
@@ -171,7 +171,7 @@ public final class ReadIndex {
       }
     }
 
-    /** Finds an index that no certificate of this epoch at a majority of the memories exceeds. */
+    /** Finds an index that no certificate of this epoch at a quorum of the memories exceeds. */
     private void certified(LongConsumer index) {
       if (active) {
         index.accept(rules.looksAtItsSignatures() ? proofs.signedIn(epoch) : known);

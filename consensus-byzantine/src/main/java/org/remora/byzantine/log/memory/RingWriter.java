@@ -19,7 +19,7 @@ import org.remora.memory.Value;
  * late and replace a newer one. Entries may therefore queue up for a slow memory.
  *
  * <p>A queued write is dropped once f + 1 processes have signed a prefix of the log that includes
- * its entry, and this process has stored their signatures at a majority of the memories ({@link
+ * its entry, and this process has stored their signatures at a quorum of the memories ({@link
  * CertificateWriter}). The entry is then decided without that write.
  */
 public final class RingWriter {
@@ -34,7 +34,7 @@ public final class RingWriter {
   private final ByzantineLogRules rules;
   private final Status status;
   private final int self;
-  private final int majority;
+  private final int quorum;
   private final CertificateWriter mark;
   private final FencedWriter writer;
 
@@ -60,7 +60,7 @@ public final class RingWriter {
     rules = context.rules();
     status = context.status();
     self = context.self();
-    majority = context.majority();
+    quorum = context.quorum();
     this.mark = mark;
     this.writer = writer;
 
@@ -88,7 +88,7 @@ public final class RingWriter {
     }
   }
 
-  /** This process's mark covers the history up to an index at a majority of the memories. */
+  /** This process's mark covers the history up to an index at a quorum of the memories. */
   public void covered(long index) {
     waiting.forEach(entries -> entries.headMap(index, true).clear());
     holders.headMap(index, true).clear();
@@ -136,8 +136,8 @@ public final class RingWriter {
         });
   }
 
-  /** Whether a majority of the memories has an entry. */
-  public boolean isAtMajority(long index) {
+  /** Whether a quorum of the memories has an entry. */
+  public boolean isAtQuorum(long index) {
     boolean[] found = holders.get(index);
     if (found == null) {
       return false;
@@ -149,7 +149,7 @@ public final class RingWriter {
         count++;
       }
     }
-    if (count >= majority) {
+    if (count >= quorum) {
       holders.remove(index);
       return true;
     }

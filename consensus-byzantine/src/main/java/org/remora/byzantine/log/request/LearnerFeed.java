@@ -220,7 +220,7 @@ public final class LearnerFeed {
 
   /** The longest history that this replica reports. */
   private Node reported() {
-    // The next epoch may drop a history whose certificate is not at a majority of the memories.
+    // The next epoch may drop a history whose certificate is not at a quorum of the memories.
     Node node = rules.reportsOnlyDecided() ? null : history.find(certified.get().hash());
     return node == null || node.index < history.decided().index ? history.decided() : node;
   }

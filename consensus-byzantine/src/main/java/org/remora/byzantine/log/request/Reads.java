@@ -20,7 +20,7 @@ import org.remora.memory.Value;
 /**
  * Answers read-only queries linearizably. For each group of queries that arrive together, this
  * process finds the highest log index that may have been decided. To find that index, it uses the
- * class {@link ReadIndex}, which reads a majority of the memories. The search begins only after the
+ * class {@link ReadIndex}, which reads a quorum of the memories. The search begins only after the
  * queries have arrived. The queries are answered once this process has applied all entries up to
  * that index.
  *

@@ -26,11 +26,11 @@ public class ByzantineLogRules extends ClientRules {
   }
 
   /**
-   * How many memories must answer a read: a majority, so that they share a memory with every other
-   * majority.
+   * How many memories must answer a read: a quorum, so that they share a memory with every other
+   * quorum.
    */
-  public int answers(int majority) {
-    return majority;
+  public int answers(int quorum) {
+    return quorum;
   }
 
   /**
@@ -76,7 +76,7 @@ public class ByzantineLogRules extends ClientRules {
   }
 
   /**
-   * Whether a certificate decides only once a majority of the memories has it. Otherwise the
+   * Whether a certificate decides only once a quorum of the memories has it. Otherwise the
    * processes that begin the next epoch may not find it.
    */
   public boolean awaitsMarks() {
@@ -84,7 +84,7 @@ public class ByzantineLogRules extends ClientRules {
   }
 
   /**
-   * Whether a position of the ring is overwritten only once a majority has a mark that covers its
+   * Whether a position of the ring is overwritten only once a quorum has a mark that covers its
    * entry. Otherwise an entry that the leader decided alone could disappear before anybody has
    * found it.
    */
@@ -93,8 +93,8 @@ public class ByzantineLogRules extends ClientRules {
   }
 
   /**
-   * Whether a new leader writes entries only once a majority has its first certificate. Otherwise
-   * the new entries overwrite those of its earlier epochs while no mark covers them.
+   * Whether a new leader writes entries only once a quorum has its first certificate. Otherwise the
+   * new entries overwrite those of its earlier epochs while no mark covers them.
    */
   public boolean marksFirst() {
     return true;
@@ -110,7 +110,7 @@ public class ByzantineLogRules extends ClientRules {
 
   /**
    * Whether memories with an entry and memories with a mark beyond it are counted separately. The
-   * processes that begin the next epoch read the marks at one majority and the ring at another. If
+   * processes that begin the next epoch read the marks at one quorum and the ring at another. If
    * one minority had the entry and another minority had the mark, these reads could miss both.
    */
   public boolean countsMarksApart() {
@@ -144,7 +144,7 @@ public class ByzantineLogRules extends ClientRules {
 
   /**
    * Whether a read counts only the incarnations in the roster. An emptied memory has lost its part
-   * of the majority that a decision rests on.
+   * of the quorum that a decision rests on.
    */
   public boolean readsTheRoster() {
     return true;
@@ -160,7 +160,7 @@ public class ByzantineLogRules extends ClientRules {
 
   /**
    * Whether an epoch without a memory comes before the one that admits its new incarnation.
-   * Otherwise the majorities of two successive rosters need not intersect.
+   * Otherwise the quorums of two successive rosters need not intersect.
    */
   public boolean announcesMemories() {
     return true;
@@ -168,7 +168,7 @@ public class ByzantineLogRules extends ClientRules {
 
   /**
    * Whether an active admits an incarnation only once its own mark with the announcement has
-   * reached a majority. Otherwise a reader could miss the announcement, and count the old
+   * reached a quorum. Otherwise a reader could miss the announcement, and count the old
    * incarnation.
    */
   public boolean admitsAfterCommit() {
@@ -177,7 +177,7 @@ public class ByzantineLogRules extends ClientRules {
 
   /**
    * Whether an active checks the roster that the leader proposes. A Byzantine leader could admit an
-   * incarnation at once, or leave no majority.
+   * incarnation at once, or leave no quorum.
    */
   public boolean checksTheRoster() {
     return true;
@@ -329,7 +329,7 @@ public class ByzantineLogRules extends ClientRules {
 
   /**
    * Whether a leader appends entries beyond the limit after a checkpoint only once its marks prove
-   * a newer stable checkpoint at a majority of the memories. Otherwise the processes that begin the
+   * a newer stable checkpoint at a quorum of the memories. Otherwise the processes that begin the
    * next epoch may not know that checkpoint, and cut off entries that the leader decided alone.
    */
   public boolean marksCheckpoints() {
@@ -466,11 +466,10 @@ public class ByzantineLogRules extends ClientRules {
   }
 
   /**
-   * Whether a replica enters an epoch only when a majority of the memories has reached it. A liar
-   * can raise a single memory. If that one crashes, the replica would stay alone in its epoch for
-   * good.
+   * Whether a replica enters an epoch only when a quorum of the memories has reached it. A liar can
+   * raise a single memory. If that one crashes, the replica would stay alone in its epoch for good.
    */
-  public boolean entersWithAMajority() {
+  public boolean entersWithAQuorum() {
     return true;
   }
 

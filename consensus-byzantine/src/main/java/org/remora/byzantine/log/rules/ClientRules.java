@@ -168,7 +168,7 @@ public abstract class ClientRules {
 
   /**
    * Whether a replica reports only decided histories to learners. A certificate proves no decision:
-   * the next epoch may drop it, unless it is at a majority of the memories.
+   * the next epoch may drop it, unless it is at a quorum of the memories.
    */
   public boolean reportsOnlyDecided() {
     return true;
