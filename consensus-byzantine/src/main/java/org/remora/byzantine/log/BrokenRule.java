@@ -600,6 +600,14 @@ public enum BrokenRule {
         public boolean limitsRosterChanges() {
           return false;
         }
+      }),
+  /** A replica that is served well does not repeat the proof of its wish. */
+  SHOW_WISHES_ONCE(
+      new ByzantineLogRules() {
+        @Override
+        public boolean repeatsWishes() {
+          return false;
+        }
       });
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state

@@ -73,7 +73,11 @@ public final class SharedHistory {
       Consumer<Archive.Recovery> archive,
       StoredHistories stored,
       Set<Link> possible,
-      Set<Link> newest) {}
+      Set<Link> newest) {
+    boolean hasDecided(Link link) {
+      return link.index() <= stored.decided().index() && possible.contains(link);
+    }
+  }
 
   /** Has no archive yet. {@code signer} verifies the signatures of the log, and signs nothing. */
   public SharedHistory(ByzantineLog log, Signer signer) {
@@ -168,8 +172,11 @@ public final class SharedHistory {
 
   private Set<Link> sharedAfter(Link base) {
     // A new epoch may have dropped an entry that f + 1 archives hold. Its rival was written later.
+    // A rival with f + 1 notes is decided, whatever a liar and a lagging replica wrote last.
     Comparator<Link> byRecency =
-        Comparator.comparingLong(link -> replicas(source -> source.newest.contains(link)));
+        Comparator.<Link, Boolean>comparing(
+                link -> replicas(source -> source.hasDecided(link)) > log.faults())
+            .thenComparingLong(link -> replicas(source -> source.newest.contains(link)));
     Map<Value, Link> next = new LinkedHashMap<>();
     sources.stream()
         .flatMap(source -> source.possible.stream())

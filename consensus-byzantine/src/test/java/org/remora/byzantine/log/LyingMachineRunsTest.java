@@ -3,6 +3,7 @@ package org.remora.byzantine.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,6 +38,13 @@ class LyingMachineRunsTest {
                 .withLyingMemories(memories)
                 .run(Seeds.SEED, Integer.getInteger("remora.runs", 30), System.out))
         .isEmpty();
+  }
+
+  /** The actives disagree on the liar's incarnation, while three correct memories are emptied. */
+  @Search
+  @Test
+  void aLiarsSeatHoldsUpNoOther() {
+    assertThat(executions(3).withLyingMemories(6).run(102_370, 1, System.out)).isEmpty();
   }
 
   /** Takes the properties of {@link RandomRunsTest#campaign}. */

@@ -128,6 +128,31 @@ class LyingMemoryTest {
   }
 
   @Test
+  void aContentReplicaRepeatsItsProof() {
+    needs(
+        BrokenRule.SHOW_WISHES_ONCE,
+        rules -> {
+          DiskScene scene = againstReplica3(rules, List.of());
+          scene.loss = (from, to, message) -> message.kind() == Kind.WISH && to != 2;
+          scene.replicas.get(1).core.votes.leave();
+          scene.replicas.get(2).core.votes.leave();
+          scene.pass(30);
+          assertThat(scene.world.epoch(3, LOG.region())).isEqualTo(2);
+          return servesReplica3(scene);
+        });
+  }
+
+  @Test
+  void falseIncarnationsDoNotLengthenTheTimeoutOfAnIdleLog() {
+    DiskScene scene =
+        scene(KEPT, Face.of(Writes.KEPT, Reads.TRUE, Wishes.TRUE, Incarnations.OWN), List.of());
+    scene.pass(30_000);
+    assertThat(epoch(scene)).isBetween(20L, 40L);
+    assertThat(scene.replicas.get(2).core.timeoutNanos())
+        .isLessThanOrEqualTo(2 * LOG.patienceNanos());
+  }
+
+  @Test
   void forgedWishesEndNoEpoch() {
     needs(
         BrokenRule.TAKE_ANY_WISH,

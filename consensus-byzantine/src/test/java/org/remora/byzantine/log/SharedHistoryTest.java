@@ -24,7 +24,7 @@ import org.remora.sim.SimWorld;
 
 /** Tests which entries are taken from archives that differ. Each command is one letter. */
 class SharedHistoryTest {
-  private static final ByzantineLog LOG = ByzantineLog.of(0, 3);
+  private static final ByzantineLog LOG = ByzantineLog.of(0, 4);
 
   private final SimWorld world = SimWorld.of(3, 3).build();
   private final SharedHistory shared = new SharedHistory(LOG, world.process(1).signer());
@@ -72,6 +72,7 @@ class SharedHistoryTest {
         "a liar takes another number | 2:x! 2:ab 3:ab | ab | 1/1 0/0 0/0",
         "a copy counts once | 1:ax! 1:ax! 3:a | a | 1/1 1/1 0/0",
         "a decision drops a longer history | 1:axyz 2:axyz,ab! 3:ab | ab | 3/0 0/0 0/0",
+        "a liar sides with a lagging store | 1:ax 2:ax! 3:abc! 4:abc! | abc | 1/0 1/1 0/0 0/0",
         "so does a later entry | 1:axyz! 2:axyz,ab 3:ab | ab | 3/3 3/0 0/0"
       })
   void theEntriesOfTwoArchivesCount(String scene, String archives, String applied, String more) {
@@ -92,7 +93,7 @@ class SharedHistoryTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"1, true, invalid signatures", "2, forged, not the state that the replicas signed"})
+  @CsvSource({"2, true, invalid signatures", "3, forged, not the state that the replicas signed"})
   void aForgedStateIsRefused(int signers, String contents, String message) {
     Checkpoint signed = state("true").checkpoint;
     TreeMap<Integer, Value> signatures = new TreeMap<>();

@@ -2,7 +2,10 @@ package org.remora.byzantine.log.context;
 
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -77,7 +80,11 @@ public final class Memories {
   /** The places in the cycle of epochs at which this leader's last proposal had a change. */
   private final BitSet tried = new BitSet();
 
-  private boolean hasProposedChange;
+  /** If memories may lie: by place in the cycle, the memory of the last such change; 0 for all. */
+  private final Map<Integer, Integer> lastChanged = new TreeMap<>();
+
+  /** The memories whose seats this replica has wanted to change at any time in this epoch. */
+  private final BitSet pursued = new BitSet();
 
   private Runnable restartable = () -> {};
 
@@ -250,16 +257,29 @@ public final class Memories {
 
   /** The memories for which this replica asks for another seat now. */
   private List<Integer> unsettled(Roster base) {
-    return those(
-        memory ->
-            !wanted(base, memory).equals(base.seat(memory)) && !budgets.get(memory - 1).isPaused());
+    List<Integer> unsettled =
+        those(
+            memory ->
+                !wanted(base, memory).equals(base.seat(memory))
+                    && !budgets.get(memory - 1).isPaused());
+    if (!config.trustsMemories() && rules.limitsRosterChanges()) {
+      unsettled.forEach(pursued::set); // A liar could settle its seat again once the vote is cast.
+    }
+    return unsettled;
   }
 
-  /** This replica is about to enter another epoch. */
-  public void leavesEpoch() {
-    if (!config.trustsMemories() && rules.limitsRosterChanges()) {
-      unsettled(roster).forEach(memory -> budgets.get(memory - 1).spend());
-    }
+  /**
+   * This replica is about to enter another epoch. The seats pay for epochs in turn. Returns whether
+   * a lying memory may have ended this one, in a log that has worked before.
+   */
+  public boolean leavesEpoch() {
+    boolean disputed = !pursued.isEmpty() && seenIn > 0;
+    pursued.stream()
+        .mapToObj(memory -> budgets.get(memory - 1))
+        .min(Comparator.comparingLong(SeatBudget::spent))
+        .ifPresent(SeatBudget::spend);
+    pursued.clear();
+    return disputed;
   }
 
   /** Whether this replica wants another roster, which takes a new epoch. */
@@ -281,16 +301,26 @@ public final class Memories {
     if (!tried.get(place)) {
       return base;
     }
-    // The actives may never agree on a liar's seat, and that must not hold up the other seats.
-    List<Integer> changed =
-        config.trustsMemories() || !hasProposedChange || unsettled.size() == 1
-            ? unsettled
-            : List.of(unsettled.get((int) process.coin().below(unsettled.size())));
-    hasProposedChange = true;
+    List<Integer> changed = config.trustsMemories() ? unsettled : inTurn(place, unsettled);
     return base.with(
         status.epoch(),
         clients.size(),
         memory -> changed.contains(memory) ? wanted(base, memory) : base.seat(memory));
+  }
+
+  /**
+   * All seats the first time, and then one after the other. The actives may never agree on a liar's
+   * seat, and that must not hold up the others.
+   */
+  private List<Integer> inTurn(int place, List<Integer> unsettled) {
+    Integer last = lastChanged.putIfAbsent(place, 0);
+    if (last == null) {
+      return unsettled;
+    }
+    int next =
+        unsettled.stream().filter(memory -> memory > last).findFirst().orElse(unsettled.get(0));
+    lastChanged.put(place, next);
+    return List.of(next);
   }
 
   /** For another active: whether it wants each change that the leader proposes. */

@@ -36,6 +36,11 @@ final class SeatBudget {
     return epochs == epochsMax && !hasPassed(pause);
   }
 
+  /** The epochs since the last pause. */
+  long spent() {
+    return epochs % epochsMax;
+  }
+
   /** An epoch has ended while the replica asked for a change of the seat. */
   void spend() {
     if (epochs == epochsMax || hasPassed(PAUSE_MAX)) {

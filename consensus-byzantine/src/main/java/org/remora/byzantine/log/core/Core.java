@@ -515,7 +515,9 @@ public final class Core {
     }
     epoch.leave();
     fetcher.clear();
-    context.memories().leavesEpoch();
+    if (context.memories().leavesEpoch()) {
+      timer.excuseEpoch(); // Else a lying memory doubles the timeout again and again.
+    }
     status.enter(number);
     epoch = new Epoch(context, parts);
     votes.entered(number);

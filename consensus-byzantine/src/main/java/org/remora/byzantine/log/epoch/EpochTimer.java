@@ -204,6 +204,12 @@ public final class EpochTimer {
     }
   }
 
+  /** The epoch ends for a reason that says nothing about the speed of the machines. */
+  public void excuseEpoch() {
+    lastUseful = status.epoch();
+    timeout.excuseEpoch();
+  }
+
   /** This process has entered an epoch. All waiting starts anew. */
   public void entered() {
     // A new roster is progress, too. An idle log takes up a memory without any decision.

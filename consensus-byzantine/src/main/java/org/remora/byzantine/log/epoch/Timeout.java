@@ -86,6 +86,11 @@ public final class Timeout {
     lateAt = clock.now();
   }
 
+  /** The wait in this epoch does not count. */
+  void excuseEpoch() {
+    late = false;
+  }
+
   /** This process has entered another epoch. */
   void entered() {
     if (!late || calmSince(lateAt) > 0) {

@@ -69,6 +69,9 @@ public final class EpochVotes {
   /** The highest of those answers if too few memories gave it to believe it; else 0. */
   private long doubted;
 
+  /** Whether a timer is set to show the signed wishes again. */
+  private boolean repeats;
+
   /** The epoch in which this run has first read the marks; 0 before. */
   private long firstRead;
 
@@ -212,6 +215,22 @@ public final class EpochVotes {
       peers.broadcast(Message.of(Kind.WISH, told[self], wishes.sign(told[self])));
       wishes.store();
       askAll();
+      repeatLater();
+    }
+  }
+
+  /** A proof may get lost, while the liars serve this replica so well that it never times out. */
+  private void repeatLater() {
+    if (!repeats && wishes.proven() > status.epoch() && rules.repeatsWishes()) {
+      repeats = true;
+      clock.after(
+          config.patienceNanos(),
+          () -> {
+            repeats = false;
+            if (wishes.proven() > status.epoch() && !status.isStopped()) {
+              want(told[self]);
+            }
+          });
     }
   }
 

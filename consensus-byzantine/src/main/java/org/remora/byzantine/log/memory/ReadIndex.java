@@ -59,6 +59,9 @@ public final class ReadIndex {
   /** Each piece of a large ring is so many times as long as the previous one. */
   private static final int GROWTH = 4;
 
+  /** The most signatures that are checked for one piece. A liar can fill it with forgeries. */
+  private static final int CHECKS_MAX = 6;
+
   private final Config config;
   private final Clock clock;
   private final ByzantineLogRules rules;
@@ -142,6 +145,10 @@ public final class ReadIndex {
           count,
           registers -> {
             long written = rules.looksAtTheRing() ? highest(registers, after) : 0;
+            if (written == NOTHING) {
+              found.accept(NOTHING);
+              return;
+            }
             if (!whole && written - after >= count) {
               readMore(written, wanted, certificates);
               return;
@@ -188,7 +195,10 @@ public final class ReadIndex {
     ring.cancel();
   }
 
-  /** The highest index of this epoch's entries, at least {@code known}. */
+  /**
+   * The highest index of this epoch's entries, at least {@code known}; {@link #NOTHING} among too
+   * many forgeries.
+   */
   private long highest(List<List<Value>> registers, long known) {
     List<RingEntry> later = new ArrayList<>();
     for (List<Value> register : registers) {
@@ -200,12 +210,12 @@ public final class ReadIndex {
       }
     }
     later.sort(Comparator.comparingLong(RingEntry::index).reversed());
-    for (RingEntry entry : later) {
+    for (RingEntry entry : later.subList(0, Math.min(later.size(), CHECKS_MAX))) {
       if (isOfTheLeader(entry)) {
         return entry.index();
       }
     }
-    return known;
+    return later.size() > CHECKS_MAX ? NOTHING : known;
   }
 
   /**

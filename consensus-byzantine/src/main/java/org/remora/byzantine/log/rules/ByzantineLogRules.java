@@ -533,4 +533,9 @@ public class ByzantineLogRules extends ClientRules {
   public boolean limitsRosterChanges() {
     return true;
   }
+
+  /** Whether the proof of a wish is repeated until its epoch is reached. Links lose messages. */
+  public boolean repeatsWishes() {
+    return true;
+  }
 }
