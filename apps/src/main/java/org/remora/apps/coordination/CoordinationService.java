@@ -21,7 +21,6 @@ import org.remora.admin.AdminServer;
 import org.remora.admin.HostedService;
 import org.remora.admin.ServiceHost;
 import org.remora.apps.group.LearnerFile;
-import org.remora.byzantine.log.ByzantineLog;
 import org.remora.coordination.CoordinationServer;
 import org.remora.coordination.CoordinationSettings;
 import org.remora.coordination.CoordinationState;
@@ -31,7 +30,6 @@ import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.Member;
 import org.remora.group.MemberStarter;
-import org.remora.group.config.ByzantineGroup;
 import org.remora.memory.Names;
 import org.remora.socket.Endpoint;
 import org.remora.store.StoreClient;
@@ -72,12 +70,7 @@ public final class CoordinationService implements HostedService {
     if (!file.toleratesLies()) {
       return new CoordinationState();
     }
-    ByzantineLog log = ByzantineGroup.of(file).log();
-    return new CoordinationState(
-        log.processes(),
-        log.administrator(),
-        log.number(),
-        ByzantineGroup.of(file).limitsServers());
+    return LearnerFile.state(file);
   }
 
   /** Starts a replica. {@code withMemory} says whether its memory runs in this process. */

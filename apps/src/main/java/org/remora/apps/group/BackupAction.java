@@ -15,12 +15,9 @@ import org.remora.admin.AdminException;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
 import org.remora.apps.common.Terminal;
-import org.remora.byzantine.log.ByzantineLog;
-import org.remora.coordination.CoordinationState;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.Group;
 import org.remora.group.OfflineBackup;
-import org.remora.group.config.ByzantineGroup;
 import org.remora.memory.disk.StateFile;
 import org.remora.store.KeyValueStore;
 import org.remora.store.backup.StoreBackup;
@@ -69,7 +66,7 @@ final class BackupAction implements Callable<Integer> {
     OrderingLimits.refuseBackup(parent.group());
     Path target = new OutputFile("FILE", file).path();
     refuseToReplace(target);
-    Group group = parent.newest();
+    Group group = stores == null ? parent.newest() : parent.group();
     List<Path> named = stores;
     return named == null
         ? parent.ask(group, client -> backup(to -> download(group, client, to), target))
@@ -99,8 +96,7 @@ final class BackupAction implements Callable<Integer> {
     if (isStore()) {
       machine = KeyValueStore.forClientsOnly();
     } else if (group.service().orElse("").equals("coordination")) {
-      ByzantineLog log = ByzantineGroup.of(group).log();
-      machine = new CoordinationState(log.processes(), log.administrator(), log.number());
+      machine = LearnerFile.state(group);
     } else {
       throw new BadInputException(
           "--from-stores needs 'service: store' or 'service: coordination' in the group file."

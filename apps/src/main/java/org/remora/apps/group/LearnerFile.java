@@ -10,6 +10,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.apps.common.BadInputException;
 import org.remora.apps.common.OutputFile;
+import org.remora.byzantine.log.ByzantineLog;
+import org.remora.coordination.CoordinationState;
+import org.remora.group.Group;
+import org.remora.group.config.ByzantineGroup;
 import org.remora.group.config.ListenAddress;
 import org.remora.group.config.YamlMap;
 
@@ -106,5 +110,13 @@ public record LearnerFile(
         clients: "%s" # PORT for this machine only, or tcp:HOST:PORT
         """
         .formatted(client, client, clients);
+  }
+
+  /** The state machine that the learners, replicas and backups of a Byzantine group must share. */
+  public static CoordinationState state(Group group) {
+    ByzantineGroup keys = ByzantineGroup.of(group);
+    ByzantineLog log = keys.log();
+    return new CoordinationState(
+        log.processes(), log.administrator(), log.number(), keys.limitsServers());
   }
 }

@@ -87,7 +87,7 @@ abstract class Replace implements Callable<Integer> {
     boolean isDone = isUnconfirmed(file);
     ByzantineGroup old =
         isDone ? ByzantineGroup.of(Successions.predecessor(file).orElseThrow()) : now;
-    Function<String, PublicKey> keys = name -> ClientKeys.generate(old.newKeyFile(name));
+    Function<String, PublicKey> keys = name -> newKey(old, name);
     Replacement replacement =
         isDone
             ? Successions.replacement(file).orElseThrow()
@@ -102,6 +102,19 @@ abstract class Replace implements Callable<Integer> {
     return parent.answered(
         () ->
             confirm(isDone ? file : end(file, next, replacement, note), old, replacement, isDone));
+  }
+
+  /**
+   * The names of key files repeat after a hand-over, and the replaced machine may know that key.
+   */
+  private static PublicKey newKey(ByzantineGroup old, String member) {
+    PublicKey key = ClientKeys.generate(old.newKeyFile(member));
+    if (old.hasIssued(key)) {
+      throw new BadInputException(
+          old.newKeyFile(member)
+              + " is from an earlier replacement; move it away, and run the command again");
+    }
+    return key;
   }
 
   /** Issues the new certificates, and waits for an answer of the successor. */
@@ -121,7 +134,7 @@ abstract class Replace implements Callable<Integer> {
             + replacement.members()
             + " with "
             + String.join(", ", files)
-            + ", unless that is done";
+            + " beside the other files of a member, unless that is done";
     try (SignedClient client =
         SignedClient.of(running, old.log().administrator(), parent.timeout())) {
       client.clients(); // Every service answers this, unlike a question to its state machine.
@@ -133,6 +146,9 @@ abstract class Replace implements Callable<Integer> {
               + e.getMessage());
     }
     mark(old, false);
+    if (running.lyingMemories() > 0 && replacement.memory() == null) {
+      advice += ". No memory was replaced: if the old machine had one, run 'replace-memory'";
+    }
     return parent.print(
         object -> {
           object.writeNumberField("replaced", number());

@@ -4,6 +4,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.remora.apps.common.BadInputException;
 import org.remora.byzantine.keys.PublicKey;
 import org.remora.group.Group;
 import org.remora.group.config.Replacement;
@@ -43,6 +44,14 @@ final class ReplaceMemory extends Replace {
 
   @Override
   Replacement describe(Group file, Function<String, PublicKey> keys, Set<String> revoked) {
+    if (file.lyingMemories() > 0
+        && replaced >= 1
+        && replaced <= file.replicas().size()
+        && file.member(replaced).hostsMemory()) {
+      throw new BadInputException(
+          "memory %d is on the machine of replica %d; 'replace-replica %d' replaces both"
+              .formatted(replaced, replaced, replaced));
+    }
     return new Replacement(0, null, Map.of(), newMemory(file, keys, listen), revoked);
   }
 }

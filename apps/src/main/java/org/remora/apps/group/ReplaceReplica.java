@@ -44,7 +44,11 @@ final class ReplaceReplica extends Replace {
           "The public key of the new replica. Without it, a key is generated in the group's directory of keys.")
   private @Nullable Path key;
 
-  @Option(names = "--listen", paramLabel = "ADDRESS", description = "Its new address for members.")
+  @Option(
+      names = "--listen",
+      paramLabel = "ADDRESS",
+      description =
+          "Its new address for members. Its ports for clients and administration move to that host too.")
   private @Nullable String listen;
 
   @Option(names = "--clients", paramLabel = "ADDRESS", description = "Its new address for clients.")
@@ -96,17 +100,38 @@ final class ReplaceReplica extends Replace {
             replaced, key == null ? keys.apply(member()) : ClientKeys.load(key), addresses);
     boolean isBeside =
         ByzantineGroup.of(file).log().lyingMemories() > 0 && file.member(replaced).hostsMemory();
-    String moved = memory;
-    if (moved == null && isBeside && listen != null) {
-      Endpoint old = file.memories().get(replaced - 1);
-      String host = Successions.after(file, alone).replicas().get(replaced - 1).host();
-      moved = host == null || old.host() == null ? null : Endpoint.tcp(host, old.port()).toString();
-    }
+    Endpoint from = file.replicas().get(replaced - 1);
+    Endpoint to = Successions.after(file, alone).replicas().get(replaced - 1);
+    file.clients(replaced)
+        .flatMap(at -> along(Endpoint.tcp(at.getHostString(), at.getPort()), from, to))
+        .ifPresent(at -> addresses.putIfAbsent("clients", at));
+    file.admin(replaced)
+        .filter(at -> !file.clients(replaced).equals(Optional.of(at)))
+        .flatMap(at -> along(Endpoint.tcp(at.getHostString(), at.getPort()), from, to))
+        .ifPresent(at -> addresses.putIfAbsent("admin", at));
+    String moved =
+        memory == null && isBeside
+            ? along(file.memories().get(replaced - 1), from, to).orElse(null)
+            : memory;
     return new Replacement(
         replaced,
         alone.key(),
         addresses,
         isBeside || moved != null ? newMemory(file, keys, moved) : null,
         revoked);
+  }
+
+  /**
+   * The same port on the replica's new host; empty unless the address is on a host that it leaves.
+   */
+  private static Optional<String> along(Endpoint address, Endpoint from, Endpoint to) {
+    String old = from.host();
+    String host = to.host();
+    return old == null
+            || host == null
+            || old.equalsIgnoreCase(host)
+            || !old.equalsIgnoreCase(address.host())
+        ? Optional.empty()
+        : Optional.of(Endpoint.tcp(host, address.port()).toString());
   }
 }

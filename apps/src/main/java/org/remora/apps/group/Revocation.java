@@ -87,14 +87,16 @@ public final class Revocation {
     List<String> named = revoked.stream().map(file -> owner(group, file, names)).toList();
     Set<String> hashes = given();
     for (String name : names) {
-      if (canIssue(group) && Files.exists(file(group, name))) {
+      if (canIssue(group)
+          && Files.exists(file(group, name))
+          && !isRevoked(group, file(group, name))) {
         owner(group, file(group, name), List.of(name));
         hashes.add(TlsSecurity.keyHash(read(file(group, name))));
       } else if (!named.contains(name)) {
         String why =
             "the old certificate of "
                 + name
-                + " cannot be revoked without --revoke, or else "
+                + " cannot be revoked without --revoke, or else an up-to-date "
                 + file(group, name)
                 + " and --authority";
         // Commands of earlier releases have neither option, and must keep working.

@@ -12,7 +12,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -39,6 +41,7 @@ import org.remora.socket.Endpoint;
 import org.remora.socket.SocketGuest;
 import org.remora.tests.support.Integration;
 import org.remora.tests.support.Ports;
+import picocli.CommandLine;
 
 /** The keys and certificates of a replaced machine count no more. */
 @Integration
@@ -128,8 +131,15 @@ class ReplacedKeysTest {
     assertThat(admits(stolen.memories().get(0), toMemory)).isTrue();
     assertThat(admits(stolen.replicas().get(0), toReplica)).isTrue();
 
+    assertThat(client(2, "replace-memory 3")).contains("replaces both");
     assertThat(client(0, "replace-replica 3")).contains("process-3.crt", "memory-3.crt");
     client(0, "status --wait-ready");
+    Path reused =
+        Files.copy(
+            file.resolveSibling("keys/process-3.1.pem"),
+            file.resolveSibling("keys/process-3.2.pem"));
+    assertThat(client(2, "replace-replica 3")).contains("from an earlier replacement");
+    Files.delete(reused);
     String move = "replace-memory 4 --listen tcp:127.0.0.1:" + Ports.reserve();
     assertThat(client(0, move)).contains("Memory 4 is replaced", "memory-4.crt");
     Files.createFile(file.resolveSibling("keys/memory-4.2.pem.pending")); // as after a timeout
@@ -165,6 +175,23 @@ class ReplacedKeysTest {
         .until(
             () -> "" + CompletableFuture.supplyAsync(learner::troubles, learner::execute).join(),
             seen -> seen.contains("is revoked"));
+  }
+
+  @Test
+  void allPortsMoveWithTheMachine() {
+    init("--hosts 127.0.0.1,127.0.0.2,127.0.0.3,127.0.0.4");
+    Group group = Group.read(file);
+    ReplaceReplica action =
+        CommandLine.populateCommand(new ReplaceReplica(), "3", "--listen", "tcp:127.0.0.7:7200");
+    Group next =
+        Successions.after(
+            group, action.describe(group, name -> PrivateKey.generate().publicKey(), Set.of()));
+    assertThat(
+            List.of(
+                next.memories().get(2).host(),
+                next.clients(3).orElseThrow().getHostString(),
+                next.admin(3).orElseThrow().getHostString()))
+        .containsOnly("127.0.0.7");
   }
 
   /** The replicas' keys alone can make exactly the note that earlier releases made. */

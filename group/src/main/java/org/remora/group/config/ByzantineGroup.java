@@ -198,10 +198,23 @@ public final class ByzantineGroup {
    * The key that has signed the last note, or else the administrator's first one; in hexadecimal.
    */
   String noteSigner() {
-    if (step == null || predecessor == null) {
-      return NoteSignatures.hex(verifier().key(log.processes() + log.administrator()));
+    if (predecessor == null
+        || !firstAdministratorKey().equals(predecessor.firstAdministratorKey())) {
+      return NoteSignatures.hex(firstAdministratorKey());
     }
-    return step.signer().isEmpty() ? predecessor.noteSigner() : step.signer();
+    return step == null || step.signer().isEmpty() ? predecessor.noteSigner() : step.signer();
+  }
+
+  private Value firstAdministratorKey() {
+    return verifier().key(log.processes() + log.administrator());
+  }
+
+  /** Whether an earlier replacement has given this key to a member, also before a hand-over. */
+  public boolean hasIssued(PublicKey key) {
+    Replacement.Memory memory = step == null ? null : step.replacement().memory();
+    return (step != null && key.equals(step.replacement().key()))
+        || (memory != null && key.equals(memory.key()))
+        || (predecessor != null && predecessor.hasIssued(key));
   }
 
   Set<String> revoked() {

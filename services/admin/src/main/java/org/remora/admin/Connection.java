@@ -30,6 +30,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.util.List;
 import java.util.Objects;
@@ -119,7 +120,11 @@ final class Connection extends ChannelInboundHandlerAdapter {
   private String method = "";
   private List<String> methodsOfRoute = List.of();
 
+  /** The address of the client's machine. */
+  final Object host;
+
   Connection(HttpPort port, Channel channel) {
+    host = channel.remoteAddress() instanceof InetSocketAddress at ? at.getAddress() : "";
     this.port = port;
     this.channel = channel;
     enter(State.RECEIVING, port.limits.requestNanos());

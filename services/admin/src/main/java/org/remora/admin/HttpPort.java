@@ -22,6 +22,7 @@ import java.net.InetSocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.Date;
 import java.util.HashMap;
@@ -267,7 +268,8 @@ public final class HttpPort implements AutoCloseable {
   private void accept(Channel channel) {
     if (connections.size() >= limits.connections) {
       warn("has reached its limit of " + limits.connections + " HTTP connections", channel, null);
-      if (!evict(any -> true)) {
+      Object host = busiestHost();
+      if (!evict(each -> each.host.equals(host)) && !evict(any -> true)) {
         var unused = channel.close();
         return;
       }
@@ -276,6 +278,20 @@ public final class HttpPort implements AutoCloseable {
       channel.pipeline().addLast(new TlsDetector(tls));
     }
     connections.add(new Connection(this, channel));
+  }
+
+  /**
+   * The host with the most connections. A lying member has the clients' certificate, and would
+   * otherwise displace every new client in its handshake. Only connections without credentials
+   * count while they are many.
+   */
+  private Object busiestHost() {
+    List<Connection> strangers =
+        connections.stream().filter(each -> !each.isAuthenticated()).toList();
+    Map<Object, Integer> counts = new HashMap<>();
+    (strangers.size() > connections.size() / 4 ? strangers : connections)
+        .forEach(each -> counts.merge(each.host, 1, Integer::sum));
+    return Collections.max(counts.entrySet(), Map.Entry.comparingByValue()).getKey();
   }
 
   /** Closes other connections while too many bytes are held; false if that is not enough. */

@@ -24,6 +24,8 @@ import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.remora.crash.log.CapturedState;
 import org.remora.memory.Value;
 
@@ -123,6 +125,19 @@ class HttpPortTest {
 
   private void pass(int seconds) {
     clock.addAndGet(SECONDS.toNanos(seconds));
+  }
+
+  @Test
+  @EnabledOnOs(OS.LINUX) // for a second loopback address
+  void aHostWithCredentialsDisplacesOnlyItsOwnConnections() throws Exception {
+    start(TOKEN, 8, 1 << 24);
+    RawClient other =
+        new RawClient(port.address(), InetAddress.getByAddress(new byte[] {127, 0, 0, 2}));
+    open.add(other);
+    for (int i = 0; i < 20; i++) {
+      assertThat(send(PING).answer()).startsWith("200 pong");
+    }
+    assertThat(other.send(PING).answer()).startsWith("200 pong");
   }
 
   @Test

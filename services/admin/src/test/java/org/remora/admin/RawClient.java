@@ -7,6 +7,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.SocketException;
@@ -21,6 +22,11 @@ final class RawClient implements AutoCloseable {
   private final InputStream in;
 
   RawClient(InetSocketAddress address) throws IOException {
+    this(address, address.getAddress());
+  }
+
+  RawClient(InetSocketAddress address, InetAddress from) throws IOException {
+    socket.bind(new InetSocketAddress(from, 0));
     socket.setReceiveBufferSize(64 * 1024);
     socket.setTcpNoDelay(true); // or the end of a text may arrive after a test has moved the clock
     socket.connect(address);
