@@ -101,7 +101,8 @@ final class ReplaceReplica extends Replace {
     boolean isBeside =
         ByzantineGroup.of(file).log().lyingMemories() > 0 && file.member(replaced).hostsMemory();
     Endpoint from = file.replicas().get(replaced - 1);
-    Endpoint to = Successions.after(file, alone).replicas().get(replaced - 1);
+    Group next = Successions.after(file, alone);
+    Endpoint to = next.replicas().get(replaced - 1);
     file.clients(replaced)
         .flatMap(at -> along(Endpoint.tcp(at.getHostString(), at.getPort()), from, to))
         .ifPresent(at -> addresses.putIfAbsent("clients", at));

@@ -15,6 +15,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
+import org.remora.byzantine.Statement;
 import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.LogHead;
@@ -362,7 +363,12 @@ final class LyingMemories {
                 tag, entry.index() + 1_000, entry.entry(), entry.signature(), entry.hash())
             .encode();
       }
-      LogHead head = new LogHead(tag, entry.index() - random.nextInt(2), entry.hash());
+      // A twin may have cut the hash off.
+      Value hash =
+          entry.hash().length() == Statement.DIGEST_BYTES
+              ? entry.hash()
+              : Statement.digest(entry.hash());
+      LogHead head = new LogHead(tag, entry.index() - random.nextInt(2), hash);
       return new CertificateRecord(
               new Certificate(head.encode(), new TreeMap<>()), head, Value.EMPTY)
           .encode();

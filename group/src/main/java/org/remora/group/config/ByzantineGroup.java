@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -212,8 +213,8 @@ public final class ByzantineGroup {
   /** Whether an earlier replacement has given this key to a member, also before a hand-over. */
   public boolean hasIssued(PublicKey key) {
     Replacement.Memory memory = step == null ? null : step.replacement().memory();
-    return (step != null && key.equals(step.replacement().key()))
-        || (memory != null && key.equals(memory.key()))
+    return (step != null && Objects.equals(key, step.replacement().key()))
+        || (memory != null && Objects.equals(key, memory.key()))
         || (predecessor != null && predecessor.hasIssued(key));
   }
 

@@ -287,6 +287,11 @@ public final class RemoteMemories {
     weighRefusals();
   }
 
+  /** As {@link #refused(int, long)}, for a transport whose hosts are all trusted. */
+  public void refused(long known) {
+    refused(0, known);
+  }
+
   private void weighRefusals() {
     if (refusals.size() <= lying) {
       return;

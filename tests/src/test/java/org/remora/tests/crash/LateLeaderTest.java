@@ -40,9 +40,17 @@ class LateLeaderTest {
               });
       assertThat(leads.await(30, TimeUnit.SECONDS)).isTrue();
       named.clear();
-      machine.process(1).execute(() -> LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(200)));
+      machine.process(1).execute(LateLeaderTest::stall);
       assertThat(named.poll(30, TimeUnit.SECONDS)).isEqualTo(2);
       assertThat(named.poll(30, TimeUnit.SECONDS)).isEqualTo(1);
+    }
+  }
+
+  /** One park is not enough: the call that woke the event loop may have left a permit. */
+  private static void stall() {
+    long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(200);
+    while (System.nanoTime() - end < 0) {
+      LockSupport.parkNanos(end - System.nanoTime());
     }
   }
 }
