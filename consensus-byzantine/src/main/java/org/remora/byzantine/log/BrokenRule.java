@@ -608,6 +608,14 @@ public enum BrokenRule {
         public boolean repeatsWishes() {
           return false;
         }
+      }),
+  /** Writes are held back however often the fastest quorum changes. */
+  WAIT_FOR_THE_STALLING(
+      new ByzantineLogRules() {
+        @Override
+        public boolean avoidsStallingMemories() {
+          return false;
+        }
       });
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state

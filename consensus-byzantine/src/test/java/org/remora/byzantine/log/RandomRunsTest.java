@@ -168,6 +168,7 @@ class RandomRunsTest {
         "MARK_WITHOUT_READING",
         "MARK_IN_ONE_REGISTER",
         "ENTER_WITH_ONE_MEMORY",
+        "WAIT_FOR_THE_STALLING",
         "SHOW_WISHES_ONCE",
         "FOLLOW_EVERY_INCARNATION",
         "TAKE_ANY_WISH",

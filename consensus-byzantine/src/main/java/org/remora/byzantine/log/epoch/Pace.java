@@ -148,6 +148,7 @@ public final class Pace {
     if (needsCertificate()) {
       due = false;
       marking = index;
+      mark.hurry();
       queued = mark.covered() < mark.shown().index();
       began = clock.now();
     }

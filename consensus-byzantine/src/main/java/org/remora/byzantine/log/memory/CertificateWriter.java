@@ -187,6 +187,11 @@ public final class CertificateWriter {
     return there == null ? -1 : there.index();
   }
 
+  /** The next mark is timed, so it must not wait for a lying memory. */
+  public void hurry() {
+    writer.hurry();
+  }
+
   /** Writes the mark wherever it is out of date. */
   public void write() {
     for (int memory = 1; memory < held.length; memory++) {

@@ -107,6 +107,10 @@ public final class FencedWriter {
     }
   }
 
+  void hurry() {
+    held.hurry();
+  }
+
   /** Asks a memory that has refused an operation for its epoch, and runs the task after a pause. */
   void later(int memory, Runnable task) {
     refused.accept(memory);

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.format.Config;
+import org.remora.byzantine.log.rules.Detour;
 import org.remora.memory.Clock;
 
 /**
@@ -14,8 +15,11 @@ import org.remora.memory.Clock;
  * is then chosen anew, so a memory that stops delays decisions by about that time.
  *
  * <p>For safety this is only a slower connection. As with messages, nothing is held back until the
- * log {@linkplain Peers#servesClients serves clients}. Nor is it if memories may lie: one could be
- * the fastest whenever the choice is made, and then stall.
+ * log {@linkplain Peers#servesClients serves clients}.
+ *
+ * <p>A lying memory could be fast whenever the choice is made, and stall in between. So where
+ * memories may lie, the mean of all writes since the last choice counts, and each change of the
+ * quorum makes more writes go to all memories ({@link Detour}).
  */
 final class HeldWrites {
   private final Config config;
@@ -27,13 +31,17 @@ final class HeldWrites {
   private final List<Connection> connections = new ArrayList<>();
 
   private final List<Runnable> held = new ArrayList<>();
+  private final Detour detour = new Detour();
+  private final boolean distrusts;
   private Clock.@Nullable Timer timer;
 
   private static final class Connection {
     boolean spare;
 
-    /** The duration of the last write; a timeout if it failed. */
+    /** The mean duration of the last {@code measured} writes. A failed one takes a timeout. */
     long took;
+
+    long measured;
 
     /** The number of writes in flight, and since when none of them has ended. */
     int pending;
@@ -51,6 +59,7 @@ final class HeldWrites {
     clock = context.clock();
     peers = context.peers();
     quorum = context.quorum();
+    distrusts = !config.trustsMemories() && context.rules().avoidsStallingMemories();
     for (int memory = 0; memory < context.process().memories(); memory++) {
       connections.add(new Connection());
       connections.get(memory).spare = memory >= quorum;
@@ -61,7 +70,7 @@ final class HeldWrites {
   void submit(int memory, Runnable write) {
     Connection connection = connections.get(memory - 1);
     boolean unmeasured = connection.took == 0 && connection.pending == 0;
-    if (!holds() || !connection.spare || unmeasured) {
+    if (!peers.holds() || !connection.spare || unmeasured || detour.take()) {
       write.run();
       return;
     }
@@ -75,7 +84,7 @@ final class HeldWrites {
 
   /** A write leaves for a memory. Returns the time, for {@link #ended}. */
   long started(int memory) {
-    if (!holds()) {
+    if (!peers.holds()) {
       return -1;
     }
     Connection connection = connections.get(memory - 1);
@@ -91,12 +100,16 @@ final class HeldWrites {
       Connection connection = connections.get(memory - 1);
       connection.pending--;
       connection.since = clock.now();
-      connection.took = acknowledged ? connection.since - started : config.patienceNanos();
+      long took = acknowledged ? connection.since - started : config.patienceNanos();
+      connection.took += (took - connection.took) / (distrusts ? ++connection.measured : 1);
     }
   }
 
-  private boolean holds() {
-    return peers.holds() && config.trustsMemories();
+  /** Starts the writes of this turn at its end, so that no lying memory can delay them. */
+  void hurry() {
+    if (distrusts) {
+      clock.after(0, this::flush);
+    }
   }
 
   private void flush() {
@@ -107,8 +120,12 @@ final class HeldWrites {
     long now = clock.now();
     List<Connection> fastestFirst = new ArrayList<>(connections);
     fastestFirst.sort((one, other) -> Long.compare(one.delay(now), other.delay(now)));
+    if (distrusts) {
+      detour.tried(fastestFirst.subList(0, quorum).stream().noneMatch(each -> each.spare));
+    }
     for (int place = 0; place < fastestFirst.size(); place++) {
       fastestFirst.get(place).spare = place >= quorum;
+      fastestFirst.get(place).measured = 0;
     }
     List<Runnable> due = List.copyOf(held);
     held.clear();

@@ -538,4 +538,12 @@ public class ByzantineLogRules extends ClientRules {
   public boolean repeatsWishes() {
     return true;
   }
+
+  /**
+   * Whether writes go to all memories while the fastest quorum keeps changing. Otherwise a lying
+   * memory delays every other one.
+   */
+  public boolean avoidsStallingMemories() {
+    return true;
+  }
 }
