@@ -162,7 +162,8 @@ class ByzantineOperationTest {
     assertThat(client(0, "get one")).isEqualTo("small\n");
     assertThat(client(0, "get two")).isEqualTo(large + "\n");
     assertThat(client(0, "status --wait-ready"))
-        .contains("\"countsAsFaulty\":false", "\"liars\":[]}}");
+        .contains(
+            "\"countsAsFaulty\":false", "\"liars\":[]},\"trusts\":\"the host of every memory");
 
     memories.get(2).close();
     awaitPage("/health", "200 DEGRADED");

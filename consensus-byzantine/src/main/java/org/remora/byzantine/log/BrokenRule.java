@@ -616,6 +616,14 @@ public enum BrokenRule {
         public boolean avoidsStallingMemories() {
           return false;
         }
+      }),
+  /** A replica whose wish waits for its disk fetches no state until it has read the marks. */
+  READ_BEFORE_FETCHING(
+      new ByzantineLogRules() {
+        @Override
+        public boolean fetchesForItsWish() {
+          return false;
+        }
       });
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state

@@ -47,6 +47,16 @@ class LyingMachineRunsTest {
     assertThat(executions(3).withLyingMemories(6).run(102_370, 1, System.out)).isEmpty();
   }
 
+  /**
+   * A killed replica is behind the stable checkpoint, and one correct memory has left the epoch.
+   */
+  @Search
+  @ParameterizedTest
+  @ValueSource(longs = {2254, 17_880, 24_989})
+  void aWishWaitsForNoStateThatWaitsForTheWish(long seed) {
+    assertThat(onMachines(3).run(seed, 1, System.out)).isEmpty();
+  }
+
   /** Takes the properties of {@link RandomRunsTest#campaign}. */
   @Search
   @ParameterizedTest(name = "{0} replicas")

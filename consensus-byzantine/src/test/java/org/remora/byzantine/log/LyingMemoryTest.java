@@ -38,7 +38,7 @@ import org.remora.sim.SimWorld;
 
 /** Memory 1 lies, and replica 1 helps it. Each scene ends well, but not with one rule broken. */
 class LyingMemoryTest {
-  private static final ByzantineLog LOG = Scene.LOG.withLyingMemories(1);
+  private static final ByzantineLog LOG = DiskScene.LOG.withLyingMemories(1);
   private static final ByzantineLogRules KEPT = ByzantineLogRules.KEPT;
   private static final Delays.Script PROMPT = new Delays.Script() {};
 
@@ -150,6 +150,29 @@ class LyingMemoryTest {
     assertThat(epoch(scene)).isBetween(20L, 40L);
     assertThat(scene.replicas.get(2).core.timeoutNanos())
         .isLessThanOrEqualTo(2 * LOG.patienceNanos());
+  }
+
+  /**
+   * Replica 3 is killed while it lacks a stable state, so its disk takes no record without that.
+   */
+  @Test
+  void aWishGetsTheStateThatItsDiskNeeds() {
+    needs(
+        BrokenRule.READ_BEFORE_FETCHING,
+        rules -> {
+          DiskScene scene = againstReplica3(rules, DiskScene.kill(100, 3));
+          scene.loss = (from, to, message) -> to == 3 && message.kind() != Kind.STABLE;
+          for (int i = 0; i < 2; i++) {
+            assertThat(scene.completes(2, "command " + i)).isTrue();
+          }
+          scene.pass(10);
+          scene.replicas.get(3).core.disk.flush();
+          scene.replicas.get(1).core.votes.leave();
+          scene.replicas.get(2).core.votes.leave();
+          scene.opened = disk -> disk.wantsSnapshot = () -> true;
+          scene.passUntil(100);
+          return servesReplica3(scene);
+        });
   }
 
   @Test

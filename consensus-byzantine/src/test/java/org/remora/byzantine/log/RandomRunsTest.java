@@ -168,6 +168,7 @@ class RandomRunsTest {
         "MARK_WITHOUT_READING",
         "MARK_IN_ONE_REGISTER",
         "ENTER_WITH_ONE_MEMORY",
+        "READ_BEFORE_FETCHING",
         "WAIT_FOR_THE_STALLING",
         "SHOW_WISHES_ONCE",
         "FOLLOW_EVERY_INCARNATION",

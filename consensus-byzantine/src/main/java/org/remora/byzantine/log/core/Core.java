@@ -347,7 +347,9 @@ public final class Core {
     @Override
     public void behind() {
       transfer.useEntries();
-      if (!epoch.readsMarks()) {
+      // The marks may need the next epoch, that needs the disk, and a disk with a gap needs the
+      // state.
+      if (!epoch.readsMarks() || votes.awaitsTheDisk()) {
         transfer.behind(fetcher.size() > 0);
       }
       epoch.catchUp();

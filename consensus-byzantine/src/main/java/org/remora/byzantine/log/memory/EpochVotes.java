@@ -303,6 +303,11 @@ public final class EpochVotes {
     }
   }
 
+  /** Whether the memories cannot get a proven wish, because its proof is not stored yet. */
+  public boolean awaitsTheDisk() {
+    return wishes.proven() > wishes.kept() && rules.fetchesForItsWish();
+  }
+
   /** More is on this replica's disk. */
   public void kept() {
     if (wishes.store()) {

@@ -546,4 +546,12 @@ public class ByzantineLogRules extends ClientRules {
   public boolean avoidsStallingMemories() {
     return true;
   }
+
+  /**
+   * Whether a replica whose wish waits for its disk fetches a missing state without the marks.
+   * Otherwise each of the three waits for another.
+   */
+  public boolean fetchesForItsWish() {
+    return true;
+  }
 }
