@@ -284,6 +284,16 @@ class StarvationTest {
         .isGreaterThan(StarvedRun.TIMEOUT);
   }
 
+  /**
+   * The lying memory leaves an early write unanswered, so it gets no later ones that could be
+   * timed.
+   */
+  @Test
+  void noWriteIsHeldBackForAMemoryThatGetsNone() {
+    check(Liar.SILENT, 4);
+    check(Liar.CENSORS, 5);
+  }
+
   /** In these runs the help for a late replica or learner once paused for long, or came late. */
   @ParameterizedTest
   @ValueSource(longs = {58, 339, 352, 811})

@@ -118,6 +118,9 @@ final class HeldWrites {
       timer = null;
     }
     long now = clock.now();
+    if (distrusts) {
+      demoteIdle();
+    }
     List<Connection> fastestFirst = new ArrayList<>(connections);
     fastestFirst.sort((one, other) -> Long.compare(one.delay(now), other.delay(now)));
     if (distrusts) {
@@ -130,5 +133,19 @@ final class HeldWrites {
     List<Runnable> due = List.copyOf(held);
     held.clear();
     due.forEach(Runnable::run);
+  }
+
+  /**
+   * An unanswered write blocks later ones to its register, so a liar can look fast by getting few.
+   * A memory that has ended clearly fewer writes than a correct one counts as failed.
+   */
+  private void demoteIdle() {
+    long[] ended = connections.stream().mapToLong(each -> each.spare ? 0 : each.measured).toArray();
+    long usual = EpochVotes.highestOf(config.lyingMemories() + 1, ended);
+    for (Connection each : connections) {
+      if (!each.spare && 4 * each.measured < 3 * usual) {
+        each.took = config.patienceNanos();
+      }
+    }
   }
 }
