@@ -296,7 +296,7 @@ class StarvationTest {
 
   /** In these runs the help for a late replica or learner once paused for long, or came late. */
   @ParameterizedTest
-  @ValueSource(longs = {58, 339, 352, 811})
+  @ValueSource(longs = {58, 339, 352, 370, 811})
   void earlierFindingsStayMended(long seed) {
     check(Liar.STARVES, seed);
   }

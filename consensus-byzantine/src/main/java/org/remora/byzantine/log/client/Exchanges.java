@@ -51,7 +51,11 @@ public final class Exchanges {
   private final Carrier carrier;
   private final int needed;
   private final ByzantineLogRules rules;
-  private final Detour detour = new Detour();
+
+  // Apart, or a liar's prompt answers to commands would cover its delays of reads.
+  private final Detour ofCommands = new Detour();
+  private final Detour ofReads = new Detour();
+
   private final int commandBytes;
 
   /** All replicas. In each such set, bit p stands for replica p. */
@@ -227,7 +231,7 @@ public final class Exchanges {
         call.exchange = this;
         call.request = request;
       }
-      if ((detour.take() && rules.avoidsSlowActives()) || first == all || since < allUntil) {
+      if ((detour().take() && rules.avoidsSlowActives()) || first == all || since < allUntil) {
         ask(all);
       } else {
         asked = first;
@@ -236,8 +240,12 @@ public final class Exchanges {
       }
     }
 
+    private Detour detour() {
+      return ordered ? ofCommands : ofReads;
+    }
+
     private void widen() {
-      detour.tried(false);
+      detour().tried(false);
       first = all;
       ask(all & ~asked);
     }
@@ -358,7 +366,7 @@ public final class Exchanges {
       if (--open == 0) {
         // Judged here, because a learner stops its calls when it has applied them, answered or not.
         if (asked != all && heard != 0) {
-          detour.tried(clock.now() - since <= Math.max(config.jitterNanos(), SLOWER * fastest));
+          detour().tried(clock.now() - since <= Math.max(config.jitterNanos(), SLOWER * fastest));
         }
         openBytes -= request.length();
         cancel();
