@@ -549,7 +549,7 @@ public enum BrokenRule {
   IGNORE_THE_HIGHEST_EPOCH(
       new ByzantineLogRules() {
         @Override
-        public boolean heedsTheHighestEpoch() {
+        public boolean usesTheHighestEpoch() {
           return false;
         }
       }),

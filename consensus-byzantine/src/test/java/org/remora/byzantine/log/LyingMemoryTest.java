@@ -209,7 +209,7 @@ class LyingMemoryTest {
 
   /** Epoch 2 runs without memory 4. Its leader restarts, and asks all but memory 3. */
   @Test
-  void aRestartedReplicaHeedsTheOnlyMemoryThatKnowsItsEpoch() {
+  void aRestartedReplicaBelievesTheOnlyMemoryThatKnowsItsEpoch() {
     needs(
         BrokenRule.IGNORE_THE_HIGHEST_EPOCH,
         rules -> {

@@ -34,7 +34,7 @@ record SmallSetting(int liar, int memories, int lying, int restarted, boolean re
    * @param ascending the epochs of the correct memories
    */
   int bound(int[] ascending, ByzantineLogRules rules) {
-    int place = needed(rules) - 1 - (rules.heedsTheHighestEpoch() ? 0 : lying);
+    int place = needed(rules) - 1 - (rules.usesTheHighestEpoch() ? 0 : lying);
     return place < 0 ? 0 : ascending[place];
   }
 }

@@ -347,8 +347,8 @@ public final class Core {
     @Override
     public void behind() {
       transfer.useEntries();
-      // The marks may need the next epoch, that needs the disk, and a disk with a gap needs the
-      // state.
+      // A disk with a gap stores no wish until it has the state. Without that wish, the read of the
+      // marks may never reach a quorum, so the transfer must not wait for it.
       if (!epoch.readsMarks() || votes.awaitsTheDisk()) {
         transfer.behind(fetcher.size() > 0);
       }

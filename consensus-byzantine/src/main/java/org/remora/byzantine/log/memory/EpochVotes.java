@@ -138,7 +138,7 @@ public final class EpochVotes {
   private void searched(long[] found) {
     long believed = believed(found);
     // Only the highest answer is safe: a single correct memory of this quorum may know the epoch.
-    long highest = rules.heedsTheHighestEpoch() ? highestOf(1, found) : believed;
+    long highest = rules.usesTheHighestEpoch() ? highestOf(1, found) : believed;
     if (highest == believed) {
       searcher.accept(Math.max(highest, unsureUpTo()));
       return;

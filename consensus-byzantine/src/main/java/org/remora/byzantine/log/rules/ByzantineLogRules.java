@@ -489,10 +489,10 @@ public class ByzantineLogRules extends ClientRules {
   }
 
   /**
-   * Whether a restarted replica heeds an epoch that only one memory reports. Otherwise it signs
+   * Whether a restarted replica uses an epoch that only one memory reports. Otherwise it signs
    * twice in that epoch.
    */
-  public boolean heedsTheHighestEpoch() {
+  public boolean usesTheHighestEpoch() {
     return true;
   }
 
