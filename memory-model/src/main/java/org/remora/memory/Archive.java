@@ -2,6 +2,7 @@ package org.remora.memory;
 
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -182,6 +183,38 @@ public interface Archive extends AutoCloseable {
   default String bar(String why) {
     return "";
   }
+
+  /**
+   * Saves the state of a process that differs from others beside the contents, so that an operator
+   * can choose it. Another thread takes the parts, and {@link #close} waits for it. By default
+   * nothing is saved.
+   *
+   * @return the operator's next steps, as text for users; empty if nothing is saved
+   */
+  default String keepDiverged(long index, Iterator<Value> parts) {
+    return "";
+  }
+
+  /** An operator's decision about a state that differed. */
+  sealed interface Resolution {
+    /** The process must fetch the state of the others, and must not compute it from its records. */
+    record Follow() implements Resolution {}
+
+    /** The process continues from what this or another process gave to {@link #keepDiverged}. */
+    record Take(long index, Iterable<Value> parts) implements Resolution {}
+  }
+
+  /**
+   * The decision that this run must carry out; empty if there is none, and by default. Every run
+   * gets it until one calls {@link #resolved}. The former contents are still in the archive, and a
+   * copy of them is kept. May be called before {@link #recover}.
+   */
+  default Optional<Resolution> resolution() {
+    return Optional.empty();
+  }
+
+  /** Ends the {@link #resolution} as soon as the last {@link #snapshot} is on the disk. */
+  default void resolved() {}
 
   /** The reason why nothing can be written now, as text for users; empty if there is none. */
   String trouble();

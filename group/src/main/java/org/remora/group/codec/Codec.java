@@ -22,6 +22,7 @@ import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -54,8 +55,16 @@ public final class Codec {
 
     /** A factory for values whose sorted collections use these comparators, by name. */
     public Factory(Map<String, Comparator<?>> comparators) {
-      messages = mapper(false, comparators);
-      states = mapper(true, comparators);
+      this(comparators, Map.of(), List.of());
+    }
+
+    /** A factory with further types, by their declared classes, and further modules for Jackson. */
+    public Factory(
+        Map<String, Comparator<?>> comparators,
+        Map<Class<?>, Conversion> conversions,
+        List<com.fasterxml.jackson.databind.Module> modules) {
+      messages = mapper(false, comparators).registerModules(modules);
+      states = mapper(true, comparators).registerModules(modules);
     }
 
     /**

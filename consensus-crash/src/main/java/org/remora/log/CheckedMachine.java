@@ -1,0 +1,66 @@
+package org.remora.log;
+
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.SortedMap;
+import org.remora.crash.log.StateMachine;
+import org.remora.memory.Value;
+
+/**
+ * A state machine that the logs check for determinism. Equal states must give equal parts in {@link
+ * #capture}. The machine of a typed service is one.
+ *
+ * <ul>
+ *   <li>Replicas compare their results, and their states at agreed entries. A replica that differs
+ *       stops, and keeps its store.
+ *   <li>A store has the outcome of each entry. A replay that gives another one stops before the
+ *       replica serves.
+ *   <li>A store gets a state with its first command, and at each clean stop.
+ * </ul>
+ *
+ * <p>The methods are called on the event loop unless they say otherwise. Only {@link #check} may
+ * throw.
+ */
+public interface CheckedMachine extends StateMachine {
+  /**
+   * Gives the number of replicas of a Byzantine log, before that log applies or restores anything.
+   * The last call counts.
+   */
+  default void amongLiars(int replicas) {}
+
+  /**
+   * Checks a command before the crash log takes it. Called on any thread.
+   *
+   * @throws IllegalArgumentException to refuse it
+   */
+  default void check(Value command) {}
+
+  /** A short name of a command for messages, without its data. It may get any bytes. */
+  default String describe(Value command) {
+    return "a command";
+  }
+
+  /**
+   * A hash for each field of a captured state, by name, for the message about states that differ.
+   * At most 256 count. Called on any thread.
+   */
+  default SortedMap<String, Long> fieldHashes(Iterator<Value> parts) {
+    return Collections.emptySortedMap();
+  }
+
+  /**
+   * Whether the replicas should store and compare the state after the entry that was just applied.
+   * The logs call it once after each entry, and the answer must be the same at all replicas.
+   */
+  default boolean takeSnapshotRequest() {
+    return false;
+  }
+
+  /**
+   * A fault that an operator should mend, for the replica's health; empty if there is none. The
+   * replica goes on serving.
+   */
+  default String trouble() {
+    return "";
+  }
+}
