@@ -18,5 +18,6 @@ module org.remora.crash {
   exports org.remora.log.internal to
       org.remora.admin,
       org.remora.byzantine,
-      org.remora.coordination;
+      org.remora.coordination,
+      org.remora.group;
 }

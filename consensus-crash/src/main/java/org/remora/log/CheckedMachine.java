@@ -18,8 +18,8 @@ import org.remora.memory.Value;
  *   <li>A store gets a state with its first command, and at each clean stop.
  * </ul>
  *
- * <p>The methods are called on the event loop unless they say otherwise. Only {@link #check} may
- * throw.
+ * <p>The methods are called on the event loop unless they say otherwise. Only {@link #check} and
+ * {@link #queryInLog} may throw.
  */
 public interface CheckedMachine extends StateMachine {
   /**
@@ -34,6 +34,14 @@ public interface CheckedMachine extends StateMachine {
    * @throws IllegalArgumentException to refuse it
    */
   default void check(Value command) {}
+
+  /**
+   * As {@link #query}, for a question that a client has put into a Byzantine log. Its outcome is
+   * part of the replicated state.
+   */
+  default Value queryInLog(Value question) {
+    return query(question);
+  }
 
   /** A short name of a command for messages, without its data. It may get any bytes. */
   default String describe(Value command) {

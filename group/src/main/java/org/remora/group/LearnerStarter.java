@@ -72,7 +72,8 @@ public final class LearnerStarter {
       StateLimit.amongLiars(machine, group.replicas().size());
       Log log = byzantine.learn(client, guest, machine, held::watch);
       return LimitKeeper.start(
-          new Member(group, guest, log, null, held, machine), Runtime.getRuntime().maxMemory());
+          new Member(group, guest, log, null, held, machine, null),
+          Runtime.getRuntime().maxMemory());
     } catch (RuntimeException e) {
       held.close(true);
       throw e;

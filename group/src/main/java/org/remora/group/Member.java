@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.ReplicaMetrics;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.service.ServiceKeeper;
+import org.remora.group.service.ServiceMachine;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.memory.Node;
@@ -38,13 +40,17 @@ public class Member implements AutoCloseable {
   /** Parts that are added later are closed before the log. */
   final Resources resources;
 
+  /** Null unless the state machine is that of a {@link Service}. */
+  final @Nullable ServiceKeeper keeper;
+
   Member(
       Group group,
       Node node,
       Log log,
       @Nullable ReplicaMetrics metrics,
       Resources resources,
-      StateMachine machine) {
+      StateMachine machine,
+      @Nullable ServiceMachine restored) {
     this.group = group;
     stateLimit = machine instanceof StateLimit.Machine limited ? limited.stateLimit() : null;
     this.node = node;
@@ -53,6 +59,15 @@ public class Member implements AutoCloseable {
     this.resources = resources;
     aborted = new AtomicBoolean();
     resources.add(this::handOver);
+    keeper =
+        machine instanceof ServiceMachine typed
+            ? new ServiceKeeper(typed, restored, node, log, resources::failure)
+            : null;
+    if (keeper != null) {
+      resources.watch(keeper::failure);
+      resources.add(keeper);
+      keeper.start();
+    }
   }
 
   /** Another view of a running member. */
@@ -64,6 +79,7 @@ public class Member implements AutoCloseable {
     resources = same.resources;
     aborted = same.aborted;
     stateLimit = same.stateLimit;
+    keeper = same.keeper;
   }
 
   /** The number of this member's replica, from 1. */
@@ -137,10 +153,10 @@ public class Member implements AutoCloseable {
       try {
         long left = nanos - (resources.platform.nanoTime() - start);
         LogStatus status = log.summary().get(Math.max(left, 1_000_000_000), TimeUnit.NANOSECONDS);
-        if (status.health().serves()) {
+        waitsFor = status.health().serves() ? serviceWaitsFor() : status.detail();
+        if (status.health().serves() && waitsFor.isEmpty()) {
           return;
         }
-        waitsFor = status.detail();
       } catch (ExecutionException e) {
         throw new ClosedReplicaException(failure().orElse(String.valueOf(e.getCause())));
       } catch (TimeoutException e) {
@@ -196,6 +212,11 @@ public class Member implements AutoCloseable {
   public final void abort() {
     aborted.set(true);
     close();
+  }
+
+  /** What a typed service waits for before it takes requests; empty for nothing. */
+  final String serviceWaitsFor() {
+    return keeper == null ? "" : keeper.waitsFor();
   }
 
   private void handOver() throws InterruptedException, ExecutionException, TimeoutException {

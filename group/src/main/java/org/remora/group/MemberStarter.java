@@ -22,6 +22,7 @@ import org.remora.group.config.GroupFile;
 import org.remora.group.config.Ownership;
 import org.remora.group.config.Starts;
 import org.remora.group.config.Trust;
+import org.remora.group.service.ServiceMachine;
 import org.remora.log.FaultStatus;
 import org.remora.log.Log;
 import org.remora.log.SignedRequests;
@@ -46,6 +47,7 @@ public final class MemberStarter {
   private boolean callerRuns;
   private boolean forTests;
   private boolean restores;
+  private @Nullable Path backup;
   private @Nullable ReplicaListener listener;
   private long heartbeatNanos;
   private long heapBytes = Runtime.getRuntime().maxMemory();
@@ -146,6 +148,20 @@ public final class MemberStarter {
   }
 
   /**
+   * Fills a new group of a {@link Service} from a backup, through the log, and migrates it to the
+   * service's version. Give it to one member of a crash log, and to every replica of a Byzantine
+   * one. Send no command to another member before this one {@linkplain Member#awaitReady is ready}.
+   * Later starts do not need the backup, and the same one has no effect on them.
+   *
+   * <p>{@code start} throws an {@link IOException} if the file is damaged or not of that service.
+   * The member stops with a {@linkplain Member#failure failure} if the group has other data.
+   */
+  public MemberStarter restoreFrom(Path file) {
+    backup = Objects.requireNonNull(file);
+    return forRestore();
+  }
+
+  /**
    * The part of the JVM's heap that this member may use, for its {@link StateLimit}; by default
    * all.
    *
@@ -211,13 +227,19 @@ public final class MemberStarter {
    */
   public Member start(StateMachine machine) throws IOException {
     Objects.requireNonNull(machine);
+    ServiceMachine restored = readBackup(machine);
+    if (machine instanceof ServiceMachine typed) {
+      typed.join();
+    }
     ByzantineGroup byzantine = group.byzantine();
     group.lossAtRestart(self).ifPresent(loss -> LOG.warn("replica {}: {}", self, loss));
     Resources held = new Resources(self);
     boolean started = false;
     try {
       Member member =
-          byzantine == null ? startCrash(machine, held) : startByzantine(byzantine, machine, held);
+          byzantine == null
+              ? startCrash(machine, restored, held)
+              : startByzantine(byzantine, machine, restored, held);
       LimitKeeper.start(member, heapBytes);
       started = true;
       return member;
@@ -228,7 +250,24 @@ public final class MemberStarter {
     }
   }
 
-  private Member startCrash(StateMachine machine, Resources held) throws IOException {
+  /** A machine with the state of the backup; null without one. */
+  private @Nullable ServiceMachine readBackup(StateMachine machine) throws IOException {
+    if (backup == null) {
+      return null;
+    }
+    if (!(machine instanceof ServiceMachine typed)) {
+      throw new GroupException("restoreFrom needs a Service; use forRestore for a state machine");
+    }
+    // A liar can give a command before the backup has passed the log. It then applies to the
+    // backup.
+    ServiceMachine restored = group.toleratesLies() ? typed : typed.sibling();
+    restored.restore(backup);
+    restored.join();
+    return restored;
+  }
+
+  private Member startCrash(StateMachine machine, @Nullable ServiceMachine restored, Resources held)
+      throws IOException {
     LogIdentity identity = Ownership.ofReplica(group, self, held::offload);
     // The store comes first. Its lock refuses a second start of this member, before that one's
     // connections make the memories refuse the first.
@@ -267,10 +306,14 @@ public final class MemberStarter {
     if (metrics != null) {
       metrics.observe(replica, ReplicaMetrics.PERIOD_NANOS);
     }
-    return new Member(group, node, replica, metrics, held, machine);
+    return new Member(group, node, replica, metrics, held, machine, restored);
   }
 
-  private Member startByzantine(ByzantineGroup byzantine, StateMachine machine, Resources held)
+  private Member startByzantine(
+      ByzantineGroup byzantine,
+      StateMachine machine,
+      @Nullable ServiceMachine restored,
+      Resources held)
       throws IOException {
     if (listener != null) {
       LOG.warn("replica {}: the Byzantine log does not notify a ReplicaListener", self);
@@ -304,7 +347,7 @@ public final class MemberStarter {
       held.watch(() -> learners.failure().map(why -> "the port for learners: " + why));
     }
     FaultLogger.start(node, log.feature(FaultStatus.class).orElseThrow());
-    return new Member(group, node, log, null, held, machine);
+    return new Member(group, node, log, null, held, machine, restored);
   }
 
   private Archive openStore(Resources held) throws IOException {

@@ -4,6 +4,10 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.remora.group.config.GroupFile;
+import org.remora.group.service.ServiceKeeper;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
 
 /**
  * A running member of a {@link Service}, which takes typed commands and queries. Any member takes
@@ -11,7 +15,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>No method blocks, and no request has a timeout. Futures complete on the event loop, and fail
  * as those of {@link org.remora.log.Log} do. The methods throw {@link IllegalArgumentException} for
- * a request that is not of the service, cannot be encoded or is too large; it is then not sent.
+ * a request that is not of the service, cannot be encoded or is too large; it is then not sent. A
+ * request that needs a newer version than the group runs fails with an {@link
+ * UpgradePendingException}.
  *
  * @param <S> the type of the state
  */
@@ -37,7 +43,9 @@ public final class Replicated<S> extends Member {
    * @return the command's result; see {@link org.remora.log.Log#append} for its failures
    */
   public <R extends @Nullable Object> CompletableFuture<R> submit(Command<S, R> command) {
-    return log().append(service.encode(command)).thenApply(bytes -> service.result(command, bytes));
+    Value encoded = service.encode(command);
+    return (keeper == null ? log().append(encoded) : keeper.submit(encoded, 0))
+        .thenApply(bytes -> service.result(command, bytes));
   }
 
   /**
@@ -47,18 +55,64 @@ public final class Replicated<S> extends Member {
    */
   public <R extends @Nullable Object> CompletableFuture<R> submit(
       Command<S, R> command, Duration waitMax) {
-    return log()
-        .append(service.encode(command), TimeUnit.NANOSECONDS.convert(waitMax))
+    Value encoded = service.encode(command);
+    long nanos = TimeUnit.NANOSECONDS.convert(waitMax);
+    // The log refuses a time that is not positive.
+    return (keeper == null || nanos < 1
+            ? log().append(encoded, nanos)
+            : keeper.submit(encoded, nanos))
         .thenApply(bytes -> service.result(command, bytes));
   }
 
   /** Answers a query from a state that includes every command that any member has answered. */
   public <R extends @Nullable Object> CompletableFuture<R> read(Query<S, R> query) {
-    return log().read(service.encode(query)).thenApply(bytes -> service.result(query, bytes));
+    Value encoded = service.encode(query);
+    return (keeper == null ? log().read(encoded) : keeper.read(encoded))
+        .thenApply(bytes -> service.result(query, bytes));
   }
 
   /** Answers a query from this replica's state as it is, which may lag by any time. */
   public <R extends @Nullable Object> CompletableFuture<R> readStale(Query<S, R> query) {
     return log().readStale(service.encode(query)).thenApply(bytes -> service.result(query, bytes));
+  }
+
+  /**
+   * The {@linkplain Service#version version} of this replica's state, which may lag as in {@link
+   * #readStale}.
+   */
+  public int version() {
+    return keeper().version();
+  }
+
+  /**
+   * Completes when the group runs this member's program. Fails if the migration throws, or the
+   * member stops.
+   */
+  public CompletableFuture<@Nullable Void> upgraded() {
+    return keeper().upgraded();
+  }
+
+  /**
+   * Lets the group switch to this member's program without waiting for members that are dead or
+   * lie. Those stop at the switch until they are upgraded. Call it at one member of a crash log,
+   * and at f + 1 correct replicas of a Byzantine one. It holds until the next call or restart.
+   *
+   * @return as {@link #upgraded}
+   * @throws GroupException if the group has no such member
+   * @throws IllegalStateException at a learner
+   */
+  public CompletableFuture<@Nullable Void> upgradeWithout(int... members) {
+    for (int member : members) {
+      GroupFile.of(group()).number("the number of the member", member, group().replicas().size());
+    }
+    keeper().upgradeWithout(ProcessSet.of(members));
+    return upgraded();
+  }
+
+  private ServiceKeeper keeper() {
+    if (keeper == null) {
+      throw new IllegalStateException("a service has no versions if its state machine is wrapped");
+    }
+    return keeper;
   }
 }

@@ -1,21 +1,28 @@
 package org.remora.group;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.codec.Conversion;
 import org.remora.group.codec.Schema;
-import org.remora.group.codec.ServiceMachine;
+import org.remora.group.service.Program;
+import org.remora.group.service.ServiceMachine;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
-import org.remora.memory.disk.StateFile;
 
 /**
  * The definition of a replicated service: its initial state, its commands and its queries. The
@@ -50,13 +57,24 @@ import org.remora.memory.disk.StateFile;
 public final class Service<S> {
   private final Supplier<? extends S> initial;
   private final List<Class<?>> requests;
-  private final Map<String, Comparator<?>> comparators;
-  private final Senders<S> senders;
+  private final Consumer<Options<S>> settings;
+  private final Options<S> options = new Options<>();
+  private volatile @Nullable Program program;
 
-  /** The snapshot with which a new group begins; null for the initial state. */
-  private final @Nullable Value restored;
+  /** The optional parts. They change only before their service exists. */
+  private static final class Options<S> {
+    final Map<String, Comparator<?>> comparators = new TreeMap<>();
+    final Map<Class<?>, Conversion> conversions = new HashMap<>();
+    final List<Class<? extends RuntimeException>> refusals = new ArrayList<>();
+    final NavigableMap<Integer, BiConsumer<Object, Context>> migrations = new TreeMap<>();
+    final List<Consumer<Object>> afterRestore = new ArrayList<>();
+    Senders<S> senders = (sender, command, state) -> true;
+    Duration clockPeriod = Duration.ofSeconds(1);
+    boolean migratesInContext;
 
-  private volatile @Nullable Schema schema;
+    /** The snapshot with which a new group begins; null for the initial state. */
+    @Nullable Value restored;
+  }
 
   /**
    * Says whose commands a service takes.
@@ -73,32 +91,27 @@ public final class Service<S> {
   }
 
   private Service(
-      Supplier<? extends S> initial,
-      List<Class<?>> requests,
-      Map<String, Comparator<?>> comparators,
-      Senders<S> senders,
-      @Nullable Value restored) {
-    this.senders = senders;
-    this.restored = restored;
+      Supplier<? extends S> initial, List<Class<?>> requests, Consumer<Options<S>> settings) {
     this.initial = initial;
     this.requests = requests;
-    this.comparators = comparators;
+    this.settings = settings;
+    settings.accept(options);
+  }
+
+  private Service<S> with(Consumer<Options<S>> setting) {
+    return new Service<>(initial, requests, settings.andThen(setting));
   }
 
   /**
    * Defines a service.
    *
-   * @param initial creates the state of a new group, which must be the same at all members
+   * @param initial creates the state of a new group. The group stores it, so a later change has no
+   *     effect on that group
    * @param requests the classes of all commands and queries. A sealed interface stands for all its
    *     subtypes. Their order has no effect
    */
   public static <S> Service<S> of(Supplier<? extends S> initial, Class<?>... requests) {
-    return new Service<>(
-        Objects.requireNonNull(initial),
-        List.of(requests),
-        Map.of(),
-        (sender, command, state) -> true,
-        null);
+    return new Service<>(Objects.requireNonNull(initial), List.of(requests), none -> {});
   }
 
   /**
@@ -109,12 +122,109 @@ public final class Service<S> {
    * @throws IllegalArgumentException if the name is empty or taken
    */
   public Service<S> withComparator(String name, Comparator<?> comparator) {
-    Map<String, Comparator<?>> more = new TreeMap<>(comparators);
-    if (name.isEmpty() || more.put(name, Objects.requireNonNull(comparator)) != null) {
+    Objects.requireNonNull(comparator);
+    if (name.isEmpty() || options.comparators.containsKey(name)) {
       throw new IllegalArgumentException(
           "each comparator needs a name of its own, not \"" + name + "\"");
     }
-    return new Service<>(initial, requests, more, senders, restored);
+    return with(next -> next.comparators.put(name, comparator));
+  }
+
+  /**
+   * This service with a further type, whose values are encoded as those of an allowed one. The type
+   * should be immutable, and both functions must be deterministic. They never get null.
+   *
+   * @param type the class as fields declare it
+   * @throws IllegalArgumentException if the type is given twice
+   */
+  @SuppressWarnings("unchecked") // The codec passes only values of these classes.
+  public <T, E> Service<S> withType(
+      Class<T> type,
+      Class<E> encoded,
+      Function<? super T, ? extends E> encode,
+      Function<? super E, ? extends T> decode) {
+    if (options.conversions.containsKey(type) || type.equals(encoded)) {
+      throw new IllegalArgumentException(type.getName() + " needs one encoding, as another type");
+    }
+    Conversion conversion =
+        new Conversion(
+            encoded, ((Function<Object, ?>) encode)::apply, ((Function<Object, ?>) decode)::apply);
+    return with(next -> next.conversions.put(type, conversion));
+  }
+
+  /**
+   * This service with a class of exceptions that reach a command's sender as themselves, with their
+   * fields. The replicas compare the message and the fields, as they do a result.
+   *
+   * @param type the exact class. It needs a constructor that takes its fields in order, or its
+   *     message and then its fields
+   */
+  public Service<S> withRefusal(Class<? extends RuntimeException> type) {
+    Objects.requireNonNull(type);
+    return with(next -> next.refusals.add(type));
+  }
+
+  /**
+   * This service with a hook that rebuilds the transient fields. It runs on the initial state,
+   * after each restore and after each migration, and must change no other field.
+   */
+  @SuppressWarnings("unchecked") // It gets only states.
+  public Service<S> afterRestore(Consumer<? super S> hook) {
+    Objects.requireNonNull(hook);
+    return with(next -> next.afterRestore.add((Consumer<Object>) hook));
+  }
+
+  /** As {@link #version(int, Consumer)}, with nothing to migrate. */
+  public Service<S> version(int number) {
+    return version(number, state -> {});
+  }
+
+  /**
+   * This service with a further version; the first one is 1. The group switches at one entry, once
+   * all members have the same program. Until then new commands are refused, new fields are not
+   * stored, and members can go back. A command whose effect changes must ask {@link
+   * Context#version}.
+   *
+   * @param number higher than all earlier ones. Later programs keep all their versions
+   * @param migration runs once, at the switch, and must be deterministic. New fields then have
+   *     their initial values. A new group runs all migrations on its initial state. If one throws,
+   *     the group keeps its state and its version
+   * @throws IllegalArgumentException if the number is too low
+   */
+  public Service<S> version(int number, Consumer<? super S> migration) {
+    Objects.requireNonNull(migration);
+    return migrating(number, (state, context) -> migration.accept(state));
+  }
+
+  /** As {@link #version(int, Consumer)}, with a migration that may use the time or set timers. */
+  public Service<S> version(int number, BiConsumer<? super S, Context> migration) {
+    return migrating(number, Objects.requireNonNull(migration))
+        .with(next -> next.migratesInContext = true);
+  }
+
+  @SuppressWarnings("unchecked") // It gets only states.
+  private Service<S> migrating(int number, BiConsumer<? super S, Context> migration) {
+    int last = options.migrations.isEmpty() ? 1 : options.migrations.lastKey();
+    if (number <= last) {
+      throw new IllegalArgumentException(
+          "the service has version " + last + " already, so the next one cannot be " + number);
+    }
+    return with(next -> next.migrations.put(number, (BiConsumer<Object, Context>) migration));
+  }
+
+  /**
+   * This service with another period for the {@linkplain Context#now agreed time}; a second by
+   * default. If the service uses a context, each replica of an idle group appends up to one command
+   * per period. Timers are not late with a long period.
+   *
+   * @throws IllegalArgumentException unless it is from 10 ms to a day
+   */
+  public Service<S> withClockPeriod(Duration period) {
+    if (period.compareTo(Duration.ofMillis(10)) < 0 || period.compareTo(Duration.ofDays(1)) > 0) {
+      throw new IllegalArgumentException(
+          "the clock's period must be from 10 ms to a day, not " + period);
+    }
+    return with(next -> next.clockPeriod = period);
   }
 
   /**
@@ -122,15 +232,15 @@ public final class Service<S> {
    * can give any command. A command that a rule does not allow fails, and changes nothing. The
    * crash log trusts all members, and asks no rule.
    *
-   * <p>All replicas and learners need the same rules. Stored commands are applied again after a
-   * restart, so a rule must keep its answers for them.
+   * <p>All replicas and learners need the same rules. To change one, let it ask a field of the
+   * state that a {@linkplain #version(int, Consumer) migration} sets.
    */
   public Service<S> withSenders(Senders<S> rule) {
     Objects.requireNonNull(rule);
     Senders<S> both =
         (sender, command, state) ->
-            senders.allow(sender, command, state) && rule.allow(sender, command, state);
-    return new Service<>(initial, requests, comparators, both, restored);
+            options.senders.allow(sender, command, state) && rule.allow(sender, command, state);
+    return with(next -> next.senders = both);
   }
 
   /** This service with the {@linkplain #withSenders rule} that only clients and learners write. */
@@ -139,36 +249,32 @@ public final class Service<S> {
   }
 
   /**
-   * This service with a backup as the state of a new group. Every replica and learner of that group
-   * needs the same backup at every start. Name all comparators before this call.
+   * This service with a backup as the state of a new group. Every replica of that group needs the
+   * same backup at its first start. Name all comparators before this call.
    *
    * @throws IOException if the file is damaged, or no backup of this service
+   * @deprecated use {@link MemberStarter#restoreFrom}
    */
+  @Deprecated
   public Service<S> restoredFrom(Path backup) throws IOException {
-    StateFile file = StateFile.open(backup);
-    file.check();
-    StateMachine machine = machine();
-    try (StateFile.Parts parts = file.parts()) {
-      machine.restore(parts);
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
-    } catch (RuntimeException e) {
-      throw new IOException(backup + " is not a backup of this service: " + e.getMessage(), e);
-    }
-    return new Service<>(initial, requests, comparators, senders, machine.snapshot());
+    ServiceMachine machine = new ServiceMachine(program());
+    machine.restore(backup);
+    Value snapshot = machine.snapshot();
+    return with(next -> next.restored = snapshot);
   }
 
   /**
    * A new state machine in the initial state, for either log. It takes the bytes of {@link
-   * #encode(Command)} and {@link #encode(Query)}, and refuses all others.
+   * #encode(Command)} and {@link #encode(Query)}, and refuses all others. Versions, time and timers
+   * need a {@link Member} that was started with this very object, not with a wrapper.
    *
    * @throws IllegalArgumentException if the state, a command, a query or a result has a type that
    *     cannot be encoded. The message names the field
    */
   public StateMachine machine() {
-    StateMachine machine = new ServiceMachine(schema(), senders);
-    if (restored != null) {
-      machine.restore(restored);
+    StateMachine machine = new ServiceMachine(program());
+    if (options.restored != null) {
+      machine.restore(options.restored);
     }
     return machine;
   }
@@ -179,36 +285,50 @@ public final class Service<S> {
    * @throws IllegalArgumentException if the command is not of this service, or cannot be encoded
    */
   public Value encode(Command<S, ?> command) {
-    return schema().encode(command);
+    return program().schema().encode(command);
   }
 
   /** As {@link #encode(Command)}, for a query. */
   public Value encode(Query<S, ?> query) {
-    return schema().encode(query);
+    return program().schema().encode(query);
   }
 
   /**
-   * Decodes what the state machine returned for a command.
+   * Decodes what the state machine returned for a command, or throws its {@linkplain #withRefusal
+   * typed refusal}.
    *
    * @throws IllegalArgumentException if the bytes are no result of such a command
    */
   @SuppressWarnings({"unchecked", "NullAway"}) // The schema has the codec of R, which may be null.
   public <R extends @Nullable Object> R result(Command<S, R> command, Value bytes) {
-    return (R) schema().result(command, bytes);
+    return (R) program().schema().result(command, bytes);
   }
 
   /** As {@link #result(Command, Value)}, for a query. */
   @SuppressWarnings({"unchecked", "NullAway"}) // As above.
   public <R extends @Nullable Object> R result(Query<S, R> query, Value bytes) {
-    return (R) schema().result(query, bytes);
+    return (R) program().schema().result(query, bytes);
   }
 
   /** The schema is made at the first use, when all comparators have their names. */
-  private Schema schema() {
-    Schema known = schema;
+  @SuppressWarnings("unchecked") // The rule gets only states and their commands.
+  private Program program() {
+    Program known = program;
     if (known == null) {
-      known = new Schema(initial, requests, comparators);
-      schema = known;
+      Schema schema =
+          new Schema(
+              new Schema.Declared(
+                  initial, requests, options.comparators, options.conversions, options.refusals));
+      known =
+          new Program(
+              schema,
+              (Senders<Object>) options.senders,
+              options.migrations,
+              options.afterRestore,
+              options.migratesInContext || schema.usesContext(),
+              !options.refusals.isEmpty(),
+              options.clockPeriod);
+      program = known;
     }
     return known;
   }

@@ -8,6 +8,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.remora.crash.log.StateMachine;
 import org.remora.group.config.LimitSetting;
+import org.remora.log.CheckedMachine;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
@@ -87,6 +88,9 @@ public final class StateLimit {
   public static StateMachine amongLiars(StateMachine machine, int replicas) {
     if (machine instanceof Machine limited) {
       limited.stateLimit().replicas = replicas;
+    }
+    if (machine instanceof CheckedMachine checked) {
+      checked.amongLiars(replicas);
     }
     return machine;
   }

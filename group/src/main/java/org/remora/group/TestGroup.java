@@ -13,7 +13,9 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
@@ -21,6 +23,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.StateMachine;
+import org.remora.group.service.Rehearsal;
 import org.remora.log.LogStatus;
 import org.remora.memory.Host;
 import org.remora.sim.cluster.SimCluster;
@@ -72,16 +75,28 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
   private final Map<Integer, M> running = new TreeMap<>();
   private final Map<Integer, Host> loneMemories = new TreeMap<>();
   private final Set<Integer> isolated = new TreeSet<>();
+  private final Map<Integer, Launcher<M>> upgrades = new TreeMap<>();
+  private final Rehearsal rehearsal = new Rehearsal();
+  private @Nullable Path backup;
+  private boolean compares;
   private int turn;
   private boolean closed;
 
   private interface Launcher<M> {
-    M start(MemberStarter starter) throws IOException;
+    M start(MemberStarter starter, Rehearsal rehearsal) throws IOException;
+  }
+
+  private static <S> Launcher<Replicated<S>> launcher(Service<S> service) {
+    Objects.requireNonNull(service);
+    return (starter, rehearsal) ->
+        Replicated.of(starter.start(rehearsal.watch(starter.number(), service.machine())), service);
   }
 
   private TestGroup(Builder<M> from, TestMachines machines) {
     size = from.size;
     launcher = from.launcher;
+    backup = from.backup;
+    compares = from.compares;
     settings = new LinkedHashMap<>(from.settings);
     directory = from.directory;
     byzantine = from.byzantine;
@@ -94,8 +109,7 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
 
   /** Describes a group of 1 to 15 members that run a service. */
   public static <S> Builder<Replicated<S>> of(int members, Service<S> service) {
-    Objects.requireNonNull(service);
-    return new Builder<>(members, starter -> starter.start(service));
+    return new Builder<>(members, launcher(service));
   }
 
   /**
@@ -105,7 +119,9 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
    */
   public static Builder<Member> of(int members, Supplier<? extends StateMachine> machines) {
     Objects.requireNonNull(machines);
-    return new Builder<>(members, starter -> starter.start(machines.get()));
+    return new Builder<>(
+        members,
+        (starter, rehearsal) -> starter.start(rehearsal.watch(starter.number(), machines.get())));
   }
 
   /**
@@ -122,6 +138,8 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
     private boolean byzantine;
     private int lyingMemories;
     private boolean productionSizes;
+    private @Nullable Path backup;
+    private boolean compares = true;
 
     private Builder(int size, Launcher<M> launcher) {
       if (size < 1 || size > MEMBERS_MAX) {
@@ -189,6 +207,21 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
      */
     public Builder<M> directory(Path stores) {
       directory = stores.toAbsolutePath();
+      return this;
+    }
+
+    /**
+     * Begins with a backup, as {@link MemberStarter#restoreFrom} does, for example to rehearse an
+     * upgrade on real data.
+     */
+    public Builder<M> restoreFrom(Path file) {
+      backup = Objects.requireNonNull(file);
+      return this;
+    }
+
+    /** Leaves out the comparisons of {@link TestGroup#close}, for commands with side effects. */
+    public Builder<M> withoutReplay() {
+      compares = false;
       return this;
     }
 
@@ -310,6 +343,8 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
   /** Ends a member and its memory as a crash would. Its files stay. No effect if it is killed. */
   public void kill(int number) {
     M member = running.remove(checked(number));
+    // A test that kills a stopped member expects the fault.
+    compares &= member == null || machines.hasCrashed(number) || member.failure().isEmpty();
     machines.kill(number);
     if (member != null) {
       member.abort();
@@ -366,7 +401,12 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
 
   private M launch(int number, GroupBuilder group, Path home) throws IOException {
     MemberStarter starter = complete(group, home).member(number).withMemory(true);
-    return launcher.start(productionSizes ? starter : starter.forTests());
+    if (backup != null) {
+      starter.restoreFrom(backup);
+    }
+    return upgrades
+        .getOrDefault(number, launcher)
+        .start(productionSizes ? starter : starter.forTests(), rehearsal);
   }
 
   private Group complete(GroupBuilder group, Path home) throws IOException {
@@ -396,26 +436,119 @@ public final class TestGroup<M extends Member> implements AutoCloseable {
       restart(number);
     }
     if (isolated.isEmpty()) {
-      await(
-          TIMEOUT,
-          "the members are not ready",
-          all -> all.stream().allMatch(each -> each.health().serves()) ? all : null);
+      awaitReady();
+      backup = null;
     }
+  }
+
+  private void awaitReady() throws InterruptedException {
+    await(
+        TIMEOUT,
+        "the members are not ready",
+        all ->
+            all.stream().allMatch(each -> each.health().serves())
+                    && reachable().stream().allMatch(each -> each.serviceWaitsFor().isEmpty())
+                ? all
+                : null);
+  }
+
+  /**
+   * Stops a member in good order if it runs, and starts it with a newer or an earlier program.
+   * Later restarts keep that program. Does not wait.
+   *
+   * @return the new member
+   */
+  @SuppressWarnings(
+      "unchecked") // M is Replicated or Member; a request of another service is refused.
+  public <S> Replicated<S> upgrade(int number, Service<S> program) throws IOException {
+    forgetCrashed();
+    upgrades.put(checkedMember(number), (Launcher<M>) launcher(program));
+    if (running.containsKey(number)) {
+      stop(number);
+    }
+    return (Replicated<S>) restart(number);
+  }
+
+  /**
+   * {@linkplain #upgrade Upgrades} one member after the other, and waits until the group runs the
+   * program.
+   *
+   * @return this group, with the type of that program's state
+   * @throws java.util.concurrent.CompletionException if the migration fails
+   */
+  @SuppressWarnings("unchecked") // All members now have that type.
+  public <S> TestGroup<Replicated<S>> upgradeAll(Service<S> program)
+      throws IOException, InterruptedException {
+    List<CompletableFuture<?>> switches = new ArrayList<>();
+    for (int number = 1; number <= size; number++) {
+      switches.add(upgrade(number, program).upgraded());
+      awaitReady();
+    }
+    await("the switch to the new program", () -> switches.stream().allMatch(Future::isDone));
+    switches.forEach(CompletableFuture::join);
+    return (TestGroup<Replicated<S>>) this;
+  }
+
+  /**
+   * Moves the {@linkplain Context#now agreed time} ahead, from timer to timer, and returns when
+   * those have fired. The clocks jump, so the length of the time costs nothing. They also keep
+   * running.
+   *
+   * @throws IllegalArgumentException if the time is negative
+   * @throws IllegalStateException if the service uses no context
+   */
+  public void advance(Duration time) throws InterruptedException {
+    if (time.isNegative()) {
+      throw new IllegalArgumentException("the agreed time cannot go back: " + time);
+    }
+    awaitReady();
+    long from = rehearsal.now(numbers());
+    if (from == 0) {
+      throw new IllegalStateException(
+          "this service has no agreed time, because it uses no context");
+    }
+    long goal = Math.addExact(from, time.toMillis());
+    while (!rehearsal.approach(goal, numbers())) {
+      await("the agreed time", () -> rehearsal.hasArrived(numbers()));
+    }
+  }
+
+  private List<Integer> numbers() {
+    return reachable().stream().map(Member::number).toList();
   }
 
   /**
    * Ends all members, and removes the sockets and the temporary stores. No effect the second time.
    *
-   * @throws IllegalStateException afterwards, if a member had stopped by itself. A test that
-   *     expects this {@linkplain #kill kills} that member first
+   * <p>For a {@link Service} it compares the members' states. It also applies their commands again,
+   * to a fresh copy and to one that is restored between them.
+   *
+   * @throws IllegalStateException afterwards, if anything differs, or if a member had stopped by
+   *     itself. A test that expects this {@linkplain #kill kills} that member first
    */
   @Override
   public void close() {
     try {
       checkFailures();
+      if (!closed && compares) {
+        compare();
+      }
     } finally {
       release();
     }
+  }
+
+  private void compare() {
+    try { // A group without a quorum never gets level, so the wait is short.
+      for (int i = 0; i < 200 && !rehearsal.areLevel(numbers()); i++) {
+        machines.sleep(POLL);
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    checkFailures();
+    List.copyOf(running.keySet()).forEach(this::kill);
+    rehearsal.check();
   }
 
   private void release() {

@@ -11,10 +11,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -128,19 +128,18 @@ class RecoveryTest {
 
   @Test
   void aMemberWithAnEarlierProgramStopsAndContinuesAfterItsUpgrade() throws Exception {
-    AtomicReference<Service<Map<String, String>>> program = new AtomicReference<>(First.SERVICE);
     // With frequent snapshots, member 3 could get a state that it can read in place of a command.
-    var builder = TestGroup.of(3, () -> program.get().machine()).productionSizes();
-    try (var group = builder.seed(seed).start()) {
-      program.set(Second.SERVICE);
-      group.restart(1);
-      group.restart(2);
-      Value known = Second.SERVICE.encode(new Second.Store(0, "k", null, null));
+    Service<Map<String, String>> later =
+        Service.of(TreeMap::new, First.Put.class, Second.Clear.class);
+    try (var group = TestGroup.of(3, First.SERVICE).productionSizes().seed(seed).start()) {
+      group.upgrade(1, later);
+      get(group.upgrade(2, later).upgradeWithout(3));
+      Value known = later.encode(new First.Put("k", null));
       assertThat(get(group.member(3).log().append(known)))
-          .as("null, as only the earlier program answers")
+          .as("null")
           .isEqualTo(Value.of(new byte[] {-10}));
 
-      Value unknown = Second.SERVICE.encode(new Second.Clear());
+      Value unknown = later.encode(new Second.Clear());
       get(group.member(1).log().append(unknown));
 
       assertThatThrownBy(() -> get(group.member(3).log().append(known)))
@@ -148,7 +147,7 @@ class RecoveryTest {
       assertThatThrownBy(group::any)
           .hasMessageStartingWith("member 3 has stopped")
           .hasMessageContainingAll("upgrade this member", "this program has no Clear");
-      assertThat(get(group.restart(3).log().append(unknown))).isNotNull();
+      assertThat(get(group.upgrade(3, later).log().append(unknown))).isNotNull();
     }
   }
 }

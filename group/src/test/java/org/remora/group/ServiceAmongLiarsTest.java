@@ -52,6 +52,7 @@ class ServiceAmongLiarsTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation") // It must keep working.
   void aBackupFromTheStoresFoundsANewGroup() throws Exception {
     Group file;
     try (var group =

@@ -185,8 +185,8 @@ class ServiceTest {
 
   @Test
   void anotherVersionOfTheFormatIsNamed() {
-    assertThatThrownBy(() -> JOBS.machine().restore(bytes("8202bfff")))
-        .hasMessage("the format has version 2, but this Remora reads 1");
+    assertThatThrownBy(() -> JOBS.machine().restore(bytes("8203bfff")))
+        .hasMessage("the format has version 3, but this Remora reads 1 and 2");
   }
 
   static final class Small {

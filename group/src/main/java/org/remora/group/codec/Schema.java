@@ -2,15 +2,21 @@ package org.remora.group.codec;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Command;
 import org.remora.group.Query;
@@ -32,24 +38,47 @@ public final class Schema {
 
   private static final int TEXT = 0x78;
 
+  /** Names of roots in a {@link Shape}. */
+  private static final String STATE = "state";
+
+  private static final String REQUEST = "request ";
+
   private final Map<Class<?>, Kind> byClass = new HashMap<>();
   private final Map<Value, Kind> byHeader = new HashMap<>();
+  private final List<RefusalCodec> refusals;
+  private final Declared program;
+  private final Codec.Factory codecs;
   private final Codec state;
+  private final String stateName;
   private final Value initial;
+  private final Shape shape;
+
+  /** What a program declares about its types. */
+  public record Declared(
+      Supplier<?> states,
+      List<Class<?>> requests,
+      Map<String, Comparator<?>> comparators,
+      Map<Class<?>, Conversion> conversions,
+      List<Class<? extends RuntimeException>> refusals) {}
 
   /** A class of commands or queries. */
-  record Kind(String name, Value header, Codec fields, Codec result) {}
+  public record Kind(String name, Value header, Codec fields, Codec result) {}
 
   /** A decoded command or query. */
-  record Request(Kind kind, Object value) {}
+  public record Request(Kind kind, Object value) {}
 
   /** Checks all types, and that the initial state can be restored. */
-  public Schema(
-      Supplier<?> states, List<Class<?>> requests, Map<String, Comparator<?>> comparators) {
-    Object first = Objects.requireNonNull(states.get(), "the initial state is null");
-    Codec.Factory codecs = new Codec.Factory(comparators);
+  public Schema(Declared program) {
+    this(program, List.of());
+  }
+
+  private Schema(Declared program, List<com.fasterxml.jackson.databind.Module> modules) {
+    this.program = program;
+    Object first = Objects.requireNonNull(program.states.get(), "the initial state is null");
+    codecs = new Codec.Factory(program.comparators, program.conversions, modules);
+    SortedMap<String, JavaType> roots = new TreeMap<>();
     Map<String, JavaType> types = new TreeMap<>();
-    requests.forEach(type -> Types.addSubtypes(Types.of(type), types));
+    program.requests.forEach(type -> Types.addSubtypes(Types.of(type), types));
     JavaType declared = null;
     for (Map.Entry<String, JavaType> named : types.entrySet()) {
       String name = named.getKey();
@@ -69,18 +98,75 @@ public final class Schema {
       Kind kind = new Kind(name, header(name), codecs.message(type, name), result);
       byClass.put(type.getRawClass(), kind);
       byHeader.put(kind.header(), kind);
+      roots.put(REQUEST + name, type);
+      roots.put("result " + name, stateAndResult[1]);
     }
     if (declared == null) {
       throw new IllegalArgumentException("pass the classes of the commands to Service.of");
     }
-    state =
-        codecs.state(
-            declared.isContainerType() ? declared : Types.narrow(declared, first.getClass()));
+    JavaType stateType =
+        declared.isContainerType() ? declared : Types.narrow(declared, first.getClass());
+    state = codecs.state(stateType);
+    stateName = stateType.getRawClass().getSimpleName();
+    roots.put(STATE, stateType);
+    refusals =
+        program.refusals.stream().map(type -> new RefusalCodec(type, codecs, roots)).toList();
+    shape = new Shape(roots, program.comparators.keySet(), program.conversions);
     initial = tested(encodeState(first));
-    if (!initial.equals(encodeState(states.get()))) {
+    if (!initial.equals(encodeState(program.states.get()))) {
       throw new IllegalArgumentException(
           "two initial states differ; a clock or a random number must come in a command");
     }
+  }
+
+  /** The names that this program knows. */
+  public Shape shape() {
+    return shape;
+  }
+
+  /** Whether any command takes a context. */
+  public boolean usesContext() {
+    return byClass.keySet().stream().anyMatch(Command.InContext.class::isAssignableFrom);
+  }
+
+  /** This schema for a group with an earlier shape; see {@link AddedFields}. */
+  public Schema within(Shape earlier, boolean drops) {
+    AddedFields added = new AddedFields(shape.fieldsAddedTo(earlier), drops, codecs);
+    return new Schema(program, List.of(new SimpleModule().setSerializerModifier(added)));
+  }
+
+  /** A name that the state may have in another shape, but not here; empty if there is none. */
+  public String lacksOfState(Shape other) {
+    return shape.lacks(other, STATE);
+  }
+
+  /** Whether a request is whole, and has a name that this program does not know. */
+  public boolean isOfAnotherProgram(Value request) {
+    try {
+      return looksLikeRequest(request)
+          && (request.byteAt(1) != VERSION || unknownIn(shape, request) != null);
+    } catch (IllegalArgumentException malformed) {
+      return false;
+    }
+  }
+
+  /** The part of a request that a shape lacks, as text for users; null if there is none. */
+  public static @Nullable String unknownIn(Shape known, Value request) {
+    String name = nameOf(request);
+    int end = headerBytes(request);
+    String unknown = known.unknownIn(REQUEST + name, request.slice(end, request.length() - end));
+    return unknown == null
+        ? null
+        : Codec.printable(known.has(REQUEST + name) ? name + " with " + unknown : name);
+  }
+
+  /** The result that carries an exception to the sender; null if the group has no such refusal. */
+  public @Nullable Value refusal(RuntimeException thrown, Shape known) {
+    return refusals.stream()
+        .filter(codec -> codec.type == thrown.getClass() && known.has(codec.name))
+        .findFirst()
+        .map(codec -> codec.encode(thrown, known))
+        .orElse(null);
   }
 
   private static JavaType[] argumentsOf(JavaType request) {
@@ -123,8 +209,9 @@ public final class Schema {
     return bytes;
   }
 
-  /** Decodes the result of a command or query. */
+  /** Decodes the result of a command or query, or throws its typed refusal. */
   public @Nullable Object result(Object request, Value bytes) {
+    RefusalCodec.throwIfRefusal(bytes, refusals);
     return kindOf(request).result().decode(bytes);
   }
 
@@ -139,11 +226,11 @@ public final class Schema {
   }
 
   /** Whether bytes begin as a request of any service, in any version of the format. */
-  static boolean looksLikeRequest(Value bytes) {
+  private static boolean looksLikeRequest(Value bytes) {
     return bytes.length() > 3 && bytes.byteAt(0) == ARRAY_OF_THREE;
   }
 
-  Request decode(Value bytes) {
+  private static int headerBytes(Value bytes) {
     if (!looksLikeRequest(bytes)) {
       throw new IllegalArgumentException("these bytes do not come from Service.encode");
     }
@@ -154,10 +241,25 @@ public final class Schema {
     if (end < from || end > bytes.length()) {
       throw new IllegalArgumentException("the name of the request is malformed");
     }
+    if (first > TEXT || (first == TEXT && SHORT_TEXT + end - from < TEXT)) {
+      throw new IllegalArgumentException("the length of the request's name is malformed");
+    }
+    return end;
+  }
+
+  /** The name in the bytes of a request. */
+  public static String nameOf(Value request) {
+    int end = headerBytes(request);
+    int from = request.byteAt(2) == TEXT ? 4 : 3;
+    return request.slice(from, end - from).asText();
+  }
+
+  /** Decodes a command or query. Any input is safe. */
+  public Request decode(Value bytes) {
+    int end = headerBytes(bytes);
     Kind kind = byHeader.get(bytes.slice(0, end));
     if (kind == null) {
-      throw new IllegalArgumentException(
-          "this program has no " + Codec.printable(bytes.slice(from, end - from).asText()));
+      throw new IllegalArgumentException("this program has no " + Codec.printable(nameOf(bytes)));
     }
     Object value = kind.fields().decode(bytes.slice(end, bytes.length() - end));
     if (value == null) {
@@ -173,17 +275,18 @@ public final class Schema {
     }
   }
 
-  Value initial() {
+  /** The bytes of the initial state. */
+  public Value initial() {
     return initial;
   }
 
   /** The bytes of a state, not yet {@linkplain #tested tested}. */
-  Value encodeState(Object value) {
+  public Value encodeState(Object value) {
     return state.encode(STATE_HEADER, value);
   }
 
   /** Restores a snapshot once. The log drops the commands before it, so it must be readable. */
-  Value tested(Value bytes) {
+  public Value tested(Value bytes) {
     if (!bytes.equals(encodeState(restore(bytes)))) {
       throw new IllegalArgumentException(
           "the state changes when it is restored; a record's constructor changes or copies a"
@@ -192,11 +295,46 @@ public final class Schema {
     return bytes;
   }
 
-  Object restore(Value bytes) {
+  /** Decodes a state. */
+  public Object restore(Value bytes) {
     if (bytes.length() < 3 || bytes.byteAt(0) != ARRAY_OF_TWO) {
       throw new IllegalArgumentException("the snapshot is not that of a Service");
     }
     checkVersion(bytes);
     return Objects.requireNonNull(state.decode(bytes.slice(2, bytes.length() - 2)), "no state");
+  }
+
+  /** A hash for each field of an encoded state, or for the whole if it has no fields. */
+  public SortedMap<String, Long> fieldHashes(Value encoded) {
+    byte[] bytes = encoded.slice(2, encoded.length() - 2).toBytes();
+    try {
+      return new Nesting(true)
+          .run(
+              factory -> {
+                SortedMap<String, Long> hashes = new TreeMap<>();
+                try (JsonParser in = factory.createParser(bytes)) {
+                  if (in.nextToken() != JsonToken.START_OBJECT) {
+                    hashes.put(stateName, hash(bytes, 0, bytes.length));
+                    return hashes;
+                  }
+                  while (in.nextToken() == JsonToken.FIELD_NAME) {
+                    String name = stateName + "." + in.currentName();
+                    long from = in.currentLocation().getByteOffset();
+                    in.nextToken();
+                    in.skipChildren().finishToken();
+                    hashes.put(name, hash(bytes, from, in.currentLocation().getByteOffset()));
+                  }
+                }
+                return hashes;
+              });
+    } catch (IOException e) {
+      throw new IllegalArgumentException("the state is malformed", e);
+    }
+  }
+
+  private static long hash(byte[] bytes, long from, long to) {
+    CRC32C crc = new CRC32C();
+    crc.update(bytes, (int) from, (int) (to - from));
+    return crc.getValue();
   }
 }

@@ -1,0 +1,329 @@
+package org.remora.group.codec;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.type.TypeFactory;
+import java.io.EOFException;
+import java.io.IOException;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * The names that a program knows: its requests, and all fields, subtypes and enum constants that
+ * they or the state can hold. A group agrees on one shape, so members with different programs
+ * accept the same commands and write the same bytes. Types are matched by their paths from the
+ * roots, never by the names of their classes. Immutable.
+ */
+public final class Shape {
+  private static final Nesting MESSAGES = new Nesting(false);
+  private static final String KEY = "key";
+  private static final String VALUE = "value";
+  private static final String COMPARATOR = "comparator";
+  private static final int ROOTS = 0;
+  private static final int PLAIN = 1;
+
+  /** The encoding has these names. */
+  private enum Kind {
+    SCALAR,
+    FIELDS,
+    SUBTYPES,
+    CONSTANTS,
+    ELEMENTS
+  }
+
+  /** One type. Its parts are numbers of nodes, and its class is known only for this program. */
+  private record Node(Kind kind, SortedMap<String, Integer> parts, @Nullable Class<?> type) {}
+
+  private final List<Node> nodes = new ArrayList<>();
+
+  /** The shape of these types, by the names of the roots. */
+  Shape(
+      SortedMap<String, JavaType> roots,
+      Set<String> comparators,
+      Map<Class<?>, Conversion> conversions) {
+    add(Kind.FIELDS, null);
+    add(Kind.SCALAR, null);
+    Builder builder = new Builder(comparators, conversions);
+    roots.forEach((name, type) -> nodes.get(ROOTS).parts.put(name, builder.visit(type)));
+  }
+
+  /** Decodes a result of {@link #encode}. */
+  public Shape(Value bytes) {
+    for (ValueReader in = new ValueReader(bytes); !in.isAtEnd(); ) {
+      Map<String, Integer> parts = add(Kind.valueOf(in.takeValue().asText()), null);
+      for (int left = in.takeInt(); left > 0; left--) {
+        parts.put(in.takeValue().asText(), in.takeInt());
+      }
+    }
+  }
+
+  private Map<String, Integer> add(Kind kind, @Nullable Class<?> type) {
+    Node node = new Node(kind, new TreeMap<>(), type);
+    nodes.add(node);
+    return node.parts;
+  }
+
+  /** The bytes, which are equal for equal programs. */
+  public Value encode() {
+    ValueWriter out = new ValueWriter();
+    for (Node node : nodes) {
+      out.putValue(Value.of(node.kind.name())).putInt(node.parts.size());
+      node.parts.forEach((name, part) -> out.putValue(Value.of(name)).putInt(part));
+    }
+    return out.toValue();
+  }
+
+  private final class Builder {
+    private final Map<JavaType, Integer> numbers = new HashMap<>();
+    private final Set<String> comparators;
+    private final Map<Class<?>, Conversion> conversions;
+
+    Builder(Set<String> comparators, Map<Class<?>, Conversion> conversions) {
+      this.comparators = comparators;
+      this.conversions = conversions;
+    }
+
+    int visit(JavaType type) {
+      Class<?> raw = type.getRawClass();
+      Conversion conversion = conversions.get(raw);
+      if (conversion != null) {
+        return visit(Types.of(conversion.encoded()));
+      }
+      if (Scalars.contains(raw) && !raw.isEnum()) {
+        return PLAIN;
+      }
+      int number = numbers.computeIfAbsent(type, unseen -> nodes.size());
+      if (number < nodes.size()) {
+        return number;
+      }
+      if (raw.isEnum()) {
+        addConstants(
+            Stream.of(raw.getDeclaredFields())
+                .filter(Field::isEnumConstant)
+                .map(field -> Types.name(field, field.getName())));
+      } else if (raw == Optional.class) {
+        add(Kind.ELEMENTS, raw).put(VALUE, visit(type.containedTypeOrUnknown(0)));
+      } else if (type.isContainerType()) {
+        addContainer(type);
+      } else {
+        boolean isSealed = Types.isSealed(raw);
+        Map<String, Integer> parts = add(isSealed ? Kind.SUBTYPES : Kind.FIELDS, raw);
+        (isSealed ? Types.subtypes(type) : fields(type))
+            .forEach((name, part) -> parts.put(name, visit(part)));
+      }
+      return number;
+    }
+
+    private void addConstants(Stream<String> names) {
+      Map<String, Integer> parts = add(Kind.CONSTANTS, null);
+      names.forEach(name -> parts.put(name, PLAIN));
+    }
+
+    private void addContainer(JavaType type) {
+      Map<String, Integer> parts = add(Kind.ELEMENTS, null);
+      Container container = type.isArrayType() ? null : Container.allowedBy(type.getRawClass());
+      if (container != null && container.hasComparator()) {
+        parts.put(COMPARATOR, nodes.size());
+        addConstants(Stream.concat(Stream.of(""), comparators.stream()));
+      }
+      if (type.isMapLikeType()) {
+        parts.put(KEY, visit(type.getKeyType()));
+      }
+      parts.put(VALUE, visit(type.getContentType()));
+    }
+  }
+
+  private static Map<String, JavaType> fields(JavaType type) {
+    Map<String, JavaType> fields = new TreeMap<>();
+    for (JavaType at = type; at != null; at = at.getSuperClass()) {
+      for (Field field : at.getRawClass().getDeclaredFields()) {
+        if (isEncoded(field)) {
+          fields.put(
+              Types.name(field, field.getName()),
+              TypeFactory.defaultInstance()
+                  .resolveMemberType(field.getGenericType(), at.getBindings()));
+        }
+      }
+    }
+    return fields;
+  }
+
+  static boolean isEncoded(Field field) {
+    return !field.isSynthetic()
+        && (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0;
+  }
+
+  /** A transient field of this program's classes, if there is one. */
+  public Optional<Field> transientField() {
+    return nodes.stream()
+        .filter(node -> node.kind == Kind.FIELDS)
+        .flatMap(
+            node -> Stream.<Class<?>>iterate(node.type, Objects::nonNull, Class::getSuperclass))
+        .flatMap(type -> Stream.of(type.getDeclaredFields()))
+        .filter(
+            field ->
+                (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT))
+                    == Modifier.TRANSIENT)
+        .findFirst();
+  }
+
+  boolean has(String root) {
+    return nodes.get(ROOTS).parts.containsKey(root);
+  }
+
+  /** A name under a root that the other shape has and this one lacks; empty if there is none. */
+  String lacks(Shape other, String root) {
+    Integer own = nodes.get(ROOTS).parts.get(root);
+    Integer theirs = other.nodes.get(ROOTS).parts.get(root);
+    if (own == null || theirs == null) {
+      return theirs == null ? "" : root;
+    }
+    List<String> names = new ArrayList<>();
+    match(
+        own,
+        other,
+        theirs,
+        new HashSet<>(),
+        (mine, match) -> {
+          if (mine.kind != Kind.ELEMENTS) {
+            match.parts.keySet().stream()
+                .filter(name -> !mine.parts.containsKey(name))
+                .forEach(names::add);
+          }
+        });
+    return names.isEmpty() ? "" : names.get(0);
+  }
+
+  /** By class, the fields that an earlier shape lacks at every place where it has that class. */
+  Map<Class<?>, Set<String>> fieldsAddedTo(Shape earlier) {
+    Map<Class<?>, Set<String>> added = new HashMap<>();
+    match(
+        ROOTS,
+        earlier,
+        ROOTS,
+        new HashSet<>(),
+        (mine, match) -> {
+          if (mine.kind == Kind.FIELDS && mine.type != null) {
+            added
+                .computeIfAbsent(mine.type, type -> new HashSet<>(mine.parts.keySet()))
+                .removeAll(match.parts.keySet());
+          }
+        });
+    return added;
+  }
+
+  /** Visits the pairs of nodes that the same path leads to in both shapes. */
+  private void match(
+      int own, Shape other, int theirs, Set<List<Integer>> seen, BiConsumer<Node, Node> visitor) {
+    Node mine = nodes.get(own);
+    Node match = other.nodes.get(theirs);
+    if (mine.kind == match.kind && seen.add(List.of(own, theirs))) {
+      visitor.accept(mine, match);
+      mine.parts.forEach(
+          (name, part) -> {
+            Integer same = match.parts.get(name);
+            if (same != null) {
+              match(part, other, same, seen, visitor);
+            }
+          });
+    }
+  }
+
+  /**
+   * A name in a message that this shape lacks; null if there is none. Any input is safe.
+   *
+   * @throws IllegalArgumentException if the bytes are not one whole value
+   */
+  @Nullable String unknownIn(String root, Value message) {
+    try {
+      return MESSAGES.<@Nullable String>run(
+          factory -> {
+            try (JsonParser in = factory.createParser(message.toBytes())) {
+              Search search = new Search(in);
+              search.next();
+              search.value(search.part(nodes.get(ROOTS), root));
+              if (in.nextToken() != null) {
+                throw new IOException("bytes follow its end");
+              }
+              return search.unknown;
+            }
+          });
+    } catch (IOException | RuntimeException e) {
+      throw new IllegalArgumentException("the " + Codec.printable(root) + " is malformed", e);
+    }
+  }
+
+  /** Follows the tokens of a message through the nodes. The codec judges all but the names. */
+  private final class Search {
+    private final JsonParser in;
+    @Nullable String unknown;
+
+    Search(JsonParser in) {
+      this.in = in;
+    }
+
+    /** Moves to the next token; false at the end of an array or object. */
+    boolean next() throws IOException {
+      JsonToken token = in.nextToken();
+      if (token == null) {
+        throw new EOFException();
+      }
+      return !token.isStructEnd();
+    }
+
+    Node part(Node of, @Nullable String name) {
+      Integer part = name == null ? null : of.parts.get(name);
+      if (part == null && unknown == null) {
+        unknown = String.valueOf(name);
+      }
+      return nodes.get(part == null ? PLAIN : part);
+    }
+
+    void value(Node node) throws IOException {
+      JsonToken token = in.currentToken();
+      if (node.kind == Kind.FIELDS && token == JsonToken.START_OBJECT) {
+        while (next()) {
+          Node field = part(node, in.currentName());
+          next();
+          value(field);
+        }
+      } else if (node.kind == Kind.SUBTYPES && token == JsonToken.START_ARRAY) {
+        Form.expect(JsonToken.VALUE_STRING, in.nextToken());
+        Node subtype = part(node, in.getText());
+        while (next()) {
+          value(subtype);
+        }
+      } else if (node.kind == Kind.ELEMENTS && token == JsonToken.START_ARRAY) {
+        elements(node);
+      } else if (node.kind == Kind.CONSTANTS && token == JsonToken.VALUE_STRING) {
+        part(node, in.getText());
+      } else {
+        in.skipChildren();
+      }
+    }
+
+    private void elements(Node node) throws IOException {
+      boolean isMap = node.parts.containsKey(KEY);
+      for (int at = node.parts.containsKey(COMPARATOR) ? -1 : 0; next(); at++) {
+        value(part(node, at < 0 ? COMPARATOR : isMap && at % 2 == 0 ? KEY : VALUE));
+      }
+    }
+  }
+}

@@ -1,0 +1,62 @@
+package org.remora.group.service;
+
+import org.jspecify.annotations.Nullable;
+import org.remora.group.codec.Schema;
+import org.remora.group.codec.Shape;
+import org.remora.memory.Value;
+
+/**
+ * This member's program, narrowed to the one that its group runs. Immutable.
+ *
+ * @param shape null before the group has agreed on one
+ * @param schema writes only what that shape has
+ * @param isOwn whether the group runs this member's program
+ */
+record Agreed(int version, @Nullable Shape shape, Schema schema, boolean isOwn) {
+  /** Throws a {@link LinkageError} if the program cannot run the frame's version. */
+  static Agreed of(Program program, Frame frame) {
+    Schema schema = program.schema();
+    if (frame.version > program.version()) {
+      throw new LinkageError(
+          "upgrade this member: its program has version "
+              + program.version()
+              + ", but the state has version "
+              + frame.version);
+    }
+    if (frame.version > 1 && !program.migrations().containsKey(frame.version)) {
+      throw new LinkageError(
+          "the state has version "
+              + frame.version
+              + ", which this program does not declare: keep every version in the service");
+    }
+    if (!frame.hasShape()) {
+      return new Agreed(frame.version, null, schema, false);
+    }
+    boolean isEarlier = frame.version < program.version();
+    if (frame.shape.equals(schema.shape().encode())) {
+      return new Agreed(frame.version, schema.shape(), schema, !isEarlier);
+    }
+    Shape shape = new Shape(frame.shape);
+    String lacking = schema.lacksOfState(shape);
+    if (!lacking.isEmpty()) {
+      throw new LinkageError(
+          "upgrade this member: the group's state has '"
+              + lacking
+              + "', but this program does not. After a rename, give the former name with @EncodedAs");
+    }
+    return new Agreed(frame.version, shape, schema.within(shape, isEarlier), false);
+  }
+
+  /** The part of a request that the group does not know; null if there is none. */
+  @Nullable String unknownIn(Value request) {
+    return shape == null ? null : Schema.unknownIn(shape, request);
+  }
+
+  /** Refuses what the group does not know, with the same exception whatever this program knows. */
+  void check(Value request) {
+    String unknown = unknownIn(request);
+    if (unknown != null) {
+      throw new IllegalArgumentException("the group's program has no " + unknown);
+    }
+  }
+}

@@ -1,0 +1,144 @@
+package org.remora.group.service;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * The replicas' votes for a {@link Proposal}, and the parts of the chosen one that have arrived.
+ * Replicated.
+ *
+ * <p>A vote names the replicas that it waits for, and counts once they have the same vote. A
+ * proposal is chosen when f + 1 votes count. One of them is a correct replica's, so liars cannot
+ * force a proposal. Correct replicas that no longer wait for the liars are enough, so liars cannot
+ * block one.
+ */
+final class Ballot {
+  /**
+   * What a proposal does. Of two chosen ones, the earlier kind wins. The encoding has these names.
+   */
+  enum Kind {
+    RESTORE,
+    FOUND,
+    SWITCH
+  }
+
+  /** A vote for the proposal whose first part has this hash. */
+  record Vote(Kind kind, Value hash, ProcessSet awaited) {
+    static Vote take(ValueReader in) {
+      Vote vote =
+          new Vote(
+              Kind.valueOf(in.takeValue().asText()),
+              Control.takeCopy(in),
+              Control.takeReplicas(in));
+      if (vote.hash.length() != Control.HASH_BYTES) {
+        throw new MalformedValueException("a vote is malformed");
+      }
+      return vote;
+    }
+
+    ValueWriter put(ValueWriter out) {
+      return Control.put(out.putValue(Value.of(kind.name())).putValue(hash), awaited);
+    }
+  }
+
+  final NavigableMap<Integer, Vote> votes = new TreeMap<>();
+
+  /** The hashes of the first and of the next part of the proposal that is arriving. */
+  private Value first = Value.EMPTY;
+
+  private Value next = Value.EMPTY;
+  private final List<Value> arrived = new ArrayList<>();
+
+  /** The replicas that a vote still waits for. */
+  ProcessSet missing(Vote vote) {
+    return ProcessSet.of(
+        vote.awaited.stream().filter(replica -> !isAlike(vote, votes.get(replica))).toArray());
+  }
+
+  private static boolean isAlike(Vote vote, @Nullable Vote other) {
+    return other != null && other.kind == vote.kind && other.hash.equals(vote.hash);
+  }
+
+  /**
+   * A vote for the chosen proposal; null if there is none.
+   *
+   * @param replicas their number on a Byzantine log; else 0
+   */
+  @Nullable Vote chosen(int replicas) {
+    // After a hand-over to fewer replicas, the state has votes that nobody could withdraw.
+    List<Vote> counting =
+        (replicas == 0 ? votes : votes.headMap(replicas, true))
+            .values().stream().filter(vote -> missing(vote).isEmpty()).toList();
+    return counting.stream()
+        .filter(
+            vote ->
+                counting.stream().filter(other -> isAlike(vote, other)).count()
+                    > (replicas - 1) / 2)
+        .min(Comparator.comparing(Vote::kind))
+        .orElse(null);
+  }
+
+  /** The hash of the part that the chosen proposal needs next. */
+  Value needed(Vote chosen) {
+    return chosen.hash.equals(first) ? next : chosen.hash;
+  }
+
+  /**
+   * Takes a part if it is the needed one. The last part ends the ballot, and returns the proposal.
+   */
+  @Nullable Proposal add(Value part, int replicas) {
+    // The votes count again for each part, or a liar could finish after the others have gone back.
+    Vote chosen = chosen(replicas);
+    if (chosen == null || !Control.hash(part).equals(needed(chosen))) {
+      return null;
+    }
+    if (!chosen.hash.equals(first)) {
+      first = chosen.hash;
+      arrived.clear();
+    }
+    ValueReader in = new ValueReader(part);
+    arrived.add(Control.takeCopy(in));
+    next = Control.takeCopy(in);
+    if (next.length() > 0) {
+      return null;
+    }
+    ValueWriter whole = new ValueWriter();
+    arrived.forEach(whole::putBytes);
+    clear();
+    return Proposal.decode(whole.toValue());
+  }
+
+  void clear() {
+    votes.clear();
+    first = Value.EMPTY;
+    next = Value.EMPTY;
+    arrived.clear();
+  }
+
+  void put(ValueWriter out) {
+    out.putInt(votes.size());
+    votes.forEach((replica, vote) -> vote.put(out.putInt(replica)));
+    out.putValue(first).putValue(next).putInt(arrived.size());
+    arrived.forEach(out::putValue);
+  }
+
+  void take(ValueReader in) {
+    for (int left = in.takeInt(); left > 0; left--) {
+      votes.put(in.takeInt(), Vote.take(in));
+    }
+    first = Control.takeCopy(in);
+    next = Control.takeCopy(in);
+    for (int left = in.takeInt(); left > 0; left--) {
+      arrived.add(Control.takeCopy(in));
+    }
+  }
+}

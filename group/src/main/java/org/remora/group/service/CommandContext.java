@@ -1,0 +1,127 @@
+package org.remora.group.service;
+
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Objects;
+import java.util.Random;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.remora.group.Command;
+import org.remora.group.Context;
+import org.remora.log.Origin;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/** The context of one command or migration. */
+final class CommandContext implements Context {
+  private static final Instant LATEST = Instant.ofEpochMilli(Long.MAX_VALUE);
+
+  private final Frame frame;
+  private final Agreed agreed;
+  private final Origin origin;
+  private final int version;
+
+  /** Restores the timers, newest change first. */
+  private final Deque<Runnable> undo = new ArrayDeque<>(0);
+
+  private @Nullable Random random;
+  private int ids;
+  private boolean hasEnded;
+  boolean hasReadTime;
+
+  CommandContext(Frame frame, Agreed agreed, Origin origin, int version) {
+    this.frame = frame;
+    this.agreed = agreed;
+    this.origin = origin;
+    this.version = version;
+  }
+
+  void end(boolean hasSucceeded) {
+    hasEnded = true;
+    if (!hasSucceeded) {
+      undo.forEach(Runnable::run);
+    }
+  }
+
+  private Frame frame() {
+    if (hasEnded || !frame.hasShape()) {
+      throw new IllegalStateException(
+          hasEnded
+              ? "a context is valid only during its command"
+              : "the group has no context before all members have run this program");
+    }
+    return frame;
+  }
+
+  @Override
+  public Instant now() {
+    hasReadTime = true;
+    return Instant.ofEpochMilli(frame().time.now);
+  }
+
+  private ValueReader draw(int number) {
+    return new ValueReader(
+        Control.hash(
+            new ValueWriter()
+                .putValue(frame().time.seed)
+                .putLong(frame.position)
+                .putInt(number)
+                .toValue()));
+  }
+
+  @Override
+  public Random random() {
+    if (random == null) {
+      random = new Random(draw(0).takeLong()); // The specification fixes its algorithm.
+    }
+    return random;
+  }
+
+  @Override
+  public UUID newId() {
+    ValueReader bits = draw(++ids);
+    // The version and the variant are those of a random UUID.
+    return new UUID(
+        (bits.takeLong() & ~0xf000L) | 0x4000, (bits.takeLong() >>> 2) | Long.MIN_VALUE);
+  }
+
+  @Override
+  public long position() {
+    return frame().position;
+  }
+
+  @Override
+  public int version() {
+    return version;
+  }
+
+  @Override
+  public Origin origin() {
+    return origin;
+  }
+
+  @Override
+  public void schedule(String key, Instant time, Command<?, ?> command) {
+    Value bytes = agreed.schema().encode(command);
+    agreed.check(bytes);
+    // Rounded up, so that the timer is never early.
+    long due =
+        time.isBefore(Instant.EPOCH)
+            ? 0
+            : time.isAfter(LATEST) ? Long.MAX_VALUE : time.plusNanos(999_999).toEpochMilli();
+    set(key, new Timers.Timer(key, due, origin, bytes));
+  }
+
+  @Override
+  public boolean cancel(String key) {
+    return set(key, null);
+  }
+
+  private boolean set(String key, Timers.@Nullable Timer timer) {
+    Timers.Timer former = frame().timers.set(Objects.requireNonNull(key), timer);
+    undo.push(() -> frame.timers.set(key, former));
+    return former != null;
+  }
+}

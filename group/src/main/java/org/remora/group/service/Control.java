@@ -1,0 +1,82 @@
+package org.remora.group.service;
+
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.BitSet;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+
+/**
+ * The commands with which members manage their service: {@link #MARK}, a kind, the replica, and the
+ * kind's fields.
+ */
+final class Control {
+  /** Format 2 of a request. Alone, it is the question that has an empty answer. */
+  static final Value MARK = Value.of(new byte[] {(byte) 0x83, 2});
+
+  /**
+   * Begins to keep a {@link Frame}. Has a byte that says whether the sender has seen no command.
+   */
+  static final int BEGIN = 1;
+
+  /** Has a {@link Ballot.Vote}, or nothing to withdraw one. */
+  static final int VOTE = 2;
+
+  /** Has the next part of the chosen {@link Proposal}. */
+  static final int PART = 3;
+
+  /** Has a report for {@link AgreedTime}. */
+  static final int CLOCK = 4;
+
+  static final int HASH_BYTES = 32;
+
+  /** No command has more bytes, besides its set of replicas or its part's content. */
+  static final int OVERHEAD_BYTES = 64;
+
+  private Control() {}
+
+  static boolean is(Value command) {
+    return command.length() > 2
+        && command.byteAt(1) == MARK.byteAt(1)
+        && command.byteAt(0) == MARK.byteAt(0)
+        && command.byteAt(2) >= BEGIN
+        && command.byteAt(2) <= CLOCK;
+  }
+
+  static ValueWriter of(int kind, int replica) {
+    return new ValueWriter().putBytes(MARK).putByte(kind).putInt(replica);
+  }
+
+  static ValueWriter put(ValueWriter out, ProcessSet replicas) {
+    BitSet bits = new BitSet();
+    replicas.stream().forEach(bits::set);
+    return out.putValue(Value.of(bits.toByteArray()));
+  }
+
+  static ProcessSet takeReplicas(ValueReader in) {
+    BitSet bits = BitSet.valueOf(in.takeValue().toBytes());
+    if (bits.get(0) || bits.length() > 1024) {
+      throw new MalformedValueException("a set of replicas is malformed");
+    }
+    return ProcessSet.of(bits.stream().toArray());
+  }
+
+  /** A copy, because a slice would keep its whole snapshot or entry in memory. */
+  static Value takeCopy(ValueReader in) {
+    Value value = in.takeValue();
+    return value.isBottom() ? value : Value.of(value.toBytes());
+  }
+
+  static Value hash(Value bytes) {
+    try {
+      MessageDigest digest = MessageDigest.getInstance("SHA-256");
+      digest.update(bytes.asBuffer());
+      return Value.of(digest.digest());
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("this Java runtime lacks SHA-256", e);
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package org.remora.group.service;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.remora.group.Context;
+import org.remora.group.Service;
+import org.remora.group.codec.Schema;
+import org.remora.memory.Value;
+
+/**
+ * A service as this member's program defines it.
+ *
+ * @param migrations by the version that each leads to
+ * @param afterRestore the hooks that rebuild transient fields
+ * @param usesTime whether the members must report their clocks
+ */
+public record Program(
+    Schema schema,
+    Service.Senders<Object> senders,
+    NavigableMap<Integer, BiConsumer<Object, Context>> migrations,
+    List<Consumer<Object>> afterRestore,
+    boolean usesTime,
+    boolean hasRefusals,
+    Duration clockPeriod) {
+  int version() {
+    return migrations.isEmpty() ? 1 : migrations.lastKey();
+  }
+
+  /** Whether the service works as written only after the group has agreed on it. */
+  boolean needsAgreement() {
+    return version() > 1 || usesTime || hasRefusals;
+  }
+
+  Object restore(Value bytes) {
+    Object state = schema.restore(bytes);
+    afterRestore.forEach(hook -> hook.accept(state));
+    return state;
+  }
+}

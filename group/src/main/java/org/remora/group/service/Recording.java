@@ -1,0 +1,125 @@
+package org.remora.group.service;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.remora.log.Origin;
+import org.remora.log.internal.Thrown;
+import org.remora.memory.Value;
+
+/** What one machine of a test did between two restores, to be repeated on copies of it. */
+final class Recording {
+  /** A recording ends at about this size. */
+  private static final long BYTES_MAX = 16 << 20;
+
+  /**
+   * The copy is restored before each command until that has taken so many bytes; then ever more
+   * rarely.
+   */
+  private static final long RESTORED_BYTES_MAX = 2 << 20;
+
+  /** A command with its result, which is ⊥ if it failed. */
+  private record Step(Origin origin, long index, Value command, Value result) {
+    boolean repeatsOn(ServiceMachine copy) {
+      try {
+        return copy.apply(origin, index, command).equals(result);
+      } catch (Throwable thrown) {
+        if (Thrown.isOfThisJvm(thrown)) {
+          throw thrown;
+        }
+        return result.isBottom();
+      }
+    }
+  }
+
+  final ServiceMachine machine;
+  private final Value first;
+  private final List<Step> steps = new ArrayList<>();
+  private long bytes;
+  private @Nullable Value last;
+
+  Recording(ServiceMachine machine, Value first) {
+    this.machine = machine;
+    this.first = first;
+  }
+
+  void add(Origin origin, long index, Value command, Value result) {
+    if (last == null) {
+      steps.add(new Step(origin, index, command, result));
+      bytes += 256 + command.length() + result.length();
+      if (bytes > BYTES_MAX) {
+        end();
+      }
+    }
+  }
+
+  /** Records nothing more, and returns the snapshot after the last step. */
+  Value end() {
+    if (last == null) {
+      last = machine.snapshot();
+    }
+    return last;
+  }
+
+  /**
+   * The first difference of a replayed or a restored copy, as text for users; null if there is
+   * none.
+   */
+  @Nullable String check() {
+    String cure =
+        ". A command must not use a clock, a random number or a static field; Command.InContext has the time, random numbers and ids";
+    ServiceMachine replayed = copy();
+    for (Step step : steps) {
+      if (!step.repeatsOn(replayed)) {
+        return name(step) + " has another outcome in a replay" + cure;
+      }
+    }
+    if (!replayed.snapshot().equals(end())) {
+      return difference(replayed.snapshot())
+          + " differs after a replay"
+          + cure
+          + ". A query must change nothing";
+    }
+    cure =
+        ". Rebuild transient fields with Service.afterRestore, and do not depend on the order of a hash table or on == between records";
+    ServiceMachine restored = copy();
+    long spent = 0;
+    for (int i = 0; i < steps.size(); i++) {
+      if (spent < RESTORED_BYTES_MAX || Integer.bitCount(i) == 1) {
+        Value snapshot = restored.snapshot();
+        spent += snapshot.length();
+        restored.restore(snapshot);
+      }
+      if (!steps.get(i).repeatsOn(restored)) {
+        return name(steps.get(i)) + " has another outcome after a restore" + cure;
+      }
+    }
+    return restored.snapshot().equals(end())
+        ? null
+        : difference(restored.snapshot()) + " differs in a restored copy" + cure;
+  }
+
+  private ServiceMachine copy() {
+    ServiceMachine copy = machine.sibling();
+    copy.amongLiars(machine.replicas);
+    copy.restore(first);
+    return copy;
+  }
+
+  private String name(Step step) {
+    return machine.describe(step.command) + " in entry " + step.index;
+  }
+
+  /** A field in which another snapshot differs from the last one. */
+  String difference(Value other) {
+    Map<String, Long> own = machine.fieldHashes(List.of(end()).iterator());
+    Map<String, Long> theirs = machine.fieldHashes(List.of(other).iterator());
+    return Stream.concat(own.keySet().stream(), theirs.keySet().stream())
+        .filter(name -> !Objects.equals(own.get(name), theirs.get(name)))
+        .findFirst()
+        .orElse("the state");
+  }
+}

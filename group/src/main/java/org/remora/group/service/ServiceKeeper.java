@@ -1,0 +1,436 @@
+package org.remora.group.service;
+
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.ClosedReplicaException;
+import org.remora.crash.log.Reconfigurable;
+import org.remora.group.Service;
+import org.remora.group.UpgradePendingException;
+import org.remora.log.Log;
+import org.remora.log.Origin;
+import org.remora.log.internal.Arguments;
+import org.remora.memory.LoopFuture;
+import org.remora.memory.Node;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
+import org.remora.memory.platform.Platform;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A member's own part in its service. It sends the member's votes and the reports of its clock, and
+ * holds typed requests until the group can take them. It sends nothing while the group runs this
+ * program, unless that uses the time. The public methods are thread-safe; the others run on the
+ * event loop.
+ */
+public final class ServiceKeeper implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Service.class);
+  private static final long PERIOD_MILLIS = 1000;
+
+  /** How long a member waits for others that may be starting at the same time. */
+  private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** The limits of both logs for commands, and for reads and commands that wait for room. */
+  private static final int COMMANDS_MAX = 1024;
+
+  private static final int WAITING_MAX = 65_536;
+
+  private final ServiceMachine machine;
+  private final Node node;
+  private final Log log;
+  private final Supplier<Optional<String>> memberFailure;
+  private final ClockReporter clock;
+
+  /** Null at a learner. */
+  private final @Nullable Voter voter;
+
+  private final boolean mustRestore;
+
+  /** Opens when the member is ready. */
+  private final Gate ready;
+
+  /** Holds newer requests while an upgrade may be about to end. */
+  private final Gate settled;
+
+  private final CompletableFuture<@Nullable Void> upgraded;
+  private ProcessSet members;
+  private volatile String waitsFor = "it has not caught up yet";
+  private volatile @Nullable String failure;
+  private volatile boolean isStopped;
+  private boolean hasCaughtUp;
+  private boolean isReading;
+  private boolean isVoting;
+  private boolean isReporting;
+  private boolean checksSoon;
+
+  /** Whether the agreed time has been recent in this run, so that a migration can use it. */
+  private boolean hasTime;
+
+  /** When this member caught up, or its last vote was applied. */
+  private long activeAt;
+
+  /** The version, and what an upgrade waits for, as text for users. */
+  private volatile String progress = "";
+
+  private String logged = "";
+
+  /**
+   * Prepares the keeper of a machine that has joined its group.
+   *
+   * @param restored has joined too, and holds a backup that the group must begin with; else null
+   */
+  public ServiceKeeper(
+      ServiceMachine machine,
+      @Nullable ServiceMachine restored,
+      Node node,
+      Log log,
+      Supplier<Optional<String>> memberFailure) {
+    this.machine = machine;
+    this.node = node;
+    this.log = log;
+    this.memberFailure = memberFailure;
+    clock = new ClockReporter(machine, Platform.current());
+    mustRestore = restored != null;
+    voter =
+        log.origin().kind() == Origin.Kind.CLIENT
+            ? null
+            : new Voter(machine, restored == null ? machine : restored, node, log);
+    members = ProcessSet.all(node.processes());
+    ready = new Gate(node);
+    settled = new Gate(node);
+    upgraded = new LoopFuture<>(node);
+  }
+
+  /** Begins the work, which ends with the node. */
+  public void start() {
+    if (machine.program.afterRestore().isEmpty()) {
+      machine
+          .program
+          .schema()
+          .shape()
+          .transientField()
+          .ifPresent(
+              field ->
+                  LOG.warn(
+                      "{}.{} is transient, so a restart loses its value. Rebuild it with Service.afterRestore",
+                      field.getDeclaringClass().getSimpleName(),
+                      field.getName()));
+    }
+    node.onEnd(why -> close());
+    node.execute(
+        () -> {
+          machine.listener = this::checkSoon;
+          if (voter != null) {
+            voter.listen(this::checkSoon);
+          }
+          tick();
+        });
+  }
+
+  /** Sends nothing more, and fails the requests that are held. */
+  @Override
+  public void close() {
+    stop(memberFailure.get().orElse("the member is closed"));
+  }
+
+  private void stop(String why) {
+    isStopped = true;
+    ClosedReplicaException closed = new ClosedReplicaException(why);
+    ready.fail(closed);
+    settled.fail(closed);
+    upgraded.completeExceptionally(closed);
+  }
+
+  /** Why this keeper has stopped the replica. */
+  public Optional<String> failure() {
+    return Optional.ofNullable(failure);
+  }
+
+  /** What typed requests wait for; empty once the member is ready. */
+  public String waitsFor() {
+    return waitsFor;
+  }
+
+  /** The version of this replica's state. */
+  public int version() {
+    return machine.agreed.version();
+  }
+
+  /** Completes when the group runs this member's program. */
+  public CompletableFuture<@Nullable Void> upgraded() {
+    return upgraded.copy();
+  }
+
+  /** Lets this replica's vote count without those of some members. */
+  public void upgradeWithout(ProcessSet absent) {
+    Voter own = voter;
+    if (own == null) {
+      throw new IllegalStateException("a learner has no vote on the version");
+    }
+    node.execute(
+        () -> {
+          own.without = absent;
+          check();
+        });
+  }
+
+  /** Appends a command; {@code waitNanosMax} is the longest wait for room, or 0 for none. */
+  public CompletableFuture<Value> submit(Value command, long waitNanosMax) {
+    if (ready.isOpen() && machine.agreed.isOwn()) {
+      return append(command, waitNanosMax);
+    }
+    Arguments.checkCommand(command, log.commandBytes());
+    return ready.pass(
+        waitNanosMax > 0 ? WAITING_MAX : COMMANDS_MAX,
+        () -> ifKnown(command, () -> append(command, waitNanosMax)));
+  }
+
+  private CompletableFuture<Value> append(Value command, long waitNanosMax) {
+    return waitNanosMax > 0 ? log.append(command, waitNanosMax) : log.append(command);
+  }
+
+  /** Reads linearizably. */
+  public CompletableFuture<Value> read(Value query) {
+    return ready.pass(
+        WAITING_MAX,
+        () ->
+            version() < machine.program.version()
+                ? ifKnown(query, () -> log.read(query))
+                : log.read(query));
+  }
+
+  /**
+   * Sends a request unless it is newer than the group. The read finds a switch that this replica
+   * has not applied yet.
+   */
+  private CompletableFuture<Value> ifKnown(Value request, Supplier<CompletableFuture<Value>> send) {
+    if (machine.agreed.unknownIn(request) == null) {
+      return send.get();
+    }
+    return settled
+        .pass(WAITING_MAX, () -> log.read(Control.MARK))
+        .thenCompose(
+            current -> {
+              String unknown = machine.agreed.unknownIn(request);
+              if (unknown != null) {
+                throw new UpgradePendingException(unknown + " is not available yet: " + progress);
+              }
+              return send.get();
+            });
+  }
+
+  private void tick() {
+    memberFailure.get().ifPresent(this::stop);
+    if (isStopped) {
+      return;
+    }
+    if (!hasCaughtUp && !isReading) {
+      isReading = true;
+      after(
+          log.read(Control.MARK),
+          hasSucceeded -> {
+            isReading = false;
+            hasCaughtUp = hasSucceeded;
+            activeAt = node.clock().now();
+            machine.failedSwitch = ""; // This program may be the corrected one.
+          });
+    }
+    check();
+    long millis =
+        machine.program.usesTime()
+            ? Math.min(ClockReporter.BUSY_MILLIS, machine.program.clockPeriod().toMillis())
+            : PERIOD_MILLIS;
+    node.clock().after(TimeUnit.MILLISECONDS.toNanos(millis), this::tick);
+  }
+
+  /** Continues after a request. One that has failed is repeated at the next tick. */
+  private void after(CompletableFuture<?> request, Consumer<Boolean> done) {
+    var unused =
+        request.whenComplete(
+            (result, thrown) ->
+                node.execute(
+                    () -> {
+                      done.accept(thrown == null);
+                      if (thrown == null) {
+                        check();
+                      } else if (thrown instanceof ClosedReplicaException) {
+                        stop(String.valueOf(thrown.getMessage()));
+                      } else {
+                        LOG.debug(
+                            "replica {} will repeat a request of its service",
+                            log.process(),
+                            thrown);
+                      }
+                    }));
+  }
+
+  /** Not at once, because an entry may be half applied. */
+  private void checkSoon() {
+    if (!checksSoon) {
+      checksSoon = true;
+      node.execute(
+          () -> {
+            checksSoon = false;
+            check();
+          });
+    }
+  }
+
+  private void check() {
+    Reconfigurable changing = log.feature(Reconfigurable.class).orElse(null);
+    if (changing == null) {
+      act();
+    } else {
+      // The future fails only if the replica has stopped.
+      var unused =
+          changing
+              .members()
+              .thenAccept(
+                  now ->
+                      node.execute(
+                          () -> {
+                            members = now.replicas();
+                            act();
+                          }));
+    }
+  }
+
+  private void act() {
+    if (isStopped || !hasCaughtUp) {
+      return;
+    }
+    hasTime |=
+        !machine.program.usesTime()
+            || clock.isFresh()
+            || (machine.frame.time.now > 0 && isGraceOver());
+    if (log.commandBytes() < 2 * Control.OVERHEAD_BYTES) {
+      if (machine.program.needsAgreement() || mustRestore) {
+        fail(
+            "this service needs a log with room for commands of "
+                + 2 * Control.OVERHEAD_BYTES
+                + " bytes");
+      }
+    } else if (voter != null && members.contains(log.process()) && mayGoOn(voter)) {
+      send(voter);
+    }
+    report();
+    if (isStopped) {
+      return;
+    }
+    if (!ready.isOpen()) {
+      waitsFor = obstacle();
+      if (waitsFor.isEmpty()) {
+        ready.open();
+      }
+    }
+    if (machine.agreed.isOwn() || isGraceOver()) {
+      settled.open();
+    }
+    if (machine.agreed.isOwn() && machine.frame.founded) {
+      upgraded.complete(null);
+    } else if (!machine.failedSwitch.isEmpty()) {
+      upgraded.completeExceptionally(new IllegalStateException(machine.failedSwitch));
+    }
+  }
+
+  private boolean mayGoOn(Voter own) {
+    Frame frame = machine.frame;
+    boolean founds =
+        frame.begun
+            ? own.wanted() == Ballot.Kind.RESTORE || own.wanted() == Ballot.Kind.FOUND
+            : !machine.isUsed;
+    // A machine that began with the backup has it also if a command came before the founding.
+    boolean hasBackup =
+        frame.backup.isBottom()
+            ? own.backup.equals(machine.backup)
+            : own.backup.equals(frame.backup);
+    if (founds && !machine.failedSwitch.isEmpty()) {
+      fail(machine.failedSwitch);
+    } else if (mustRestore && !founds && !hasBackup) {
+      fail(
+          "the backup was not restored, because the group has other data. Start this member without the backup, or restore it into a new group");
+    }
+    return !isStopped;
+  }
+
+  private void fail(String why) {
+    failure = why;
+    LOG.error("replica {} stops: {}", log.process(), why);
+    stop(why);
+    var unused = log.close();
+  }
+
+  private void send(Voter own) {
+    long waitNanos = TimeUnit.MILLISECONDS.toNanos(PERIOD_MILLIS);
+    AgreedTime.Report report =
+        isReporting || !machine.frame.begun ? null : clock.next(members, isGraceOver());
+    if (report != null) {
+      isReporting = true;
+      after(
+          log.append(report.put(Control.of(Control.CLOCK, log.process())).toValue(), waitNanos),
+          any -> isReporting = false);
+    }
+    Value vote = isVoting ? null : own.next(members, hasTime && machine.failedSwitch.isEmpty());
+    if (vote != null) {
+      isVoting = true;
+      after(
+          log.append(vote, waitNanos),
+          any -> {
+            isVoting = false;
+            activeAt = node.clock().now();
+          });
+    }
+  }
+
+  private boolean isGraceOver() {
+    return !isVoting && node.clock().now() - activeAt >= GRACE_NANOS;
+  }
+
+  /** What typed requests should still wait for; empty for nothing. */
+  private String obstacle() {
+    Frame frame = machine.frame;
+    Ballot.Kind wanted = voter == null ? null : voter.wanted();
+    boolean needsFounding = !frame.founded && machine.program.needsAgreement();
+    if (machine.isRestoring()) {
+      return "the group is restoring a backup";
+    }
+    if (wanted == Ballot.Kind.RESTORE) {
+      return "too few replicas have the same backup and program";
+    }
+    if (needsFounding && (wanted == Ballot.Kind.FOUND || !machine.isUsed)) {
+      return "too few replicas run the same program to found the group";
+    }
+    boolean isSoon =
+        isVoting
+            || needsFounding
+            || (!frame.founded && !machine.isUsed)
+            || frame.ballot.chosen(machine.replicas) != null
+            || !hasTime;
+    return isSoon && !isGraceOver()
+        ? "the members are agreeing on their program and their time"
+        : "";
+  }
+
+  private void report() {
+    ProcessSet missing = voter == null ? ProcessSet.none() : voter.missing(members);
+    String now = "the group runs version " + version();
+    if (!machine.failedSwitch.isEmpty()) {
+      now = machine.failedSwitch;
+    } else if (!machine.agreed.isOwn()) {
+      now +=
+          ", and this member's program waits for "
+              + (missing.isEmpty()
+                  ? "more replicas"
+                  : "the members " + missing.stream().boxed().toList());
+    }
+    progress = now;
+    if (!now.equals(logged) && (machine.agreed.isOwn() || isGraceOver())) {
+      logged = now;
+      LOG.info("replica {}: {}", log.process(), now);
+    }
+  }
+}

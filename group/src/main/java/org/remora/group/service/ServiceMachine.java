@@ -1,0 +1,548 @@
+package org.remora.group.service;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.remora.group.Command;
+import org.remora.group.Query;
+import org.remora.group.Service;
+import org.remora.group.codec.Codec;
+import org.remora.group.codec.Schema;
+import org.remora.group.codec.Shape;
+import org.remora.log.CheckedMachine;
+import org.remora.log.Origin;
+import org.remora.log.internal.Thrown;
+import org.remora.memory.MalformedValueException;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.disk.StateFile;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The state machine of a service. It stops its replica by a {@link LinkageError}, which both logs
+ * take as a fault of this program, and not as the result of a command.
+ */
+public final class ServiceMachine implements CheckedMachine {
+  private static final Logger LOG = LoggerFactory.getLogger(Service.class);
+
+  /** How many of the first commands of each class are followed by a test of the state. */
+  private static final int TESTS_MAX = 8;
+
+  /** A larger state is tested only by the snapshots that the log takes. */
+  private static final int TESTED_BYTES_MAX = 256 * 1024;
+
+  /** The most timers that one report of a clock fires. The members then report again at once. */
+  private static final int TIMERS_MAX = 1024;
+
+  private static final Value FAILED = Value.of("failed");
+
+  final Program program;
+  Frame frame = new Frame();
+  volatile Agreed agreed;
+  private Object state;
+
+  // The other fields are not replicated.
+
+  /** The number of replicas of a Byzantine log; otherwise 0. */
+  int replicas;
+
+  /** The snapshot of this machine when it joined its group; empty once nobody needs it. */
+  Value start = Value.EMPTY;
+
+  /** The hash of the backup that {@link #start} comes from; else empty. */
+  Value backup = Value.EMPTY;
+
+  /** Whether the log may have had a command: one has succeeded here, or a snapshot has come. */
+  boolean isUsed;
+
+  boolean hasReadTime;
+
+  /** Why the last switch has failed; else empty. */
+  String failedSwitch = "";
+
+  /** Runs after each {@link Control} command and each restore. */
+  Runnable listener = () -> {};
+
+  /** Null outside a test group. */
+  Rehearsal.@Nullable Run watcher;
+
+  private final Map<String, Integer> uses = new HashMap<>();
+  private boolean hasJoined;
+
+  private boolean wantsSnapshot;
+  private volatile String unencodable = "";
+
+  /** The size of the newest snapshot. */
+  private int stateBytes;
+
+  /** A machine in the initial state. */
+  public ServiceMachine(Program program) {
+    this.program = program;
+    agreed = Agreed.of(program, frame);
+    // A new replica begins as a restored one does, and shares no object with another one.
+    state = program.restore(program.schema().initial());
+    stateBytes = program.schema().initial().length();
+  }
+
+  /**
+   * Makes this machine part of a group, which then decides its version. Its present state is the
+   * one that it founds a new group with.
+   */
+  public void join() {
+    if (!hasJoined) {
+      hasJoined = true;
+
+      isUsed = false;
+      frame = new Frame().continuing(frame);
+      start = Frame.join(frame.prefix(), agreed.schema().encodeState(state));
+      if (watcher != null) {
+        watcher.restores(start, frame);
+      }
+    }
+  }
+
+  @Override
+  public void amongLiars(int count) {
+    replicas = count;
+    join();
+  }
+
+  /** A new machine of the same program, in its initial state. */
+  public ServiceMachine sibling() {
+    return new ServiceMachine(program);
+  }
+
+  /** Outside a group nobody votes, so the machine runs its own version. */
+  private void runOwnVersionIfAlone() {
+    if (!hasJoined && !frame.begun && !agreed.isOwn() && program.needsAgreement()) {
+      install(
+          new Proposal(
+              program.version(), program.schema().shape().encode(), Value.EMPTY, Value.EMPTY));
+    }
+  }
+
+  @Override
+  public Value apply(long index, Value command) {
+    check(command);
+    return apply(Origin.TRUSTED, index, command);
+  }
+
+  @Override
+  public void check(Value command) {
+    // Without an agreed shape, an unknown name would stop every replica.
+    if (agreed.shape() == null
+        && !Control.is(command)
+        && program.schema().isOfAnotherProgram(command)) {
+      program.schema().decode(command);
+    }
+  }
+
+  @Override
+  public Value apply(Origin origin, long index, Value command) {
+    Value result = Value.BOTTOM;
+    try {
+      result =
+          Control.is(command) ? control(origin, index, command) : request(origin, index, command);
+      return result;
+    } finally {
+      if (watcher != null) {
+        watcher.applied(origin, index, command, result);
+      }
+    }
+  }
+
+  @SuppressWarnings("unchecked") // The schema has checked the type of the state.
+  private Value request(Origin origin, long index, Value command) {
+    runOwnVersionIfAlone();
+    if (isRestoring()) {
+      throw new IllegalStateException("the group is restoring a backup");
+    }
+    Schema.Request request = decode(origin, command);
+    if (!origin.equals(Origin.TRUSTED)
+        && request.value() instanceof Command<?, ?> given
+        && !program.senders().allow(origin, (Command<Object, ?>) given, state)) {
+      throw new SecurityException(
+          "this service does not take this " + request.kind().name() + " from " + origin);
+    }
+    try {
+      return execute(origin, index, request);
+    } catch (RuntimeException thrown) {
+      Shape shape = agreed.shape();
+      Value refusal = shape == null ? null : agreed.schema().refusal(thrown, shape);
+      if (refusal == null) {
+        throw thrown;
+      }
+      return refusal;
+    }
+  }
+
+  boolean isRestoring() {
+    Ballot.Vote chosen = frame.blank ? frame.ballot.chosen(replicas) : null;
+    return chosen != null && chosen.kind() == Ballot.Kind.RESTORE;
+  }
+
+  private Schema.Request decode(Origin origin, Value command) {
+    boolean isTrusted = origin.equals(Origin.TRUSTED);
+    // The codec accepts a few spellings that the shape does not. A liar could use one to make
+    // replicas with different programs differ, so all of them check its commands.
+    if (!agreed.isOwn() || !isTrusted) {
+      agreed.check(command);
+    }
+    try {
+      return agreed.schema().decode(command);
+    } catch (IllegalArgumentException unreadable) {
+      // Other replicas apply a command of the agreed shape, and before there is a shape, that of a
+      // trusted sender. Refusing it here would leave this replica with another state.
+      if ((agreed.shape() == null ? isTrusted : !agreed.isOwn())
+          && program.schema().isOfAnotherProgram(command)) {
+        throw new LinkageError(
+            "upgrade this member, it cannot read a command: " + unreadable.getMessage(),
+            unreadable);
+      }
+      throw unreadable;
+    }
+  }
+
+  @SuppressWarnings("unchecked") // As above.
+  private Value execute(Origin origin, long index, Schema.Request request) {
+    frame.position += frame.hasShape() ? 1 : 0;
+    Object result;
+    if (request.value() instanceof Command.InContext<?, ?> command) {
+      CommandContext context = new CommandContext(frame, agreed, origin, frame.version);
+      boolean hasSucceeded = false;
+      try {
+        result = ((Command.InContext<Object, ?>) command).applyTo(state, context);
+        hasSucceeded = true;
+      } finally {
+        context.end(hasSucceeded);
+        hasReadTime |= context.hasReadTime;
+      }
+    } else if (request.value() instanceof Command.WithOrigin<?, ?> command) {
+      result = ((Command.WithOrigin<Object, ?>) command).applyTo(state, origin, index);
+    } else if (request.value() instanceof Command<?, ?> command) {
+      result = ((Command<Object, ?>) command).applyTo(state);
+    } else {
+      throw new IllegalArgumentException(request.kind().name() + " is a query, not a command");
+    }
+    isUsed = true;
+    if (frame.blank) {
+      // A founding state that is still on its way would undo this command.
+      frame.blank = false;
+      frame.ballot.clear();
+      listener.run();
+    }
+    testState(request.kind().name());
+    return result(request, result, " was applied, but its result cannot be encoded: ");
+  }
+
+  /**
+   * Takes a snapshot after the first uses of a command. Declared types do not show a comparator or
+   * a subclass, and the log may take its own next snapshot only after thousands of commands.
+   */
+  private void testState(String name) {
+    int used = uses.getOrDefault(name, 0);
+    if (used < TESTS_MAX && stateBytes <= TESTED_BYTES_MAX) {
+      uses.put(name, used + 1);
+      try {
+        var unused = snapshot();
+      } catch (IllegalArgumentException lossy) {
+        if (!hasJoined || watcher != null) {
+          throw new LinkageError("no snapshot after " + name + ": " + lossy.getMessage(), lossy);
+        }
+        uses.put(name, TESTS_MAX);
+        LOG.error("{}. This was found after a {}", unencodable, name);
+      }
+    }
+  }
+
+  private Value control(Origin origin, long index, Value command) {
+    Value result = Value.EMPTY;
+    try {
+      ValueReader in = new ValueReader(command.slice(2, command.length() - 2));
+      int kind = in.takeByte();
+      int from = in.takeInt();
+      // A liar must not speak for another replica, and a client has no vote.
+      if (from < 1
+          || !(origin.equals(Origin.TRUSTED)
+              || (origin.equals(Origin.replica(from)) && from <= replicas))
+          || (kind != Control.BEGIN && !frame.begun)) {
+        throw new MalformedValueException("the sender may not give it");
+      }
+      switch (kind) {
+        case Control.BEGIN -> {
+          frame.blank |= in.takeByte() == 1 && !frame.begun;
+          frame.begun = true;
+        }
+        case Control.VOTE -> vote(from, in.isAtEnd() ? null : Ballot.Vote.take(in));
+        case Control.PART -> result = switchTo(frame.ballot.add(in.takeValue(), replicas));
+        default -> {
+          frame.time.add(from, AgreedTime.Report.take(in), replicas);
+          result = fireTimers(index);
+        }
+      }
+    } catch (MalformedValueException e) {
+      throw new IllegalArgumentException("a member's own command is invalid: " + e.getMessage(), e);
+    }
+    listener.run();
+    return result;
+  }
+
+  private void vote(int from, Ballot.@Nullable Vote vote) {
+    if (vote != null && frame.admits(vote.kind())) {
+      frame.ballot.votes.put(from, vote);
+    } else {
+      frame.ballot.votes.remove(from);
+    }
+  }
+
+  /** Returns a hash of the outcomes, so that the replicas compare them. */
+  private Value fireTimers(long index) {
+    CRC32C outcomes = new CRC32C();
+    // The timers of a backup wait until every replica has them.
+    for (int i = 0; i < TIMERS_MAX && mayFire() && frame.timers.firstDue() <= frame.time.now; i++) {
+      Timers.Timer timer = frame.timers.removeFirst();
+      try {
+        execute(timer.origin(), index, decode(timer.origin(), timer.command())).addTo(outcomes);
+      } catch (Throwable thrown) {
+        if (Thrown.isOfThisJvm(thrown)) {
+          throw thrown;
+        }
+        FAILED.addTo(outcomes);
+        LOG.warn(
+            "the {} of timer {} has failed: {}",
+            describe(timer.command()),
+            Codec.printable(timer.key()),
+            Codec.printable(Thrown.text(thrown)));
+      }
+    }
+    return Value.ofWord(outcomes.getValue());
+  }
+
+  boolean mayFire() {
+    return (frame.founded || !frame.blank) && !isRestoring();
+  }
+
+  private Value switchTo(@Nullable Proposal chosen) {
+    if (chosen == null) {
+      return Value.EMPTY;
+    }
+    // No replay runs a migration again, so a later program can mend one that has failed.
+    wantsSnapshot = true;
+    try {
+      install(chosen);
+      failedSwitch = "";
+      return Value.EMPTY;
+    } catch (Throwable thrown) {
+      if (Thrown.isOfThisJvm(thrown)) {
+        throw thrown;
+      }
+      failedSwitch =
+          "the migration to version "
+              + chosen.version()
+              + " has failed, and changed nothing: "
+              + Codec.printable(Thrown.text(thrown))
+              + ". Restart every member with a corrected or the former program";
+      LOG.error("{}", failedSwitch, thrown);
+      return FAILED;
+    }
+  }
+
+  /** Works on copies, so a migration that throws changes nothing. */
+  private void install(Proposal chosen) {
+    Frame next = Frame.of(frame.prefix());
+    boolean replaces = chosen.snapshot().length() > 0;
+    if (replaces) {
+      next.continuing(Frame.of(chosen.snapshot())).backup = chosen.backup();
+    }
+    int from = next.version;
+    // The sender of BEGIN may have missed a command. Only a founding state proves that there was
+    // none.
+    next.blank &= replaces || next.founded;
+    next.founded = true;
+    next.version = chosen.version();
+    next.shape = chosen.shape();
+    Agreed then = Agreed.of(program, next);
+    Object changed = replaces ? program.restore(Frame.stateOf(chosen.snapshot())) : state;
+    if (from != next.version) {
+      // This also resets the new fields, whose values depend on when each replica was upgraded.
+      changed = replaces ? changed : program.restore(agreed.schema().encodeState(state));
+      for (var step : program.migrations().subMap(from, false, next.version, true).entrySet()) {
+        next.position++;
+        CommandContext context = new CommandContext(next, then, Origin.TRUSTED, step.getKey());
+        step.getValue().accept(changed, context);
+        context.end(true);
+        changed = program.restore(then.schema().encodeState(changed));
+      }
+    }
+    state = changed;
+    frame = next;
+    agreed = then;
+    stateBytes = Math.max(stateBytes, chosen.snapshot().length());
+  }
+
+  /** Whether the state and the timers are those of {@link #start}. */
+  boolean isAsAtStart() {
+    try {
+      return encodeState().equals(Frame.stateOf(start))
+          && frame.timers.encode().equals(Frame.of(start).timers.encode());
+    } catch (IllegalArgumentException reportedAsTrouble) {
+      return false;
+    }
+  }
+
+  @Override
+  public Value query(Value question) {
+    if (question.equals(Control.MARK)) {
+      return Value.EMPTY;
+    }
+    runOwnVersionIfAlone();
+    // A newer query may need the migration.
+    return agreed.version() < program.version() ? queryInLog(question) : answer(question);
+  }
+
+  @Override
+  public Value queryInLog(Value question) {
+    agreed.check(question);
+    return answer(question);
+  }
+
+  @SuppressWarnings("unchecked") // As above.
+  private Value answer(Value question) {
+    Schema.Request request = agreed.schema().decode(question);
+    if (request.value() instanceof Query<?, ?> query) {
+      return result(
+          request, ((Query<Object, ?>) query).answer(state), ": its answer cannot be encoded: ");
+    }
+    throw new IllegalArgumentException(request.kind().name() + " is a command, not a query");
+  }
+
+  private static Value result(Schema.Request request, @Nullable Object result, String otherwise) {
+    try {
+      return request.kind().result().encode(Value.EMPTY, result);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalStateException(request.kind().name() + otherwise + e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public Value snapshot() {
+    return capture().next();
+  }
+
+  /** Encodes the state now. The thread that takes the part tests it, not the event loop. */
+  @Override
+  public Iterator<Value> capture() {
+    Value prefix = frame.prefix();
+    Value bytes = encodeState();
+    Schema schema = agreed.schema();
+    stateBytes = prefix.length() + bytes.length();
+    return Stream.of(bytes)
+        .map(all -> Frame.join(prefix, noting(() -> schema.tested(all))))
+        .iterator();
+  }
+
+  private Value encodeState() {
+    return noting(() -> agreed.schema().encodeState(state));
+  }
+
+  private Value noting(Supplier<Value> encoding) {
+    try {
+      Value bytes = encoding.get();
+      unencodable = "";
+      return bytes;
+    } catch (IllegalArgumentException lossy) {
+      unencodable = "the state cannot be saved: " + lossy.getMessage();
+      throw lossy;
+    }
+  }
+
+  @Override
+  public void restore(Value snapshot) {
+    Frame next = Frame.of(snapshot);
+    Value bytes = Frame.stateOf(snapshot);
+    Agreed then;
+    try {
+      then = Agreed.of(program, next);
+    } catch (LinkageError newer) {
+      throw new IllegalArgumentException(newer.getMessage(), newer);
+    }
+    Object restored = program.restore(bytes);
+    if (next.hasShape()
+        && next.version < program.version()
+        && !bytes.equals(then.schema().encodeState(restored))) {
+      throw new IllegalArgumentException(
+          "this program would change the state before its migration. Keep the types of the fields, and finish the previous upgrade first");
+    }
+    if (watcher != null && hasJoined) {
+      watcher.restores(snapshot, next);
+    }
+    state = restored;
+    frame = next;
+    agreed = then;
+    stateBytes = snapshot.length();
+    isUsed = true;
+    if (!hasJoined) {
+      backup = Control.hash(snapshot);
+    }
+    listener.run();
+  }
+
+  /**
+   * Restores a backup.
+   *
+   * @throws IOException if the file is damaged, or no backup of this service
+   */
+  public void restore(Path backupFile) throws IOException {
+    StateFile file = StateFile.open(backupFile);
+    file.check();
+    try (StateFile.Parts parts = file.parts()) {
+      restore(parts);
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    } catch (RuntimeException e) {
+      throw new IOException(backupFile + " is not a backup of this service: " + e.getMessage(), e);
+    }
+  }
+
+  @Override
+  public String describe(Value command) {
+    if (Control.is(command)) {
+      return command.byteAt(2) == Control.CLOCK ? "a timer's command" : "a migration";
+    }
+    try {
+      return Codec.printable(Schema.nameOf(command));
+    } catch (IllegalArgumentException malformed) {
+      return "a malformed command";
+    }
+  }
+
+  @Override
+  public SortedMap<String, Long> fieldHashes(Iterator<Value> parts) {
+    Value snapshot = parts.next();
+    SortedMap<String, Long> hashes = program.schema().fieldHashes(Frame.stateOf(snapshot));
+    hashes.put(
+        "(timers)", new ValueReader(Control.hash(Frame.of(snapshot).timers.encode())).takeLong());
+    return hashes;
+  }
+
+  @Override
+  public boolean takeSnapshotRequest() {
+    boolean was = wantsSnapshot;
+    wantsSnapshot = false;
+    return was;
+  }
+
+  @Override
+  public String trouble() {
+    return failedSwitch.isEmpty() ? unencodable : failedSwitch;
+  }
+}

@@ -1,0 +1,78 @@
+package org.remora.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A test group names the common mistakes, even if no member has noticed them. */
+class SlipsTest {
+  private static final Service<Shop> SHOP = Service.of(Shop::new, Slip.class, Peek.class);
+
+  static final class Shop {
+    final List<String> orders = new ArrayList<>();
+    final transient Set<String> index = new HashSet<>();
+  }
+
+  enum Slip implements Command<Shop, String> {
+    RESULT,
+    STATE,
+    INDEX;
+
+    @Override
+    public String applyTo(Shop shop) {
+      String id = this == INDEX ? "rent" : UUID.randomUUID().toString();
+      if (!shop.index.add(id)) {
+        return "paid already";
+      }
+      shop.orders.add(id);
+      return this == RESULT ? id : "";
+    }
+  }
+
+  record Peek() implements Query<Shop, Boolean> {
+    @Override
+    public Boolean answer(Shop shop) {
+      return shop.orders.add("peeked");
+    }
+  }
+
+  private static void run(TestGroup.Builder<Replicated<Shop>> builder, Slip slip) throws Exception {
+    try (var group = builder.seed(1).start()) {
+      for (int i = 0; i < 2; i++) {
+        (slip == null ? group.any().read(new Peek()) : group.any().submit(slip)).get();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "RESULT, Slip in entry \\d+ has another outcome in a replay",
+    "STATE, Shop.orders differs after a replay",
+    ", Shop.orders differs after a replay",
+    "INDEX, Slip in entry \\d+ has another outcome after a restore"
+  })
+  void oneMemberIsEnough(Slip slip, String message) throws Exception {
+    assertThatThrownBy(() -> run(TestGroup.of(1, SHOP), slip)).hasMessageFindingMatch(message);
+    run(TestGroup.of(1, SHOP).withoutReplay(), slip);
+  }
+
+  @Test
+  void aHookRebuildsTheIndex() throws Exception {
+    try (var group =
+        TestGroup.of(3, SHOP.afterRestore(shop -> shop.index.addAll(shop.orders)))
+            .seed(1)
+            .start()) {
+      group.member(3).submit(Slip.INDEX).get();
+      group.stop(3);
+      assertThat(group.restart(3).submit(Slip.INDEX).get()).isEqualTo("paid already");
+    }
+  }
+}

@@ -1,0 +1,243 @@
+package org.remora.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.Parameter;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.remora.crash.log.CommandFailedException;
+import org.remora.group.Tills.One;
+import org.remora.group.Tills.Two;
+import org.remora.memory.Value;
+
+/** A service gets a new program, on both logs. */
+@ParameterizedClass(name = "byzantine: {0}")
+@ValueSource(booleans = {false, true})
+class VersionsTest {
+  @Parameter boolean byzantine;
+
+  private <S> TestGroup<Replicated<S>> start(Service<S> service) throws Exception {
+    return Tills.seeded(TestGroup.of(3, service), byzantine).start();
+  }
+
+  @Test
+  void theSwitchComesWithTheLastMemberAndMigratesOnce() throws Exception {
+    try (var group = start(One.SERVICE)) {
+      group.any().submit(new One.Add(100)).get();
+      Replicated<Two> first = group.upgrade(1, Two.SERVICE);
+      for (int i = 1; i <= 30; i++) {
+        assertThat(first.submit(new Two.Add(-1)).get()).isEqualTo(new Two.Receipt(100 - i, 0));
+      }
+      group.upgrade(2, Two.SERVICE).submit(new Two.Add(0)).get();
+      for (var newer :
+          List.<Command<Two, ?>>of(
+              new Two.Bonus(),
+              new Two.Add(1, Map.of("a", Two.Way.CARD), null),
+              new Two.Add(1, null, Optional.empty()))) {
+        assertThatThrownBy(first.submit(newer)::get)
+            .hasCauseInstanceOf(UpgradePendingException.class)
+            .hasMessageEndingWith("waits for the members [3]");
+        assertThatThrownBy(first.log().append(Two.SERVICE.encode(newer))::get)
+            .hasCauseInstanceOf(CommandFailedException.class);
+      }
+      assertThatThrownBy(first.read(new Two.Adds())::get)
+          .hasCauseInstanceOf(UpgradePendingException.class);
+      assertThat(first.version()).isOne();
+
+      group.kill(3);
+      assertThat(group.upgrade(3, Two.SERVICE).submit(new Two.Bonus()).get()).isEqualTo(1070);
+      assertThatThrownBy(first.submit(new Two.Add(-5))::get)
+          .cause()
+          .hasMessage("-5 is negative")
+          .isInstanceOfSatisfying(
+              Two.Negative.class, refusal -> assertThat(refusal.amount).isEqualTo(-5));
+      group.restartAll();
+      assertThat(group.upgrade(2, Two.SERVICE).read(new Two.Adds()).get()).isEqualTo(32);
+    }
+  }
+
+  @Test
+  void membersGoBackUntilTheSwitch() throws Exception {
+    try (var group = start(One.SERVICE)) {
+      for (int member = 1; member <= 3; member++) {
+        group.upgrade(member, Two.SERVICE).submit(new Two.Add(1)).get();
+        assertThat(group.upgrade(member, One.SERVICE).submit(new One.Add(1)).get().sum())
+            .isEqualTo(2L * member);
+      }
+      assertThat(group.upgradeAll(Two.SERVICE).any().version()).isEqualTo(2);
+
+      assertThatThrownBy(group.upgrade(1, One.SERVICE).read(new One.Show())::get)
+          .hasMessageContaining("upgrade this member");
+      assertThat(group.upgrade(1, Two.SERVICE).read(new Two.Show()).get()).isEqualTo("sum 6");
+    }
+  }
+
+  @Test
+  void theOperatorLeavesOutAMemberThatDoesNotVote() throws Exception {
+    try (var group = start(One.SERVICE)) {
+      group.any().submit(new One.Add(1)).get();
+      group.kill(3);
+      Replicated<Two> first = group.upgrade(1, Two.SERVICE);
+      CompletableFuture<Void> switched = first.upgradeWithout(3);
+      group.simulation().runFor(Duration.ofSeconds(10));
+      assertThat(switched).as("member 2 is still awaited").isNotDone();
+      group.upgrade(2, Two.SERVICE).upgradeWithout(3).get();
+      assertThat(first.submit(new Two.Bonus()).get()).isEqualTo(1001);
+      assertThat(group.upgrade(3, Two.SERVICE).read(new Two.Adds()).get()).isOne();
+      assertThatThrownBy(() -> first.upgradeWithout(4)).isInstanceOf(GroupException.class);
+    }
+  }
+
+  @Test
+  void aMigrationThatThrowsChangesNothingAndCanBeMended() throws Exception {
+    Service<Two> broken =
+        Two.BARE.version(
+            2,
+            till -> {
+              till.sum = 0;
+              throw new ArithmeticException("oops");
+            });
+    try (var group = start(One.SERVICE)) {
+      group.any().submit(new One.Add(7)).get();
+      assertThatThrownBy(() -> group.upgradeAll(broken))
+          .hasMessageContainingAll("version 2 has failed", "oops");
+      assertThat(group.any().version()).isOne();
+      assertThat(group.upgradeAll(Two.SERVICE).any().submit(new Two.Bonus()).get()).isEqualTo(1007);
+    }
+    assertThatThrownBy(() -> start(broken)).hasMessageContaining("oops");
+  }
+
+  @Test
+  void everyStateGetsAllMigrationsInOrder() throws Exception {
+    Service<Two> later =
+        Two.SERVICE
+            .version(3, till -> till.sum += 1)
+            .version(7, (till, context) -> till.sum *= context.version());
+    assertThat(ServiceTest.ask(later, later.machine(), new Two.Show())).isEqualTo("sum 7");
+    try (var group = start(later)) {
+      assertThat(group.any().read(new Two.Show()).get()).isEqualTo("sum 7");
+    }
+    try (var group = start(One.SERVICE)) {
+      group.any().submit(new One.Add(2)).get();
+      assertThat(group.upgradeAll(later).any().read(new Two.Show()).get()).isEqualTo("sum 21");
+    }
+    assertThatThrownBy(() -> later.version(7)).hasMessageContaining("has version 7 already");
+  }
+
+  static final class Noted {
+    long sum;
+    final List<One.Receipt> receipts = new ArrayList<>();
+    final Deque<String> notes = new ArrayDeque<>(List.of("first"));
+
+    record Add(long amount, Map<String, One.Way> ways) implements Command<Noted, One.Receipt> {
+      @Override
+      public One.Receipt applyTo(Noted till) {
+        till.sum += amount;
+        till.receipts.add(new One.Receipt(till.sum));
+        return new One.Receipt(till.sum);
+      }
+    }
+
+    record Note() implements Command<Noted, String> {
+      @Override
+      public String applyTo(Noted till) {
+        till.notes.add("sum " + till.sum);
+        return till.notes.toString();
+      }
+    }
+  }
+
+  @Test
+  void aProgramWithoutVersionsGetsAFieldAndACommand() throws Exception {
+    Service<Noted> noted = Service.of(Noted::new, Noted.Add.class, Noted.Note.class);
+    try (var group = start(One.SERVICE)) {
+      assertThatThrownBy(group.any().log().append(noted.encode(new Noted.Note()))::get)
+          .hasMessageContaining("IllegalArgumentException");
+      for (int member = 1; member <= 3; member++) {
+        Replicated<Noted> upgraded = group.upgrade(member, noted);
+        for (int i = 0; i < 20; i++) {
+          upgraded.submit(new Noted.Add(1, null)).get();
+        }
+      }
+      assertThat(group.upgrade(1, noted).submit(new Noted.Note()).get())
+          .isEqualTo("[first, sum 60]");
+    }
+  }
+
+  @Test
+  void anotherInitialValueDoesNotReachAFoundedGroup() throws Exception {
+    Service<One> rich =
+        Service.of(
+            () -> {
+              One till = new One();
+              till.sum = 1000;
+              return till;
+            },
+            One.Add.class,
+            One.Show.class);
+    try (var group =
+        Tills.seeded(TestGroup.of(3, One.SERVICE), byzantine).productionSizes().start()) {
+      group.any().submit(new One.Add(1)).get();
+      for (int member = 1; member <= 3; member++) {
+        group.simulation().machine(member).powerCut();
+      }
+      for (int member = 1; member <= 3; member++) {
+        group.upgrade(member, rich);
+      }
+      for (int member = 1; member <= 3; member++) {
+        assertThat(group.member(member).read(new One.Show()).get()).isEqualTo("sum 1");
+      }
+    }
+  }
+
+  @Test
+  void bytesThatComeBeforeTheFoundingAreKept() throws Exception {
+    try (var group = Tills.seeded(TestGroup.of(3, Two.SERVICE), byzantine).build()) {
+      for (int member = 1; member <= 3; member++) {
+        group.restart(member).log().append(Two.SERVICE.encode(new Two.Add(1)));
+      }
+      group.member(1).upgraded().get();
+      group.await("all three", () -> group.any().read(new Two.Show()).join().equals("sum 3"));
+    }
+  }
+
+  @Test
+  void noDamagedCommandStopsAMember() throws Exception {
+    byte[] whole = One.SERVICE.encode(new One.Add(0, Map.of("a", One.Way.CASH))).toBytes();
+    try (var group = start(One.SERVICE)) {
+      group.upgrade(3, Two.SERVICE);
+      for (int at = 0; at < whole.length; at++) {
+        assertThatThrownBy(group.any().log().append(Value.of(Arrays.copyOf(whole, at)))::get)
+            .hasCauseInstanceOf(CommandFailedException.class);
+        byte[] changed = whole.clone();
+        changed[at]++;
+        group.await("an answer", group.any().log().append(Value.of(changed))::isDone);
+      }
+      group.restartAll();
+      assertThat(group.member(1).read(new One.Show()).get())
+          .as("the changed amount")
+          .isEqualTo("sum 1");
+    }
+  }
+
+  @Test
+  void aGroupWithoutAContextIsQuiet() throws Exception {
+    try (var group = start(One.SERVICE)) {
+      group.simulation().runFor(Duration.ofSeconds(1));
+      long applied = group.member(1).log().summary().get().applied();
+      group.simulation().runFor(Duration.ofSeconds(20));
+      assertThat(group.member(1).log().summary().get().applied()).isEqualTo(applied);
+    }
+  }
+}
