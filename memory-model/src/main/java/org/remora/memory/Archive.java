@@ -100,6 +100,12 @@ public interface Archive extends AutoCloseable {
   void snapshot(long number, Iterator<Value> parts);
 
   /**
+   * Makes {@link #close} write the last {@link #snapshot}, even if it only repeats stored records.
+   * By default the call is ignored.
+   */
+  default void finishSnapshot() {}
+
+  /**
    * Keeps the present contents for an operator when the next snapshot replaces them. No run reads
    * them again. An archive may limit how many such copies it has. By default nothing is kept.
    *
@@ -188,6 +194,10 @@ public interface Archive extends AutoCloseable {
    * Saves the state of a process that differs from others beside the contents, so that an operator
    * can choose it. Another thread takes the parts, and {@link #close} waits for it. By default
    * nothing is saved.
+   *
+   * <p>Call it before {@link #bar}: an operator's decision lifts only the bar of a run that has
+   * called this method. An unresolved state of the same or a later entry stays in place of this
+   * one.
    *
    * @return the operator's next steps, as text for users; empty if nothing is saved
    */

@@ -56,6 +56,7 @@ import org.remora.memory.files.UninterruptibleFile;
  *   skipped.uncompared-N.*  see {@link UncomparedFiles}
  *   barred            text; if it exists, the archive does not open, for that reason
  *   identity          a line of text that names the log; see {@link IdentityFile}
+ *   diverged*, resolution, skipped.diverged-N, skipped.resolved-N.*  see {@link DivergedFiles}
  *   lock              empty
  *   .forced           see {@link ForcedNote}
  *   damaged-N.*       see {@link DamagedFiles}
@@ -107,6 +108,7 @@ final class ArchiveFiles {
   private static final Pattern OURS =
       Pattern.compile(
           "(records|snapshot)-\\p{Nd}{19}(\\.part)?|identity(\\.part)?|closed|forgotten|barred|lock"
+              + "|(diverged|resolution|barred)(\\.part)?|diverged\\.resolved"
               + "|(damaged-\\d+|forgotten|skipped)\\..+");
 
   /** The kind of a file. */
@@ -114,7 +116,8 @@ final class ArchiveFiles {
     RECORDS('r', "records-", 2),
     SNAPSHOT('s', "snapshot-", 1),
     CLOSED('c', ArchiveFiles.CLOSED, 1),
-    BACKUP('b', "backup-", 2);
+    BACKUP('b', "backup-", 2),
+    DIVERGED('d', "diverged-", 2);
 
     private final int code;
     private final String prefix;
@@ -266,6 +269,11 @@ final class ArchiveFiles {
       if (kind == Kind.BACKUP) {
         throw new IOException(file + " is not a backup file");
       }
+      if (kind == Kind.DIVERGED) {
+        throw new IOException(
+            file
+                + " is not the saved state of a replica that differed: name the file 'diverged' of a store");
+      }
       return null; // the name shows that the file is one of the store
     } catch (EOFException cutOff) {
       return null;
@@ -325,12 +333,15 @@ final class ArchiveFiles {
   /** The reason why the archive must not be opened, for users; empty if it is not barred. */
   static Optional<String> barred(Path directory) throws IOException {
     Path note = directory.resolve(BARRED);
-    return Files.exists(note)
-        ? Optional.of(
-            "the store %s is barred: %s. Move the store away, or delete %s to use it anyway"
-                .formatted(
-                    directory, new String(Files.readAllBytes(note), StandardCharsets.UTF_8), note))
-        : Optional.empty();
+    if (!Files.exists(note)) {
+      return Optional.empty();
+    }
+    String why = new String(Files.readAllBytes(note), StandardCharsets.UTF_8);
+    return Optional.of(
+        why.startsWith(DivergedFiles.BAR)
+            ? new DivergedFiles(directory).refusal(why)
+            : "the store %s is barred: %s. Move the store away, or delete %s to use it anyway"
+                .formatted(directory, why, note));
   }
 
   static boolean isForgotten(Path directory) {

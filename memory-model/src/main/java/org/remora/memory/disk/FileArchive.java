@@ -67,6 +67,14 @@ public final class FileArchive implements Archive {
 
   private volatile boolean closed;
 
+  private final DivergedFiles diverged;
+  private volatile Optional<Resolution> resolution;
+  private volatile boolean hasDiverged;
+  private volatile String divergedTrouble = "";
+
+  /** The reason for which this run has barred the store; empty if it has not. */
+  private volatile String barredFor = "";
+
   /** The contents at the start. */
   private final StoreCheck check;
 
@@ -85,6 +93,15 @@ public final class FileArchive implements Archive {
       throws IOException {
     this.directory = directory;
     this.lock = lock;
+    diverged = new DivergedFiles(directory);
+    resolution = diverged.resolution();
+    if (isOnlyCopy && resolution.orElse(null) instanceof Resolution.Follow) {
+      throw new IOException(
+          "the replica of "
+              + directory
+              + " is to follow the others, but there are none. Run 'remora resolve' with --take, or delete "
+              + directory.resolve(DivergedFiles.RESOLUTION));
+    }
     ArchiveFiles.useAsciiDigits(directory);
     check = new StoreCheck(directory);
     if (isOnlyCopy && check.lostSnapshot() != null) {
@@ -181,7 +198,7 @@ public final class FileArchive implements Archive {
    *
    * @throws IOException if the lock is taken, or the directory cannot be written
    */
-  private static LockFile lock(Path directory) throws IOException {
+  static LockFile lock(Path directory) throws IOException {
     LockFile lock = LockFile.claim(directory.toRealPath().resolve(ArchiveFiles.LOCK));
     try {
       if (lock == null || !LockFile.tryLock(lock.open())) {
@@ -324,6 +341,11 @@ public final class FileArchive implements Archive {
     snapshots.write(number, Objects.requireNonNull(parts));
   }
 
+  @Override
+  public void finishSnapshot() {
+    snapshots.finish();
+  }
+
   /** Keeps at most two copies: the newest, and the first of this run or else the one before. */
   @Override
   public String keepReplaced() {
@@ -372,9 +394,14 @@ public final class FileArchive implements Archive {
   }
 
   @Override
-  public String bar(String why) {
+  public synchronized String bar(String why) {
+    barredFor = why;
     try {
-      DurableFiles.force(Files.writeString(directory.resolve(ArchiveFiles.BARRED), why));
+      if (hasDiverged) {
+        diverged.bar(why);
+      } else {
+        DurableFiles.force(Files.writeString(directory.resolve(ArchiveFiles.BARRED), why));
+      }
       return "";
     } catch (IOException e) {
       return "cannot write to " + directory + ": " + IoErrors.reason(e);
@@ -382,7 +409,46 @@ public final class FileArchive implements Archive {
   }
 
   @Override
+  public String keepDiverged(long index, Iterator<Value> parts) {
+    if (closed) {
+      return ""; // The directory may belong to the next run by now.
+    }
+    hasDiverged = true;
+    if (!barredFor.isEmpty()) {
+      divergedTrouble = bar(barredFor); // now as a bar that a resolution lifts
+    }
+    jobs.add(() -> FinalWrites.run(() -> saveDiverged(index, parts)));
+    return diverged.nextSteps();
+  }
+
+  private void saveDiverged(long index, Iterator<Value> parts) {
+    try {
+      diverged.save(index, parts);
+    } catch (IOException e) {
+      divergedTrouble = "saving the state in " + directory + " failed: " + IoErrors.reason(e);
+    } catch (RuntimeException e) { // The parts come from the application.
+      divergedTrouble = "the state for " + directory + " could not be captured: " + e;
+    }
+  }
+
+  @Override
+  public Optional<Resolution> resolution() {
+    return resolution;
+  }
+
+  @Override
+  public void resolved() {
+    if (resolution.isPresent()) {
+      resolution = Optional.empty();
+      snapshots.resolve();
+    }
+  }
+
+  @Override
   public String trouble() {
+    if (!divergedTrouble.isEmpty()) {
+      return divergedTrouble;
+    }
     String ofRecords = records.trouble();
     String trouble = ofRecords.isEmpty() ? snapshots.trouble() : ofRecords;
     return trouble.isEmpty() && closed && records.hasGap()

@@ -47,6 +47,13 @@ final class SnapshotWriter {
   private boolean abandons;
   private long failedAt;
   private boolean failed;
+  private boolean finishes;
+
+  /** Whether the last snapshot that was given is not on the disk yet. */
+  private boolean unsaved;
+
+  /** Whether the resolution is to end once that snapshot is on the disk. */
+  private boolean resolves;
 
   /** The last record of a history that is to be kept, and has no marker yet; 0 for none. */
   private final AtomicLong unmarked = new AtomicLong();
@@ -77,8 +84,33 @@ final class SnapshotWriter {
 
   /** Writes a snapshot. One that is still being written is abandoned. */
   synchronized void write(long number, Iterator<Value> parts) {
+    unsaved = true;
     next = new Job(number, parts);
     worker.wake();
+  }
+
+  /** Makes {@link #close} complete the last snapshot. */
+  synchronized void finish() {
+    finishes = true;
+  }
+
+  /** Deletes the operator's resolution once the last snapshot is on the disk. */
+  synchronized void resolve() {
+    resolves = true;
+    worker.wake();
+  }
+
+  private synchronized boolean isResolved() {
+    return resolves && !unsaved;
+  }
+
+  private void endResolution() throws IOException {
+    if (isResolved()) {
+      new DivergedFiles(directory).endResolution();
+      synchronized (this) {
+        resolves = false;
+      }
+    }
   }
 
   /** Makes later snapshots rename the files up to a record, in place of deleting them. */
@@ -100,13 +132,19 @@ final class SnapshotWriter {
 
   /** One step writes a snapshot, and the next one puts it in place. */
   private long step() {
+    try {
+      endResolution();
+    } catch (IOException e) {
+      // The trouble brings another snapshot, and with it another attempt.
+      trouble = "ending the resolution in " + directory + " failed: " + IoErrors.reason(e);
+    }
     boolean isWritten = unnamed != null;
     Job job = unnamed;
     unnamed = null;
     synchronized (this) {
       job = job == null ? take() : job;
       if (job == null) {
-        return closing ? Worker.END : Worker.IDLE;
+        return isResolved() && trouble.isEmpty() ? 0 : closing ? Worker.END : Worker.IDLE;
       }
     }
     Path file = ArchiveFiles.file(directory, ArchiveFiles.Kind.SNAPSHOT, job.number);
@@ -117,6 +155,10 @@ final class SnapshotWriter {
       if (isWritten) {
         Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE);
         DirectorySync.force(directory);
+        synchronized (this) {
+          unsaved = next != null;
+        }
+        endResolution();
         lastBytes = Files.size(file);
         records.metrics.setSnapshotBytes(lastBytes);
         records.metrics.snapshots().record(platform.nanoTime() - begunAt, 1);
@@ -262,11 +304,12 @@ final class SnapshotWriter {
 
   /**
    * Ends the thread. A snapshot that closes a gap is completed first: without it, its state and all
-   * later records would be lost. Any other snapshot only repeats the records, and is abandoned.
+   * later records would be lost. Any other snapshot only repeats the records, and is abandoned
+   * unless {@link #finish} or {@link #resolve} waits for it.
    */
   void close() {
     synchronized (this) {
-      abandons |= !records.hasGap();
+      abandons |= !records.hasGap() && !finishes && !resolves;
       closing = true;
       worker.wake();
     }

@@ -28,12 +28,15 @@ public final class StateFile {
   private static final int BYTES_MIN = ArchiveFiles.HEADER_BYTES + 2 * Integer.BYTES;
 
   private final Path file;
+  private final ArchiveFiles.Kind kind;
   private final String log;
   private final long number;
   private final long bytes;
   private final int checksum;
 
-  private StateFile(Path file, String log, long number, long bytes, int checksum) {
+  private StateFile(
+      Path file, ArchiveFiles.Kind kind, String log, long number, long bytes, int checksum) {
+    this.kind = kind;
     this.file = file;
     this.log = log;
     this.number = number;
@@ -79,6 +82,10 @@ public final class StateFile {
    * @throws IOException if it cannot be read, or is not a backup; the message is meant for users
    */
   public static StateFile open(Path file) throws IOException {
+    return open(file, ArchiveFiles.Kind.BACKUP);
+  }
+
+  static StateFile open(Path file, ArchiveFiles.Kind kind) throws IOException {
     if (!Files.exists(file)) {
       throw new IOException(file + " does not exist");
     }
@@ -91,7 +98,7 @@ public final class StateFile {
       if (bytes == 0) {
         throw new IOException(file + " is empty");
       }
-      ArchiveFiles.Header header = ArchiveFiles.header(file, ArchiveFiles.Kind.BACKUP, in);
+      ArchiveFiles.Header header = ArchiveFiles.header(file, kind, in);
       if (header == null || header.number() < 0 || bytes < BYTES_MIN) {
         throw damaged(file);
       }
@@ -102,7 +109,7 @@ public final class StateFile {
           throw damaged(file);
         }
       }
-      return new StateFile(file, log, header.number(), bytes, last.getInt(0));
+      return new StateFile(file, kind, log, header.number(), bytes, last.getInt(0));
     } catch (FileSystemException e) {
       throw unreadable(e);
     }
@@ -134,7 +141,7 @@ public final class StateFile {
   public void check() throws IOException {
     long whole;
     try {
-      whole = ArchiveFiles.wholeBytes(file, ArchiveFiles.Kind.BACKUP);
+      whole = ArchiveFiles.wholeBytes(file, kind);
     } catch (FileSystemException e) {
       throw unreadable(e);
     }

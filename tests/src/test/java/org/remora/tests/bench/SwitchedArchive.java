@@ -1,6 +1,7 @@
 package org.remora.tests.bench;
 
 import java.util.Iterator;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
@@ -57,6 +58,26 @@ final class SwitchedArchive implements Archive {
   public void snapshot(long number, Iterator<Value> parts) {
     last = number;
     real.snapshot(stored, parts);
+  }
+
+  @Override
+  public void finishSnapshot() {
+    real.finishSnapshot();
+  }
+
+  @Override
+  public String keepDiverged(long index, Iterator<Value> parts) {
+    return real.keepDiverged(index, parts);
+  }
+
+  @Override
+  public Optional<Resolution> resolution() {
+    return real.resolution();
+  }
+
+  @Override
+  public void resolved() {
+    real.resolved();
   }
 
   @Override

@@ -1,0 +1,46 @@
+package org.remora.group;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.remora.memory.disk.DivergedFiles;
+
+/**
+ * An operator's decision about a stopped replica whose state differs, as by {@code remora resolve}.
+ * The replica carries it out at its next start. Until then, another decision replaces it.
+ *
+ * <p>A decision keeps a copy of the store's contents, and lifts the bar that the difference has
+ * caused. If a power failure interrupts it, repeat it.
+ */
+public final class Divergence {
+  private Divergence() {}
+
+  /** The file in which the replica of a store saves its state when it differs. It may not exist. */
+  public static Path savedState(Path store) {
+    return new DivergedFiles(store).savedState();
+  }
+
+  /**
+   * Makes the replica fetch the state of the others. Use it if a majority went on.
+   *
+   * @param store the directory of the replica's store
+   * @return the names of the copies of the former contents, for users
+   * @throws IOException if the directory is no store, is in use, is barred for another cause or
+   *     cannot be written; the message is meant for users
+   */
+  public static String follow(Path store) throws IOException {
+    return new DivergedFiles(store).resolve(null);
+  }
+
+  /**
+   * Makes the replica continue from a saved state. Use it if no majority agreed, with the same file
+   * at every member.
+   *
+   * @param file the {@link #savedState} of the chosen replica, or a copy of it
+   * @return as {@link #follow}
+   * @throws IOException as {@link #follow}, and if the file is damaged or of another log
+   */
+  public static String take(Path store, Path file) throws IOException {
+    return new DivergedFiles(store).resolve(Objects.requireNonNull(file));
+  }
+}
