@@ -1,5 +1,7 @@
 package org.remora.group;
 
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -8,6 +10,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.Backups;
+import org.remora.crash.log.CapturedState;
 import org.remora.crash.log.ClosedReplicaException;
 import org.remora.crash.log.ReplicaMetrics;
 import org.remora.crash.log.StateMachine;
@@ -16,6 +20,7 @@ import org.remora.group.service.ServiceMachine;
 import org.remora.log.Log;
 import org.remora.log.LogStatus;
 import org.remora.memory.Node;
+import org.remora.memory.disk.StateFile;
 import org.remora.memory.metrics.DiskMetrics;
 
 /**
@@ -166,6 +171,39 @@ public class Member implements AutoCloseable {
     } while (resources.platform.nanoTime() - start < nanos);
     throw new TimeoutException(
         "replica " + number() + " is not ready after " + timeout.toMillis() + " ms: " + waitsFor);
+  }
+
+  /**
+   * Writes a backup in the format of {@code remora client backup}. It includes every command that
+   * any member has answered before this call. Like a read, it waits while the group does not serve.
+   * On the Byzantine log it trusts this member's state alone.
+   *
+   * @param file appears whole or not at all, in place of any file of that name. Only its owner may
+   *     read it
+   * @return the last entry that the backup includes
+   * @throws IOException if the member has stopped, its state cannot be captured, or the file cannot
+   *     be written
+   * @throws IllegalStateException on the event loop
+   * @throws UnsupportedOperationException if the log lacks the feature {@link Backups}
+   */
+  public final long backup(Path file) throws IOException, InterruptedException {
+    Objects.requireNonNull(file);
+    if (node.isEventLoop()) {
+      throw new IllegalStateException("a backup would block the event loop: use another thread");
+    }
+    Backups backups =
+        log.feature(Backups.class)
+            .orElseThrow(
+                () ->
+                    new UnsupportedOperationException(
+                        "this member cannot make backups: ask a replica"));
+    try {
+      CapturedState state = backups.capture().get();
+      StateFile.save(file, state.log(), state.index(), state.parts());
+      return state.index();
+    } catch (ExecutionException e) {
+      throw new IOException("cannot capture the state: " + e.getCause(), e.getCause());
+    }
   }
 
   /**

@@ -77,6 +77,22 @@ public final class StateFile {
   }
 
   /**
+   * Writes a state to a file that only its owner may read, in place of any file of that name. The
+   * file appears whole or not at all, also after a power failure.
+   *
+   * @param log as for {@link #write(OutputStream, String, long, Iterator)}
+   * @throws IOException with a message for users
+   */
+  public static void save(Path file, String log, long number, Iterator<Value> parts)
+      throws IOException {
+    try {
+      DurableFiles.replace(file, out -> write(out, log, number, parts));
+    } catch (IOException e) {
+      throw new IOException("cannot write " + file + ": " + IoErrors.reason(e), e);
+    }
+  }
+
+  /**
    * Opens a file and reads its beginning and end; {@link #check} reads all of it.
    *
    * @throws IOException if it cannot be read, or is not a backup; the message is meant for users

@@ -99,6 +99,15 @@ final class SmallFileScenarios {
         isWhole);
   }
 
+  static void savedBackup(Trial trial) throws Exception {
+    Trial.Action isWhole = disk -> StateFile.open(disk.path("/backup")).check();
+    trial.complete(
+        disk ->
+            StateFile.save(disk.path("/backup"), "log-1", 1, List.of(trial.value(2000)).iterator()),
+        absentOr("/backup", isWhole),
+        isWhole);
+  }
+
   static void succession(Trial trial) throws Exception {
     DurableFiles.Content state = out -> out.write("state".getBytes(UTF_8));
     writes(
