@@ -28,6 +28,7 @@ import org.remora.apps.group.ClientCommand;
 import org.remora.apps.group.InspectCommand;
 import org.remora.apps.group.MemoryCommand;
 import org.remora.apps.group.ReplicaCommand;
+import org.remora.apps.group.ResolveCommand;
 import org.remora.apps.init.CertificatesCommand;
 import org.remora.apps.init.InitCommand;
 import org.remora.apps.init.UpCommand;
@@ -73,6 +74,7 @@ public final class Main implements Runnable {
           OrderingCommand.class,
           CertificatesCommand.class,
           InspectCommand.class,
+          ResolveCommand.class,
           DevicesCommand.class,
           QualifyCommand.class,
           PlanCommand.class,

@@ -1,7 +1,9 @@
 package org.remora.group;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import org.remora.memory.disk.DivergedFiles;
 
@@ -14,6 +16,26 @@ import org.remora.memory.disk.DivergedFiles;
  */
 public final class Divergence {
   private Divergence() {}
+
+  /**
+   * The one store of a replica at or below a directory, such as that of a member.
+   *
+   * @throws IOException if there is none, or more than one; the message is meant for users
+   */
+  public static Path storeIn(Path directory) throws IOException {
+    List<Path> stores =
+        StoreReport.find(directory).stream()
+            .filter(store -> Files.isDirectory(store) && !StoreReport.hasBlocks(store))
+            .toList();
+    if (stores.size() != 1) {
+      throw new IOException(
+          directory
+              + (stores.isEmpty()
+                  ? " holds no store of a replica"
+                  : " holds several stores of replicas; name one of " + stores));
+    }
+    return stores.get(0);
+  }
 
   /** The file in which the replica of a store saves its state when it differs. It may not exist. */
   public static Path savedState(Path store) {

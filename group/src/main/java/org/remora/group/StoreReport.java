@@ -35,8 +35,9 @@ import org.remora.socket.JournalCheck;
  * @param closed whether the member was stopped cleanly, and nothing is missing
  * @param problems lines for users: each damage, or the reason why the store is barred or was not
  *     checked
- * @param notes lines for users about what is no damage, such as a torn tail
- * @param keptAside lines for users about damaged or uncompared files that were moved aside
+ * @param notes lines for users about what is no damage, such as a torn tail, a saved state or a
+ *     pending {@linkplain Divergence resolution}
+ * @param keptAside lines for users about damaged or replaced files that are kept
  */
 public record StoreReport(
     Path path,
@@ -72,7 +73,8 @@ public record StoreReport(
     /** Data that was written completely is wrong or missing. */
     DAMAGED,
     /**
-     * The files are intact, but their replica has found that its history differs from the others'.
+     * The files are intact, but their replica has found that its history or state differs from the
+     * others'.
      */
     BARRED,
     /** The store is in use, cannot be read, or has the format of a later release. */
@@ -131,7 +133,7 @@ public record StoreReport(
     }
   }
 
-  private static boolean hasBlocks(Path directory) {
+  static boolean hasBlocks(Path directory) {
     return Files.exists(directory.resolve("ledgers.lock"));
   }
 
@@ -161,7 +163,7 @@ public record StoreReport(
   private static StoreReport ofReplica(Path directory) throws IOException {
     StoreCheck check = StoreCheck.of(directory);
     State undamaged = check.barred().isEmpty() ? State.INTACT : State.BARRED;
-    List<String> notes = new ArrayList<>();
+    List<String> notes = new ArrayList<>(check.divergence());
     if (check.tornBytes() > 0) {
       notes.add(
           "torn tail: "

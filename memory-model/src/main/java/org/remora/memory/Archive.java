@@ -244,7 +244,13 @@ public interface Archive extends AutoCloseable {
    */
   default void onSlow(Consumer<String> listener) {}
 
-  /** Gives up the contents, and stores nothing more: the next run finds an empty archive. */
+  /**
+   * Gives up the contents, and stores nothing more: the next run finds an empty archive.
+   *
+   * @deprecated The contents may be the only right ones. Use {@link #keepDiverged} and {@link
+   *     #bar}.
+   */
+  @Deprecated
   void forget();
 
   /**

@@ -47,6 +47,7 @@ final class NoArchive implements Archive {
   }
 
   @Override
+  @SuppressWarnings("deprecation") // every archive must still implement it
   public void forget() {}
 
   @Override

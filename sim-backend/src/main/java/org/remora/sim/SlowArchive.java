@@ -151,6 +151,7 @@ public class SlowArchive implements Archive {
   }
 
   @Override
+  @SuppressWarnings("deprecation") // every archive must still implement it
   public void forget() {
     snapshotAt = 0;
     records.clear();

@@ -32,7 +32,7 @@ import picocli.CommandLine.Spec;
     usageHelpWidth = 100,
     footer = {
       "",
-      "Prints each store's log, its last entry and any damage.",
+      "Prints each store's log, its last entry, and any damage, saved state or pending resolution.",
       "Exit code: 0 if all are intact, 1 if one is damaged or barred, 2 if none is found or one",
       "cannot be checked, for example because it is in use.",
       "",

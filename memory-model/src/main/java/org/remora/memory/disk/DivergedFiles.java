@@ -1,12 +1,14 @@
 package org.remora.memory.disk;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
@@ -66,15 +68,18 @@ public final class DivergedFiles {
   }
 
   String nextSteps() {
-    return ("Mend the program first. If a majority went on, run 'remora resolve %s --follow'. Otherwise choose one replica's saved state (here: %s), and run 'remora resolve STORE --take FILE' with it at every member")
+    return ("Mend the program first. If a majority went on, run 'remora resolve %s --follow'."
+            + " Otherwise choose one replica's saved state (here: %s), and run"
+            + " 'remora resolve STORE --take FILE' with it at every member")
         .formatted(directory, saved);
   }
 
   String refusal(String note) {
     String why = note.substring(BAR.length());
+    // The commands come before the reason, because a long error line is cut off.
     return "the store "
         + directory
-        + " is barred: "
+        + " is barred until you run 'remora resolve' ('remora inspect' has the details): "
         + why
         + (why.contains(nextSteps()) ? "" : ". " + nextSteps());
   }
@@ -89,7 +94,7 @@ public final class DivergedFiles {
       if (!Files.exists(decided) && reaches(index)) {
         return; // A restart has only replayed. The first state is the one that gave answers.
       }
-      DurableFiles.move(saved, directory.resolve(EARLIER + (highest(EARLIER) + 1)));
+      Files.move(saved, directory.resolve(EARLIER + (highest(EARLIER) + 1)), ATOMIC_MOVE);
     }
     Files.deleteIfExists(decided);
     String log = IdentityFile.read(directory).orElse("");
@@ -223,6 +228,55 @@ public final class DivergedFiles {
     } catch (IOException e) {
       throw new IOException(e.getMessage() + ". Run 'remora resolve' again", e);
     }
+  }
+
+  /** A line for users about the saved state, if there is one. */
+  Optional<String> savedNote() {
+    if (!Files.exists(saved)) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(
+          "saved state: "
+              + saved
+              + ", "
+              + describe(checked(saved))
+              + (Files.exists(decided) ? ", from before the last resolution" : ""));
+    } catch (IOException e) {
+      return Optional.of("the saved state cannot be used: " + e.getMessage());
+    }
+  }
+
+  /** A line for users about the {@link #resolution}, if there is one. */
+  Optional<String> resolutionNote() throws IOException {
+    Optional<Resolution> pending = resolution();
+    String step =
+        pending.orElse(null) instanceof Resolution.Take
+            ? "takes the state " + describe(StateFile.open(resolution, Kind.DIVERGED))
+            : "follows the other replicas";
+    return pending.map(unused -> "pending resolution: the next start " + step);
+  }
+
+  /** The checksum lets an operator see that all members have the same state. */
+  private static String describe(StateFile state) {
+    return "after entry "
+        + state.number()
+        + " (checksum "
+        + HexFormat.of().toHexDigits(state.checksum())
+        + ")";
+  }
+
+  /** A line for users for each copy and each earlier saved state. */
+  Stream<String> keptAside() throws IOException {
+    return Stream.concat(
+        numbers(COPY)
+            .mapToObj(
+                n ->
+                    "the contents before a resolution are kept as "
+                        + directory.resolve(COPY + n)
+                        + ".*"),
+        numbers(EARLIER)
+            .mapToObj(n -> "a saved state is kept as " + directory.resolve(EARLIER + n)));
   }
 
   void endResolution() throws IOException {

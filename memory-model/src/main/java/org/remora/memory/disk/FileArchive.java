@@ -473,6 +473,7 @@ public final class FileArchive implements Archive {
   }
 
   @Override
+  @Deprecated
   public void forget() {
     records.forget();
     snapshots.forget();

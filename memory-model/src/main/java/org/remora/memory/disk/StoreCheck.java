@@ -11,7 +11,6 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Archive;
 import org.remora.memory.disk.ArchiveFiles.Kind;
@@ -41,7 +40,8 @@ import org.remora.memory.files.LockFile;
 public final class StoreCheck {
   private final Path directory;
   private final List<String> damage = new ArrayList<>();
-  private final List<String> keptAside;
+  private final List<String> keptAside = new ArrayList<>();
+  private final List<String> divergence = new ArrayList<>();
   private final @Nullable String barred;
 
   /** The damaged snapshots, by their numbers. */
@@ -72,11 +72,8 @@ public final class StoreCheck {
     this.directory = directory;
     forced = ForcedNote.read(directory);
     barred = ArchiveFiles.barred(directory).orElse(null);
-    keptAside =
-        Stream.concat(
-                DamagedFiles.notes(directory).stream(),
-                new UncomparedFiles(directory).notes().stream())
-            .toList();
+    keptAside.addAll(DamagedFiles.notes(directory));
+    keptAside.addAll(new UncomparedFiles(directory).notes());
     if (ArchiveFiles.isForgotten(directory)) {
       closedAfter = -1;
       return;
@@ -106,6 +103,7 @@ public final class StoreCheck {
       } catch (IdentityFile.DamagedException e) {
         check.damage.add(String.valueOf(e.getMessage()));
       }
+      check.checkDivergence();
       return check;
     } catch (FileSystemException e) {
       throw new IOException("cannot read " + directory + ": " + IoErrors.reason(e), e);
@@ -115,6 +113,17 @@ public final class StoreCheck {
   /** Whether a directory has a file with a name that only stores use. */
   public static boolean isStore(Path directory) throws IOException {
     return ArchiveFiles.hasOurs(directory);
+  }
+
+  private void checkDivergence() throws IOException {
+    DivergedFiles files = new DivergedFiles(directory);
+    files.keptAside().forEach(keptAside::add);
+    files.savedNote().ifPresent(divergence::add);
+    try {
+      files.resolutionNote().ifPresent(divergence::add);
+    } catch (IOException e) {
+      damage.add(String.valueOf(e.getMessage()));
+    }
   }
 
   private void checkSnapshots() throws IOException {
@@ -273,6 +282,14 @@ public final class StoreCheck {
    * kept.
    */
   public List<String> keptAside() {
-    return keptAside;
+    return List.copyOf(keptAside);
+  }
+
+  /**
+   * Lines for users about a {@linkplain Archive#keepDiverged saved state} and a pending {@linkplain
+   * Archive#resolution resolution}.
+   */
+  public List<String> divergence() {
+    return List.copyOf(divergence);
   }
 }

@@ -255,6 +255,7 @@ class DamagedStoreTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation")
   void theFirstForgottenStateIsKeptAndNoLaterOne() throws IOException {
     Map<String, Value> first = files();
     for (int run = 0; run < 3; run++) {

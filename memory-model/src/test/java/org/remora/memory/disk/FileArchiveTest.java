@@ -520,6 +520,7 @@ class FileArchiveTest {
   }
 
   @Test
+  @SuppressWarnings("deprecation")
   void whatIsForgottenIsNotFoundAgain() throws IOException {
     try (FileArchive archive = FileArchive.open(folder, false)) {
       contents(archive);

@@ -101,6 +101,7 @@ final class SwitchedArchive implements Archive {
   }
 
   @Override
+  @SuppressWarnings("deprecation") // every archive must still implement it
   public void forget() {
     real.forget();
   }

@@ -13,6 +13,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.remora.group.Divergence;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.disk.FileArchive;
@@ -228,6 +229,7 @@ final class StoreScenarios {
     trial.afterCuts(disk -> assertThat(StoreCheck.of(disk.path(STORE)).damage()).isEmpty());
   }
 
+  @SuppressWarnings("deprecation")
   void forgotten() throws Exception {
     fill();
     archive.forget();
@@ -239,6 +241,67 @@ final class StoreScenarios {
     assertThat(archive.bar("another history")).isEmpty();
     trial.afterCuts(
         disk -> assertThatThrownBy(() -> open(disk)).hasMessageContaining("another history"));
+  }
+
+  /**
+   * A store that differed is barred, has its resolution, or has the chosen state. Nothing is lost.
+   */
+  void resolved() throws Exception {
+    fill();
+    for (long index : List.of(last - 1, last)) {
+      archive.keepDiverged(index, List.of(Value.ofWord(index)).iterator());
+    }
+    assertThat(archive.bar("it differs")).isEmpty();
+    archive.close();
+    trial.afterCuts(
+        disk -> assertThat(files(disk, "{barred,diverged,skipped.diverged-1}")).hasSize(3));
+    Map<Path, Value> before = files(trial.disk, "records-*");
+    Trial.Action isPending =
+        disk -> {
+          assertThat(files(disk, "skipped.resolved-1.*").values()).containsAll(before.values());
+          StoreCheck check = StoreCheck.of(disk.path(STORE));
+          assertThat(check.barred()).isEmpty();
+          assertThat(check.divergence())
+              .anyMatch(line -> line.contains("takes the state after entry 6"));
+        };
+    trial.complete(
+        disk -> Divergence.take(disk.path(STORE), disk.path(STORE + "/diverged")),
+        disk -> {
+          if (files(disk, "barred").isEmpty()) {
+            isPending.on(disk);
+          }
+        },
+        isPending);
+    open(trial.disk);
+    trial.beforeForces(
+        () ->
+            trial.afterCuts(
+                disk -> assertThat(files(disk, "{resolution,snapshot-*6}")).isNotEmpty()));
+    snapshot(last);
+    if (trial.random().nextBoolean()) {
+      settle();
+    }
+    archive.resolved();
+    settle();
+    trial.afterCuts(disk -> assertThat(files(disk, "resolution")).isEmpty());
+  }
+
+  /** A saved state is never lost while a later one takes its name. */
+  void divergedTwice() throws Exception {
+    fill();
+    archive.keepDiverged(5, List.of(trial.value(1500)).iterator());
+    settle();
+    Value first = Value.of(Files.readAllBytes(trial.disk.path(STORE + "/diverged")));
+    trial.beforeForces(
+        () -> trial.afterCuts(disk -> assertThat(files(disk, "*diverged*")).containsValue(first)));
+    archive.keepDiverged(6, List.of(trial.value(1500)).iterator());
+    archive.close();
+  }
+
+  private void settle() {
+    for (int i = 0; i < 50; i++) {
+      trial.step();
+    }
   }
 
   /** A history that a fetched state replaces is kept, wherever the replacement is interrupted. */
