@@ -186,9 +186,10 @@ public final class Service<S> {
    * Context#version}.
    *
    * @param number higher than all earlier ones. Later programs keep all their versions
-   * @param migration runs once, at the switch, and must be deterministic. New fields then have
-   *     their initial values. A new group runs all migrations on its initial state. If one throws,
-   *     the group keeps its state and its version
+   * @param migration changes the state once, at the switch. It must be deterministic and have no
+   *     other effect, because each member first tries it on a copy. New fields then have their
+   *     initial values. A new group runs all migrations on its initial state. If one throws, the
+   *     group keeps its state and its version
    * @throws IllegalArgumentException if the number is too low
    */
   public Service<S> version(int number, Consumer<? super S> migration) {

@@ -119,6 +119,33 @@ class VersionsTest {
   }
 
   @Test
+  void aMigrationThatThrowsOnlyAtTheSwitchChangesNothing() throws Exception {
+    Service<Two> picky =
+        Two.BARE.version(
+            2,
+            till -> {
+              till.receipts.clear();
+              till.sum = 100 / till.sum;
+            });
+    try (var group = start(One.SERVICE)) {
+      group.any().submit(new One.Add(7)).get();
+      Replicated<Two> first = group.upgrade(1, picky);
+      Replicated<Two> second = group.upgrade(2, picky);
+      first.awaitReady(Site.LIMIT);
+      second.submit(new Two.Add(-7)).get();
+      group.kill(3);
+      second.upgradeWithout(3);
+      assertThatThrownBy(first.upgradeWithout(3)::get).hasMessageContaining("by zero");
+      assertThat(first.version()).isOne();
+      for (Member member : List.of(first, second)) {
+        member.log().read(One.SERVICE.encode(new One.Show())).get();
+      }
+      group.upgrade(3, picky).read(new Two.Show()).get();
+      assertThat(group.upgradeAll(Two.SERVICE).any().read(new Two.Adds()).get()).isEqualTo(2);
+    }
+  }
+
+  @Test
   void everyStateGetsAllMigrationsInOrder() throws Exception {
     Service<Two> later =
         Two.SERVICE
@@ -214,7 +241,7 @@ class VersionsTest {
 
   @Test
   void noDamagedCommandStopsAMember() throws Exception {
-    byte[] whole = One.SERVICE.encode(new One.Add(0, Map.of("a", One.Way.CASH))).toBytes();
+    byte[] whole = One.SERVICE.encode(new One.Add(5, Map.of("a", One.Way.CASH))).toBytes();
     try (var group = start(One.SERVICE)) {
       group.upgrade(3, Two.SERVICE);
       for (int at = 0; at < whole.length; at++) {

@@ -124,9 +124,10 @@ public final class ServiceMachine implements CheckedMachine {
   /** Outside a group nobody votes, so the machine runs its own version. */
   private void runOwnVersionIfAlone() {
     if (!hasJoined && !frame.begun && !agreed.isOwn() && program.needsAgreement()) {
-      install(
-          new Proposal(
-              program.version(), program.schema().shape().encode(), Value.EMPTY, Value.EMPTY));
+      prepare(
+              new Proposal(
+                  program.version(), program.schema().shape().encode(), Value.EMPTY, Value.EMPTY))
+          .run();
     }
   }
 
@@ -337,10 +338,19 @@ public final class ServiceMachine implements CheckedMachine {
     }
     // No replay runs a migration again, so a later program can mend one that has failed.
     wantsSnapshot = true;
+    return attempt(chosen, () -> prepare(chosen).run()) ? Value.EMPTY : FAILED;
+  }
+
+  /** Tries the migrations on a copy, so that a member does not vote for one that throws. */
+  boolean canRun(Proposal own) {
+    return attempt(own, () -> prepare(own));
+  }
+
+  private boolean attempt(Proposal chosen, Runnable migration) {
     try {
-      install(chosen);
+      migration.run();
       failedSwitch = "";
-      return Value.EMPTY;
+      return true;
     } catch (Throwable thrown) {
       if (Thrown.isOfThisJvm(thrown)) {
         throw thrown;
@@ -350,14 +360,14 @@ public final class ServiceMachine implements CheckedMachine {
               + chosen.version()
               + " has failed, and changed nothing: "
               + Codec.printable(Thrown.text(thrown))
-              + ". Restart every member with a corrected or the former program";
+              + ". Restart each upgraded member with a corrected or the former program";
       LOG.error("{}", failedSwitch, thrown);
-      return FAILED;
+      return false;
     }
   }
 
-  /** Works on copies, so a migration that throws changes nothing. */
-  private void install(Proposal chosen) {
+  /** Migrates copies of the frame and the state, and returns the step that installs them. */
+  private Runnable prepare(Proposal chosen) {
     Frame next = Frame.of(frame.prefix());
     boolean replaces = chosen.snapshot().length() > 0;
     if (replaces) {
@@ -383,10 +393,13 @@ public final class ServiceMachine implements CheckedMachine {
         changed = program.restore(then.schema().encodeState(changed));
       }
     }
-    state = changed;
-    frame = next;
-    agreed = then;
-    stateBytes = Math.max(stateBytes, chosen.snapshot().length());
+    Object migrated = changed;
+    return () -> {
+      state = migrated;
+      frame = next;
+      agreed = then;
+      stateBytes = Math.max(stateBytes, chosen.snapshot().length());
+    };
   }
 
   /** Whether the state and the timers are those of {@link #start}. */

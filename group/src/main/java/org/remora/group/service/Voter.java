@@ -109,12 +109,13 @@ final class Voter {
       return begin(members);
     }
     Ballot.Kind kind = mayOffer ? wanted() : null;
+    Proposal.Parts parts = kind == null ? null : parts(kind);
     Ballot.Vote cast = frame.ballot.votes.get(log.process());
-    if (kind == null) {
+    if (kind == null || parts == null) {
       offer = null;
       return cast == null ? null : Control.of(Control.VOTE, log.process()).toValue();
     }
-    Proposal.Parts parts = parts(kind);
+
     // A new group waits for nobody: it has no member with an earlier program to protect.
     Ballot.Vote vote =
         new Ballot.Vote(
@@ -147,7 +148,8 @@ final class Voter {
     return null;
   }
 
-  private Proposal.Parts parts(Ballot.Kind kind) {
+  /** Null if the migration fails. */
+  private Proposal.@Nullable Parts parts(Ballot.Kind kind) {
     int partBytes = Math.min(PART_BYTES_MAX, log.commandBytes() - Control.OVERHEAD_BYTES);
     if (offer == null || offer.kind != kind || offer.partBytes != partBytes) {
       boolean founds = kind != Ballot.Kind.SWITCH;
@@ -157,6 +159,9 @@ final class Voter {
               machine.program.schema().shape().encode(),
               founds ? start : Value.EMPTY,
               founds ? backup : Value.EMPTY);
+      if (!machine.canRun(proposal)) {
+        return null;
+      }
       offer = new Offer(kind, partBytes, proposal.split(partBytes));
     }
     return offer.parts;

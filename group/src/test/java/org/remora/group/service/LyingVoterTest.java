@@ -166,6 +166,6 @@ class LyingVoterTest {
                 .formatHex(
                     Control.hash(Frame.join(voteOf(1, ALL).toValue(), machine.snapshot()))
                         .toBytes()))
-        .isEqualTo("PIN");
+        .isEqualTo("82d165768a788a9c6cc604bdd11689818265ba61e75887be9767399083be05cb");
   }
 }
