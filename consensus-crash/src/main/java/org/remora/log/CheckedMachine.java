@@ -28,6 +28,9 @@ public interface CheckedMachine extends StateMachine {
    */
   default void amongLiars(int replicas) {}
 
+  /** Called when a Byzantine log has restored the final state of the log that it succeeds. */
+  default void beginSuccessor() {}
+
   /**
    * Checks a command before the crash log takes it. Called on any thread.
    *

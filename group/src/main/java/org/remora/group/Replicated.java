@@ -73,7 +73,9 @@ public final class Replicated<S> extends Member {
 
   /** Answers a query from this replica's state as it is, which may lag by any time. */
   public <R extends @Nullable Object> CompletableFuture<R> readStale(Query<S, R> query) {
-    return log().readStale(service.encode(query)).thenApply(bytes -> service.result(query, bytes));
+    Value encoded = service.encode(query);
+    return (keeper == null ? log().readStale(encoded) : keeper.readStale(encoded))
+        .thenApply(bytes -> service.result(query, bytes));
   }
 
   /**
@@ -94,8 +96,9 @@ public final class Replicated<S> extends Member {
 
   /**
    * Lets the group switch to this member's program without waiting for members that are dead or
-   * lie. Those stop at the switch until they are upgraded. Call it at one member of a crash log,
-   * and at f + 1 correct replicas of a Byzantine one. It holds until the next call or restart.
+   * lie. Those stop once they cannot follow, until they are upgraded. Call it at one member of a
+   * crash log, and at f + 1 correct replicas of a Byzantine one. It holds until the next call or
+   * restart.
    *
    * @return as {@link #upgraded}
    * @throws GroupException if the group has no such member

@@ -122,6 +122,15 @@ class ContextTest {
   }
 
   @Test
+  void aWrongClockDoesNotSetTheFirstTimeInAnUpgrade() throws Exception {
+    try (var group = start(Service.of(Alarms::new, Rung.class))) {
+      group.simulation().machine(3).clockError(Duration.ofDays(400));
+      group.simulation().runFor(Duration.ofSeconds(35));
+      assertRecent(group.upgradeAll(ALARMS.version(2)));
+    }
+  }
+
+  @Test
   void timersFireOnceInOrderOverRestartsAndLeaders() throws Exception {
     try (var group = start(ALARMS)) {
       for (Arm arm :

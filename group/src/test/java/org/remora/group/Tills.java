@@ -7,6 +7,10 @@ import java.util.Optional;
 import org.remora.tests.support.Seeds;
 
 /** Two versions of a service. The second adds something of each kind, and mends a command. */
+@SuppressWarnings({
+  "SameNameButDifferent",
+  "NullOptional"
+}) // Both have the same names; null is unused.
 final class Tills {
   private Tills() {}
 

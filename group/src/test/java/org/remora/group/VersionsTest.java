@@ -24,6 +24,7 @@ import org.remora.memory.Value;
 /** A service gets a new program, on both logs. */
 @ParameterizedClass(name = "byzantine: {0}")
 @ValueSource(booleans = {false, true})
+@SuppressWarnings("NullOptional") // Null is an unused component.
 class VersionsTest {
   @Parameter boolean byzantine;
 
@@ -52,6 +53,8 @@ class VersionsTest {
             .hasCauseInstanceOf(CommandFailedException.class);
       }
       assertThatThrownBy(first.read(new Two.Adds())::get)
+          .hasCauseInstanceOf(UpgradePendingException.class);
+      assertThatThrownBy(first.readStale(new Two.Adds())::get)
           .hasCauseInstanceOf(UpgradePendingException.class);
       assertThat(first.version()).isOne();
 
@@ -253,8 +256,8 @@ class VersionsTest {
       }
       group.restartAll();
       assertThat(group.member(1).read(new One.Show()).get())
-          .as("the changed amount")
-          .isEqualTo("sum 1");
+          .as("6 with a changed amount, 5 with a changed key")
+          .isEqualTo("sum 11");
     }
   }
 
@@ -265,6 +268,58 @@ class VersionsTest {
       long applied = group.member(1).log().summary().get().applied();
       group.simulation().runFor(Duration.ofSeconds(20));
       assertThat(group.member(1).log().summary().get().applied()).isEqualTo(applied);
+    }
+  }
+
+  @EncodedAs("Add")
+  record Narrow(int amount, Map<String, One.Way> ways) implements Command<One, One.Receipt> {
+    @Override
+    public One.Receipt applyTo(One till) {
+      return new One.Add(amount).applyTo(till);
+    }
+  }
+
+  @Test
+  void aProgramThatRemovesOrRetypesSomethingStopsAtItsStart() throws Exception {
+    try (var group = start(One.SERVICE)) {
+      assertThatThrownBy(
+              () ->
+                  group
+                      .upgrade(1, Service.of(One::new, One.Show.class).version(2))
+                      .awaitReady(Site.LIMIT))
+          .hasMessageContaining("lacks the group's request Add:");
+      assertThatThrownBy(
+              () ->
+                  group
+                      .upgrade(1, Service.of(One::new, Narrow.class, One.Show.class).version(2))
+                      .awaitReady(Site.LIMIT))
+          .hasMessageContaining("request Add.amount of type long");
+      assertThat(group.upgrade(1, One.SERVICE).submit(new One.Add(1)).get().sum()).isOne();
+    }
+  }
+
+  @EncodedAs("Add")
+  static final class WithFee implements Command<One, One.Receipt> {
+    long amount = 3;
+    Map<String, One.Way> ways;
+    long fee;
+
+    @Override
+    public One.Receipt applyTo(One till) {
+      return new One.Add(amount - fee).applyTo(till);
+    }
+  }
+
+  @Test
+  void aClassInACommandIsSentWhileItsNewFieldIsUnused() throws Exception {
+    try (var group = start(One.SERVICE)) {
+      Replicated<One> first =
+          group.upgrade(1, Service.of(One::new, WithFee.class, One.Show.class).version(2));
+      WithFee command = new WithFee();
+      assertThat(first.submit(command).get().sum()).isEqualTo(3);
+      command.fee = 1;
+      assertThatThrownBy(first.submit(command)::get)
+          .hasMessageContaining("Add with fee is not available yet");
     }
   }
 }

@@ -64,7 +64,7 @@ final class AddedFields extends BeanSerializerModifier {
     }
 
     private boolean isSame(@Nullable Object value, @Nullable Object initial) {
-      return value == null || initial == null || getType().isPrimitive()
+      return (value == null || initial == null || getType().isPrimitive())
           ? Objects.equals(value, initial)
           : codec.encode(Value.EMPTY, value).equals(codec.encode(Value.EMPTY, initial));
     }

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -42,6 +43,7 @@ public final class Schema {
   private static final String STATE = "state";
 
   private static final String REQUEST = "request ";
+  private static final String ANSWER = "answer ";
 
   private final Map<Class<?>, Kind> byClass = new HashMap<>();
   private final Map<Value, Kind> byHeader = new HashMap<>();
@@ -99,7 +101,8 @@ public final class Schema {
       byClass.put(type.getRawClass(), kind);
       byHeader.put(kind.header(), kind);
       roots.put(REQUEST + name, type);
-      roots.put("result " + name, stateAndResult[1]);
+      roots.put(
+          (type.isTypeOrSubTypeOf(Query.class) ? ANSWER : "result ") + name, stateAndResult[1]);
     }
     if (declared == null) {
       throw new IllegalArgumentException("pass the classes of the commands to Service.of");
@@ -135,9 +138,18 @@ public final class Schema {
     return new Schema(program, List.of(new SimpleModule().setSerializerModifier(added)));
   }
 
-  /** A name that the state may have in another shape, but not here; empty if there is none. */
-  public String lacksOfState(Shape other) {
-    return shape.lacks(other, STATE);
+  /**
+   * A part of another shape that this program lacks: of its state, and if asked for, of its
+   * commands and queries.
+   */
+  public Optional<String> lacks(Shape other, boolean commands, boolean queries) {
+    return shape.lacks(
+        other,
+        root ->
+            root.equals(STATE)
+                || (other.has(ANSWER + root.substring(root.indexOf(' ') + 1))
+                    ? queries
+                    : commands));
   }
 
   /** Whether a request is whole, and has a name that this program does not know. */

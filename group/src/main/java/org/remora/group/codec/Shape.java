@@ -19,6 +19,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
@@ -106,9 +107,7 @@ public final class Shape {
       if (conversion != null) {
         return visit(Types.of(conversion.encoded()));
       }
-      if (Scalars.contains(raw) && !raw.isEnum()) {
-        return PLAIN;
-      }
+
       int number = numbers.computeIfAbsent(type, unseen -> nodes.size());
       if (number < nodes.size()) {
         return number;
@@ -118,6 +117,8 @@ public final class Shape {
             Stream.of(raw.getDeclaredFields())
                 .filter(Field::isEnumConstant)
                 .map(field -> Types.name(field, field.getName())));
+      } else if (Scalars.contains(raw)) {
+        add(Kind.SCALAR, raw).put(raw.getSimpleName(), PLAIN);
       } else if (raw == Optional.class) {
         add(Kind.ELEMENTS, raw).put(VALUE, visit(type.containedTypeOrUnknown(0)));
       } else if (type.isContainerType()) {
@@ -188,33 +189,37 @@ public final class Shape {
     return nodes.get(ROOTS).parts.containsKey(root);
   }
 
-  /** A name under a root that the other shape has and this one lacks; empty if there is none. */
-  String lacks(Shape other, String root) {
-    Integer own = nodes.get(ROOTS).parts.get(root);
-    Integer theirs = other.nodes.get(ROOTS).parts.get(root);
-    if (own == null || theirs == null) {
-      return theirs == null ? "" : root;
-    }
-    List<String> names = new ArrayList<>();
-    match(
-        own,
-        other,
-        theirs,
-        new HashSet<>(),
-        (mine, match) -> {
-          if (mine.kind != Kind.ELEMENTS) {
-            match.parts.keySet().stream()
-                .filter(name -> !mine.parts.containsKey(name))
-                .forEach(names::add);
-          }
-        });
-    return names.isEmpty() ? "" : names.get(0);
+  /**
+   * The path of something that the other shape has under these roots, and that is missing here or
+   * has another type.
+   */
+  Optional<String> lacks(Shape other, Predicate<String> roots) {
+    List<String> paths = new ArrayList<>();
+    other
+        .nodes
+        .get(ROOTS)
+        .parts
+        .forEach(
+            (root, theirs) -> {
+              if (roots.test(root)) {
+                match(
+                    root,
+                    nodes.get(ROOTS).parts.get(root),
+                    other,
+                    theirs,
+                    new HashSet<>(),
+                    (mine, match) -> {},
+                    paths);
+              }
+            });
+    return paths.stream().findFirst();
   }
 
   /** By class, the fields that an earlier shape lacks at every place where it has that class. */
   Map<Class<?>, Set<String>> fieldsAddedTo(Shape earlier) {
     Map<Class<?>, Set<String>> added = new HashMap<>();
     match(
+        "",
         ROOTS,
         earlier,
         ROOTS,
@@ -225,23 +230,36 @@ public final class Shape {
                 .computeIfAbsent(mine.type, type -> new HashSet<>(mine.parts.keySet()))
                 .removeAll(match.parts.keySet());
           }
-        });
+        },
+        new ArrayList<>());
     return added;
   }
 
-  /** Visits the pairs of nodes that the same path leads to in both shapes. */
+  /**
+   * Visits the pairs of nodes that the same path leads to, and notes the paths that only the other
+   * shape has.
+   */
   private void match(
-      int own, Shape other, int theirs, Set<List<Integer>> seen, BiConsumer<Node, Node> visitor) {
-    Node mine = nodes.get(own);
+      String path,
+      @Nullable Integer own,
+      Shape other,
+      int theirs,
+      Set<List<Integer>> seen,
+      BiConsumer<Node, Node> visitor,
+      List<String> missing) {
     Node match = other.nodes.get(theirs);
-    if (mine.kind == match.kind && seen.add(List.of(own, theirs))) {
+    if (own == null || nodes.get(own).kind != match.kind) {
+      missing.add(path);
+    } else if (seen.add(List.of(own, theirs))) {
+      Node mine = nodes.get(own);
       visitor.accept(mine, match);
-      mine.parts.forEach(
+      match.parts.forEach(
           (name, part) -> {
-            Integer same = match.parts.get(name);
-            if (same != null) {
-              match(part, other, same, seen, visitor);
-            }
+            String step =
+                match.kind == Kind.ELEMENTS
+                    ? ""
+                    : (match.kind == Kind.SCALAR ? " of type " : ".") + name;
+            match(path + step, mine.parts.get(name), other, part, seen, visitor, missing);
           });
     }
   }
@@ -253,18 +271,20 @@ public final class Shape {
    */
   @Nullable String unknownIn(String root, Value message) {
     try {
-      return MESSAGES.<@Nullable String>run(
-          factory -> {
-            try (JsonParser in = factory.createParser(message.toBytes())) {
-              Search search = new Search(in);
-              search.next();
-              search.value(search.part(nodes.get(ROOTS), root));
-              if (in.nextToken() != null) {
-                throw new IOException("bytes follow its end");
-              }
-              return search.unknown;
-            }
-          });
+      return MESSAGES
+          .run(
+              factory -> {
+                try (JsonParser in = factory.createParser(message.toBytes())) {
+                  Search search = new Search(in);
+                  search.next();
+                  search.value(search.part(nodes.get(ROOTS), root));
+                  if (in.nextToken() != null) {
+                    throw new IOException("bytes follow its end");
+                  }
+                  return Optional.ofNullable(search.unknown);
+                }
+              })
+          .orElse(null);
     } catch (IOException | RuntimeException e) {
       throw new IllegalArgumentException("the " + Codec.printable(root) + " is malformed", e);
     }

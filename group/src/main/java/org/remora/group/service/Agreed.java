@@ -1,5 +1,6 @@
 package org.remora.group.service;
 
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.codec.Schema;
 import org.remora.group.codec.Shape;
@@ -10,11 +11,12 @@ import org.remora.memory.Value;
  *
  * @param shape null before the group has agreed on one
  * @param schema writes only what that shape has
+ * @param sending also writes other fields, unless they have their initial values
  * @param isOwn whether the group runs this member's program
  */
-record Agreed(int version, @Nullable Shape shape, Schema schema, boolean isOwn) {
+record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending, boolean isOwn) {
   /** Throws a {@link LinkageError} if the program cannot run the frame's version. */
-  static Agreed of(Program program, Frame frame) {
+  static Agreed of(Program program, Frame frame, boolean amongLiars) {
     Schema schema = program.schema();
     if (frame.version > program.version()) {
       throw new LinkageError(
@@ -30,21 +32,32 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, boolean isOwn) 
               + ", which this program does not declare: keep every version in the service");
     }
     if (!frame.hasShape()) {
-      return new Agreed(frame.version, null, schema, false);
+      return new Agreed(frame.version, null, schema, schema, false);
     }
     boolean isEarlier = frame.version < program.version();
     if (frame.shape.equals(schema.shape().encode())) {
-      return new Agreed(frame.version, schema.shape(), schema, !isEarlier);
+      return new Agreed(frame.version, schema.shape(), schema, schema, !isEarlier);
     }
     Shape shape = new Shape(frame.shape);
-    String lacking = schema.lacksOfState(shape);
-    if (!lacking.isEmpty()) {
+    // Stopping now is harmless. Later, one command of a liar would stop all upgraded replicas at
+    // once.
+    Optional<String> lacking = schema.lacks(shape, isEarlier || amongLiars, amongLiars);
+    if (lacking.isPresent()) {
       throw new LinkageError(
-          "upgrade this member: the group's state has '"
-              + lacking
-              + "', but this program does not. After a rename, give the former name with @EncodedAs");
+          "this program lacks the group's "
+              + lacking.get()
+              + ": upgrade this member, or undo the removal. After a rename, give the former name with @EncodedAs");
     }
-    return new Agreed(frame.version, shape, schema.within(shape, isEarlier), false);
+    Schema sending = schema.within(shape, false);
+    return new Agreed(
+        frame.version, shape, isEarlier ? schema.within(shape, true) : sending, sending, false);
+  }
+
+  /** A request of this program without its unused new fields. */
+  Value narrow(Value request) {
+    return isOwn || unknownIn(request) == null
+        ? request
+        : sending.encode(sending.decode(request).value());
   }
 
   /** The part of a request that the group does not know; null if there is none. */

@@ -34,7 +34,7 @@ final class AgreedTime {
   long now;
 
   Value seed = Value.EMPTY;
-  private final Map<Integer, Long> clocks = new TreeMap<>();
+  final Map<Integer, Long> clocks = new TreeMap<>();
 
   /** Adds a report. {@code replicas} is their number on a Byzantine log, else 0. */
   void add(int from, Report report, int replicas) {

@@ -74,10 +74,7 @@ final class Ballot {
    * @param replicas their number on a Byzantine log; else 0
    */
   @Nullable Vote chosen(int replicas) {
-    // After a hand-over to fewer replicas, the state has votes that nobody could withdraw.
-    List<Vote> counting =
-        (replicas == 0 ? votes : votes.headMap(replicas, true))
-            .values().stream().filter(vote -> missing(vote).isEmpty()).toList();
+    List<Vote> counting = votes.values().stream().filter(vote -> missing(vote).isEmpty()).toList();
     return counting.stream()
         .filter(
             vote ->

@@ -12,6 +12,11 @@ final class ClockReporter {
   /** The period while commands read the time. */
   static final long BUSY_MILLIS = 100;
 
+  /**
+   * If no majority of a crash log answers its reports for so long, one clock sets the first time.
+   */
+  private static final long ALONE_MILLIS = 30_000;
+
   private final ServiceMachine machine;
   private final Platform platform;
   private final Random random;
@@ -21,6 +26,7 @@ final class ClockReporter {
 
   private long reportedAt = Long.MIN_VALUE / 2;
   private long reported;
+  private long firstReportAt = Long.MAX_VALUE;
 
   /** The seed at the last call. Each report changes it. */
   private Value seed = Value.EMPTY;
@@ -37,12 +43,8 @@ final class ClockReporter {
         < 2 * machine.program.clockPeriod().toMillis() + 1000;
   }
 
-  /**
-   * The report to send now; null if none is due.
-   *
-   * @param isAlone whether this clock may set the first time, because no majority has reported
-   */
-  AgreedTime.@Nullable Report next(ProcessSet members, boolean isAlone) {
+  /** The report to send now; null if none is due. */
+  AgreedTime.@Nullable Report next(ProcessSet members) {
     AgreedTime agreed = machine.frame.time;
     long clock = platform.currentTimeMillis() + ahead();
     long elapsed = TimeUnit.NANOSECONDS.toMillis(platform.nanoTime()) + ahead();
@@ -65,11 +67,14 @@ final class ClockReporter {
       return null;
     }
     reported = clock;
+    firstReportAt = Math.min(firstReportAt, elapsed);
     reportedAt = elapsed;
     machine.hasReadTime = false;
     return new AgreedTime.Report(
         clock,
-        agreed.now == 0 && isAlone ? clock : Math.min(clock, offset + elapsed),
+        agreed.now == 0 && elapsed - firstReportAt >= ALONE_MILLIS
+            ? clock
+            : Math.min(clock, offset + elapsed),
         random.nextLong(),
         members);
   }

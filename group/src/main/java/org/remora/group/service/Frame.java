@@ -15,7 +15,7 @@ final class Frame {
   /** Whether the log has had a {@link Control#BEGIN}. */
   boolean begun;
 
-  /** Whether the group began as a new one, and no command has succeeded since then. */
+  /** Whether the group may be a new one: no command has succeeded since it began. */
   boolean blank;
 
   /** Whether this log has agreed on a program. */

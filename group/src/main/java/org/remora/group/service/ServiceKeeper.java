@@ -4,6 +4,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.ClosedReplicaException;
@@ -66,6 +67,7 @@ public final class ServiceKeeper implements AutoCloseable {
   private boolean isVoting;
   private boolean isReporting;
   private boolean checksSoon;
+  private boolean wasUnfounded;
 
   /** Whether the agreed time has been recent in this run, so that a migration can use it. */
   private boolean hasTime;
@@ -74,7 +76,7 @@ public final class ServiceKeeper implements AutoCloseable {
   private long activeAt;
 
   /** The version, and what an upgrade waits for, as text for users. */
-  private volatile String progress = "";
+  private volatile String progress = "this member has not caught up";
 
   private String logged = "";
 
@@ -186,7 +188,7 @@ public final class ServiceKeeper implements AutoCloseable {
     Arguments.checkCommand(command, log.commandBytes());
     return ready.pass(
         waitNanosMax > 0 ? WAITING_MAX : COMMANDS_MAX,
-        () -> ifKnown(command, () -> append(command, waitNanosMax)));
+        () -> ifKnown(command, known -> append(known, waitNanosMax)));
   }
 
   private CompletableFuture<Value> append(Value command, long waitNanosMax) {
@@ -197,30 +199,38 @@ public final class ServiceKeeper implements AutoCloseable {
   public CompletableFuture<Value> read(Value query) {
     return ready.pass(
         WAITING_MAX,
-        () ->
-            version() < machine.program.version()
-                ? ifKnown(query, () -> log.read(query))
-                : log.read(query));
+        () -> version() < machine.program.version() ? ifKnown(query, log::read) : log.read(query));
   }
 
   /**
    * Sends a request unless it is newer than the group. The read finds a switch that this replica
    * has not applied yet.
    */
-  private CompletableFuture<Value> ifKnown(Value request, Supplier<CompletableFuture<Value>> send) {
-    if (machine.agreed.unknownIn(request) == null) {
-      return send.get();
-    }
-    return settled
-        .pass(WAITING_MAX, () -> log.read(Control.MARK))
-        .thenCompose(
-            current -> {
-              String unknown = machine.agreed.unknownIn(request);
-              if (unknown != null) {
-                throw new UpgradePendingException(unknown + " is not available yet: " + progress);
-              }
-              return send.get();
-            });
+  private CompletableFuture<Value> ifKnown(
+      Value request, Function<Value, CompletableFuture<Value>> send) {
+    Value narrow = machine.agreed.narrow(request);
+    return machine.agreed.unknownIn(narrow) == null
+        ? send.apply(narrow)
+        : settled
+            .pass(WAITING_MAX, () -> log.read(Control.MARK))
+            .thenCompose(current -> sendOrRefuse(request, send));
+  }
+
+  private CompletableFuture<Value> sendOrRefuse(
+      Value request, Function<Value, CompletableFuture<Value>> send) {
+    Value narrow = machine.agreed.narrow(request);
+    String unknown = machine.agreed.unknownIn(narrow);
+    return unknown == null
+        ? send.apply(narrow)
+        : CompletableFuture.failedFuture(
+            new UpgradePendingException(unknown + " is not available yet: " + progress));
+  }
+
+  /** Reads this replica's state as it is. */
+  public CompletableFuture<Value> readStale(Value query) {
+    return version() < machine.program.version()
+        ? sendOrRefuse(query, log::readStale)
+        : log.readStale(query);
   }
 
   private void tick() {
@@ -339,6 +349,7 @@ public final class ServiceKeeper implements AutoCloseable {
 
   private boolean mayGoOn(Voter own) {
     Frame frame = machine.frame;
+    wasUnfounded |= !frame.founded;
     boolean founds =
         frame.begun
             ? own.wanted() == Ballot.Kind.RESTORE || own.wanted() == Ballot.Kind.FOUND
@@ -346,7 +357,7 @@ public final class ServiceKeeper implements AutoCloseable {
     // A machine that began with the backup has it also if a command came before the founding.
     boolean hasBackup =
         frame.backup.isBottom()
-            ? own.backup.equals(machine.backup)
+            ? wasUnfounded && own.backup.equals(machine.backup)
             : own.backup.equals(frame.backup);
     if (founds && !machine.failedSwitch.isEmpty()) {
       fail(machine.failedSwitch);
@@ -366,8 +377,7 @@ public final class ServiceKeeper implements AutoCloseable {
 
   private void send(Voter own) {
     long waitNanos = TimeUnit.MILLISECONDS.toNanos(PERIOD_MILLIS);
-    AgreedTime.Report report =
-        isReporting || !machine.frame.begun ? null : clock.next(members, isGraceOver());
+    AgreedTime.Report report = isReporting || !machine.frame.begun ? null : clock.next(members);
     if (report != null) {
       isReporting = true;
       after(
@@ -396,13 +406,17 @@ public final class ServiceKeeper implements AutoCloseable {
     Ballot.Kind wanted = voter == null ? null : voter.wanted();
     boolean needsFounding = !frame.founded && machine.program.needsAgreement();
     if (machine.isRestoring()) {
-      return "the group is restoring a backup";
+      return "the group is restoring a backup. If the member that has it is down, start it or remove it";
     }
     if (wanted == Ballot.Kind.RESTORE) {
       return "too few replicas have the same backup and program";
     }
     if (needsFounding && (wanted == Ballot.Kind.FOUND || !machine.isUsed)) {
       return "too few replicas run the same program to found the group";
+    }
+    // Without a shape, new commands cannot be told from old ones, and would precede the migration.
+    if (!frame.hasShape() && machine.program.version() > 1) {
+      return progress;
     }
     boolean isSoon =
         isVoting

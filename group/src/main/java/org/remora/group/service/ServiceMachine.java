@@ -87,7 +87,7 @@ public final class ServiceMachine implements CheckedMachine {
   /** A machine in the initial state. */
   public ServiceMachine(Program program) {
     this.program = program;
-    agreed = Agreed.of(program, frame);
+    agreed = Agreed.of(program, frame, false);
     // A new replica begins as a restored one does, and shares no object with another one.
     state = program.restore(program.schema().initial());
     stateBytes = program.schema().initial().length();
@@ -114,6 +114,13 @@ public final class ServiceMachine implements CheckedMachine {
   public void amongLiars(int count) {
     replicas = count;
     join();
+  }
+
+  /** The numbers now belong to other replicas, and the liars of two logs must not add up. */
+  @Override
+  public void beginSuccessor() {
+    frame.ballot.clear();
+    frame.time.clocks.clear();
   }
 
   /** A new machine of the same program, in its initial state. */
@@ -280,7 +287,8 @@ public final class ServiceMachine implements CheckedMachine {
       }
       switch (kind) {
         case Control.BEGIN -> {
-          frame.blank |= in.takeByte() == 1 && !frame.begun;
+          // A liar's word must not keep a backup out. Each voter checks that the state is unused.
+          frame.blank |= (in.takeByte() == 1 || replicas > 0) && !frame.begun;
           frame.begun = true;
         }
         case Control.VOTE -> vote(from, in.isAtEnd() ? null : Ballot.Vote.take(in));
@@ -380,7 +388,7 @@ public final class ServiceMachine implements CheckedMachine {
     next.founded = true;
     next.version = chosen.version();
     next.shape = chosen.shape();
-    Agreed then = Agreed.of(program, next);
+    Agreed then = Agreed.of(program, next, replicas > 0);
     Object changed = replaces ? program.restore(Frame.stateOf(chosen.snapshot())) : state;
     if (from != next.version) {
       // This also resets the new fields, whose values depend on when each replica was upgraded.
@@ -484,7 +492,10 @@ public final class ServiceMachine implements CheckedMachine {
     Value bytes = Frame.stateOf(snapshot);
     Agreed then;
     try {
-      then = Agreed.of(program, next);
+      then =
+          next.version == frame.version && next.shape.equals(frame.shape)
+              ? agreed
+              : Agreed.of(program, next, replicas > 0);
     } catch (LinkageError newer) {
       throw new IllegalArgumentException(newer.getMessage(), newer);
     }

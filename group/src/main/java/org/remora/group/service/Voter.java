@@ -108,6 +108,12 @@ final class Voter {
     if (!frame.begun) {
       return begin(members);
     }
+    for (int voter : frame.ballot.votes.keySet()) {
+      if (!members.contains(voter)) {
+        return Control.of(Control.VOTE, voter)
+            .toValue(); // It was removed, perhaps during its restore.
+      }
+    }
     Ballot.Kind kind = mayOffer ? wanted() : null;
     Proposal.Parts parts = kind == null ? null : parts(kind);
     Ballot.Vote cast = frame.ballot.votes.get(log.process());

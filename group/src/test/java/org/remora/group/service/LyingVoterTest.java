@@ -127,6 +127,16 @@ class LyingVoterTest {
   }
 
   @Test
+  void itInheritsNothingFromTheLiarOfAnEarlierLog() {
+    vote(1, ProcessSet.none());
+    report(1, Long.MAX_VALUE);
+    machine.beginSuccessor();
+    vote(3, ProcessSet.none());
+    assertThat(push(parts)).isOne();
+    assertThat(report(3, Long.MAX_VALUE)).isZero();
+  }
+
+  @Test
   void itsDamagedCommandsChangeOnlyWhatSnapshotsKeep() {
     Random random = new Random(Seeds.SEED);
     List<ValueWriter> valid =
