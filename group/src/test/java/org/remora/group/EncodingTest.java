@@ -367,24 +367,89 @@ class EncodingTest {
   }
 
   @Test
+  void theJdksComparatorsNeedNoName() {
+    Map<String, Comparator<String>> orders =
+        Map.of(
+            "{BB=2, aaa=1, c=1}",
+            Comparator.naturalOrder(),
+            "{c=1, aaa=1, BB=2}",
+            Comparator.reverseOrder(),
+            "{aaa=1, BB=2, c=1}",
+            BY_LENGTH.reversed(),
+            "{c=1, BB=2, aaa=1}",
+            String.CASE_INSENSITIVE_ORDER.reversed());
+    orders.forEach(
+        (shown, order) ->
+            assertThat(
+                    afterRestore(
+                        state -> state.map = fill(new TreeMap<>(order)),
+                        state -> state.map.put("BB", 2)))
+                .startsWith(shown));
+  }
+
+  @Test
+  void aRestoredMapKeepsItsAccessOrder() {
+    assertThat(
+            afterRestore(
+                state -> state.map = fill(new LinkedHashMap<>(16, 1, true)),
+                state -> state.map.put("c", 2)))
+        .startsWith("{aaa=1, c=2}");
+  }
+
+  @Test
+  void aRestoredViewShowsTheChangesOfItsBackingCollection() {
+    assertThat(
+            afterRestore(
+                state -> {
+                  state.queue = new PriorityQueue<>();
+                  state.items = Collections.unmodifiableCollection(state.queue);
+                },
+                state -> state.queue.add("a")))
+        .startsWith("null [a] [a]");
+  }
+
+  @Test
+  void aCycleAndObjectsWithEqualFieldsAreRestored() {
+    assertThat(
+            afterRestore(
+                state -> {
+                  state.node = new Node();
+                  state.node.next = state.node;
+                  state.nodes = new HashSet<>(List.of(new Node(), state.node, new Node()));
+                },
+                state ->
+                    state.items =
+                        Arrays.asList(
+                            state.nodes.remove(state.node.next) + " " + state.nodes.size())))
+        .startsWith("null [true 2]");
+  }
+
+  @Test
   void aValueThatCannotBeRestoredStopsTheReplicaAtItsFirstUse() {
     Map<String, Consumer<State>> cases =
         Map.of(
             "State.items: its comparator has no name",
-            state -> state.items = new TreeSet<>(Comparator.reverseOrder()),
-            "State.items: a java.util.Arrays$ArrayList cannot be rebuilt",
-            state -> state.items = Arrays.asList("a"),
-            "State.map: a LinkedHashMap in access order",
-            state -> state.map = new LinkedHashMap<>(16, 1, true),
-            "State.node.next: the references form a cycle",
+            state -> state.items = new TreeSet<>(Comparator.comparing(String::trim)),
+            "State.items: a java.util.TreeMap$Values cannot be rebuilt",
+            state -> state.items = new TreeMap<String, String>().values(),
+            "a keySet and its backing collection are both in the state",
             state -> {
-              state.node = new Node();
-              state.node.next = state.node;
+              state.map = new HashMap<>();
+              state.items = state.map.keySet();
+            },
+            "a subList and its backing collection are both in the state",
+            state -> {
+              List<Integer> all = new ArrayList<>(List.of(1, 2));
+              state.sets = Set.of(all, all.subList(0, 1));
+            },
+            "a view of an EnumSet and its backing collection are both in the state",
+            state -> {
+              Set<Colour> none = EnumSet.noneOf(Colour.class);
+              state.colours.put(Colour.RED, none);
+              state.colours.put(Colour.BLUE, Collections.unmodifiableSet(none));
             },
             "would be restored as its superclass",
-            state -> state.node = new Node() {},
-            "State.nodes: a hash table has different keys with equal fields",
-            state -> state.nodes = new HashSet<>(List.of(new Node(), new Node())));
+            state -> state.node = new Node() {});
     cases.forEach(
         (message, change) ->
             assertThatThrownBy(() -> machineWith(change))

@@ -3,7 +3,6 @@ package org.remora.group.codec;
 import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
@@ -25,6 +24,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
@@ -37,6 +37,7 @@ public final class Codec {
   private static final int PROBLEM_CHARS_MAX = 400;
 
   private final JavaType type;
+  private final boolean state;
   private final Nesting nesting;
   private final ObjectWriter writer;
   private final ObjectReader reader;
@@ -44,6 +45,7 @@ public final class Codec {
   private Codec(ObjectMapper mapper, JavaType type, boolean state) {
     nesting = new Nesting(state);
     this.type = type;
+    this.state = state;
     writer = mapper.writerFor(type);
     reader = mapper.readerFor(type);
   }
@@ -52,6 +54,7 @@ public final class Codec {
   public static final class Factory {
     private final ObjectMapper messages;
     private final ObjectMapper states;
+    private final Map<Class<?>, Conversion> conversions;
 
     /** A factory for values whose sorted collections use these comparators, by name. */
     public Factory(Map<String, Comparator<?>> comparators) {
@@ -63,8 +66,9 @@ public final class Codec {
         Map<String, Comparator<?>> comparators,
         Map<Class<?>, Conversion> conversions,
         List<com.fasterxml.jackson.databind.Module> modules) {
-      messages = mapper(false, comparators).registerModules(modules);
-      states = mapper(true, comparators).registerModules(modules);
+      this.conversions = conversions;
+      messages = mapper(false, comparators, conversions).registerModules(modules);
+      states = mapper(true, comparators, conversions).registerModules(modules);
     }
 
     /**
@@ -75,7 +79,7 @@ public final class Codec {
      * @throws IllegalArgumentException if values of the type cannot be encoded
      */
     public Codec message(JavaType type, String where) {
-      Types.check(type, where);
+      Types.check(type, where, conversions);
       return new Codec(messages, type, false);
     }
 
@@ -86,14 +90,17 @@ public final class Codec {
      * @throws IllegalArgumentException if values of the type cannot be encoded
      */
     public Codec state(JavaType type) {
-      Types.check(type, type.getRawClass().getSimpleName());
+      Types.check(type, type.getRawClass().getSimpleName(), conversions);
       return new Codec(states, type, true);
     }
   }
 
-  private static ObjectMapper mapper(boolean state, Map<String, Comparator<?>> comparators) {
+  private static ObjectMapper mapper(
+      boolean state,
+      Map<String, Comparator<?>> comparators,
+      Map<Class<?>, Conversion> conversions) {
     return CBORMapper.builder()
-        .annotationIntrospector(new Names())
+        .annotationIntrospector(new Names(conversions))
         .visibility(PropertyAccessor.ALL, Visibility.NONE)
         .visibility(PropertyAccessor.FIELD, Visibility.ANY)
         .enable(MapperFeature.USE_STATIC_TYPING, MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
@@ -103,14 +110,14 @@ public final class Codec {
             MapperFeature.INFER_PROPERTY_MUTATORS,
             MapperFeature.USE_GETTERS_AS_SETTERS)
         .disable(SerializationFeature.FAIL_ON_EMPTY_BEANS)
-        .disable(SerializationFeature.FAIL_ON_SELF_REFERENCES) // Sharing has the better message
+        .disable(SerializationFeature.FAIL_ON_SELF_REFERENCES) // Sharing handles cycles
         .enable(
             DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES,
             DeserializationFeature.FAIL_ON_IGNORED_PROPERTIES,
             DeserializationFeature.FAIL_ON_NUMBERS_FOR_ENUMS,
             DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
         .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
-        .addModule(new Forms(state, comparators))
+        .addModule(new Forms(state, comparators, conversions))
         .build();
   }
 
@@ -131,27 +138,62 @@ public final class Codec {
       throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(header.length() + 64);
     bytes.writeBytes(header.toBytes());
-    try (JsonGenerator out = new Output(factory, bytes)) {
-      writer.writeValue(out, value);
+    try {
+      write(value, new Output(factory, bytes, state));
+    } catch (IOException e) {
+      if (!Survey.Needed.caused(e)) {
+        throw e;
+      }
+      Survey survey = new Survey();
+      Output surveyed = new Output(factory, survey, true);
+      write(value, surveyed);
+      bytes.reset();
+      bytes.writeBytes(header.toBytes());
+      write(value, new Output(surveyed, survey, bytes));
     }
     return Value.of(bytes.toByteArray());
   }
 
+  private void write(@Nullable Object value, Output out) throws IOException {
+    try (out) {
+      writer.writeValue(out, value);
+    }
+    out.checkDetached();
+  }
+
   /**
-   * Decodes a value. Any input is safe: time and memory are bounded by its length.
+   * Decodes a value. Any message is safe: time and memory are bounded by its length. A state also
+   * takes the time to hash its keys, whose parts may be shared.
    *
    * @throws IllegalArgumentException if the bytes are no value of the type; names the field
    */
   public @Nullable Object decode(Value bytes) {
     try {
-      return nesting.run(
-          factory -> {
-            try (JsonParser in = new WithoutTags(factory.createParser(bytes.toBytes()))) {
-              return reader.readValue(in);
-            }
-          });
+      return nesting
+          .run(
+              factory ->
+                  Optional.ofNullable(
+                      state ? readState(factory, bytes) : read(reader, factory, bytes)))
+          .orElse(null);
     } catch (IOException | RuntimeException e) {
       throw problem(e);
+    }
+  }
+
+  private @Nullable Object readState(JsonFactory factory, Value bytes) throws IOException {
+    try {
+      return Reading.complete(
+          pass -> read(reader.withAttribute(Reading.class, pass), factory, bytes));
+    } catch (StackOverflowError e) {
+      // Nesting bounds the codec's own recursion, but not that of a key that contains itself.
+      throw new IllegalArgumentException("hashing or comparing a key overflows the stack", e);
+    }
+  }
+
+  private static @Nullable Object read(ObjectReader reader, JsonFactory factory, Value bytes)
+      throws IOException {
+    try (JsonParser in = new WithoutTags(factory.createParser(bytes.toBytes()))) {
+      return reader.readValue(in);
     }
   }
 

@@ -10,16 +10,30 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Hashtable;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.PriorityQueue;
+import java.util.RandomAccess;
 import java.util.Set;
+import java.util.Stack;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.Vector;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedDeque;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.concurrent.LinkedBlockingDeque;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.PriorityBlockingQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,7 +63,23 @@ enum Container {
   STREAM_LIST(List.class),
   LIST_OF(List.class),
   SET_OF(Set.class),
-  MAP_OF(Map.class);
+  MAP_OF(Map.class),
+  VECTOR(Vector.class),
+  STACK(Stack.class),
+  HASHTABLE(Hashtable.class),
+  COPY_ON_WRITE_ARRAY_LIST(CopyOnWriteArrayList.class),
+  COPY_ON_WRITE_ARRAY_SET(CopyOnWriteArraySet.class),
+  CONCURRENT_LINKED_QUEUE(ConcurrentLinkedQueue.class),
+  CONCURRENT_LINKED_DEQUE(ConcurrentLinkedDeque.class),
+  CONCURRENT_SKIP_LIST_SET(ConcurrentSkipListSet.class),
+  CONCURRENT_SKIP_LIST_MAP(ConcurrentSkipListMap.class),
+  LINKED_BLOCKING_QUEUE(LinkedBlockingQueue.class),
+  LINKED_BLOCKING_DEQUE(LinkedBlockingDeque.class),
+  PRIORITY_BLOCKING_QUEUE(PriorityBlockingQueue.class),
+  ACCESS_ORDER_MAP(LinkedHashMap.class),
+  EMPTY_SORTED_SET(Collections.emptySortedSet().getClass()),
+  EMPTY_SORTED_MAP(Collections.emptySortedMap().getClass()),
+  COPIES(Collections.nCopies(1, 0).getClass());
 
   private static final List<Container> ALL = List.of(values());
 
@@ -71,6 +101,9 @@ enum Container {
         return each;
       }
     }
+    if (isSubList(value)) {
+      return value instanceof RandomAccess ? ARRAY_LIST : LINKED_LIST;
+    }
     if (value instanceof EnumSet) {
       return ENUM_SET;
     }
@@ -83,8 +116,15 @@ enum Container {
     return value instanceof Set ? SET_OF : MAP_OF;
   }
 
+  /** Whether a value is a range of an ArrayList or a LinkedList. */
+  static boolean isSubList(Object value) {
+    String name = value.getClass().getName();
+    return name.equals("java.util.ArrayList$SubList")
+        || name.equals("java.util.AbstractList$SubList");
+  }
+
   /** {@code Stream.toList} and {@code List.of} return one class, and differ only in this. */
-  private static boolean allowsNull(List<?> list) {
+  static boolean allowsNull(Collection<?> list) {
     try {
       var unused = list.contains(null);
       return true;
@@ -93,12 +133,16 @@ enum Container {
     }
   }
 
-  /** Whether a value is an empty array, or comes from {@code List.of} or its like. */
+  /** Whether a value is an empty array or a view, or comes from {@code List.of} or its like. */
   static boolean isImmutable(Object value) {
     String name = value.getClass().getName();
     return name.startsWith("java.util.ImmutableCollections$")
         || name.startsWith("java.util.Collections$Singleton")
         || name.startsWith("java.util.Collections$Empty")
+        || value.getClass() == COPIES.type
+        || value.getClass() == EMPTY_SORTED_SET.type
+        || value.getClass() == EMPTY_SORTED_MAP.type
+        || View.of(value) != null
         || (value.getClass().isArray() && Array.getLength(value) == 0);
   }
 
@@ -107,32 +151,70 @@ enum Container {
   }
 
   boolean hasComparator() {
-    return this == TREE_SET || this == TREE_MAP || this == PRIORITY_QUEUE;
+    return this == TREE_SET
+        || this == TREE_MAP
+        || this == PRIORITY_QUEUE
+        || this == CONCURRENT_SKIP_LIST_SET
+        || this == CONCURRENT_SKIP_LIST_MAP
+        || this == PRIORITY_BLOCKING_QUEUE;
+  }
+
+  boolean hasCapacity() {
+    return this == LINKED_BLOCKING_QUEUE || this == LINKED_BLOCKING_DEQUE;
+  }
+
+  /**
+   * An empty container; null if this one is immutable.
+   *
+   * @param key the class of the elements or keys
+   */
+  @SuppressWarnings({"unchecked", "rawtypes", "JdkObsolete"}) // The declared types were followed.
+  @Nullable Object create(Class key, @Nullable Comparator comparator, int capacity, int size) {
+    return switch (this) {
+      case ARRAY_LIST -> new ArrayList<>();
+      case LINKED_HASH_SET -> new LinkedHashSet<>();
+      case LINKED_HASH_MAP -> new LinkedHashMap<>();
+      case ARRAY_DEQUE -> new ArrayDeque<>();
+      case LINKED_LIST -> new LinkedList<>();
+      case TREE_SET -> new TreeSet<>(comparator);
+      case TREE_MAP -> new TreeMap<>(comparator);
+      case PRIORITY_QUEUE -> new PriorityQueue<>(comparator);
+      case HASH_MAP -> new HashMap<>();
+      case CONCURRENT_HASH_MAP -> new ConcurrentHashMap<>();
+      case VECTOR -> new Vector<>();
+      case STACK -> new Stack<>();
+      case HASHTABLE -> new Hashtable<>();
+      case COPY_ON_WRITE_ARRAY_LIST -> new CopyOnWriteArrayList<>();
+      case COPY_ON_WRITE_ARRAY_SET -> new CopyOnWriteArraySet<>();
+      case CONCURRENT_LINKED_QUEUE -> new ConcurrentLinkedQueue<>();
+      case CONCURRENT_LINKED_DEQUE -> new ConcurrentLinkedDeque<>();
+      case CONCURRENT_SKIP_LIST_SET -> new ConcurrentSkipListSet<>(comparator);
+      case CONCURRENT_SKIP_LIST_MAP -> new ConcurrentSkipListMap<>(comparator);
+      case LINKED_BLOCKING_QUEUE -> new LinkedBlockingQueue<>(capacity);
+      case LINKED_BLOCKING_DEQUE -> new LinkedBlockingDeque<>(capacity);
+      case PRIORITY_BLOCKING_QUEUE -> new PriorityBlockingQueue<>(1, comparator);
+      // The size of the table determines the order in which a command sees the elements.
+      case HASH_SET -> new HashSet<>(Math.max((int) (size / .75f) + 1, 16));
+      case ENUM_SET -> EnumSet.noneOf(key);
+      case ENUM_MAP -> new EnumMap(key);
+      case ACCESS_ORDER_MAP -> new LinkedHashMap<>(16, .75f, true);
+      default -> null;
+    };
   }
 
   /**
    * Builds the container. Adding the elements of a priority queue in the order of its array
    * rebuilds the same heap, so equal elements leave in the same order.
    *
+   * @param target the result of {@link #create}; its former elements are removed
    * @param items the elements, or keys and values in turn
-   * @param key the class of the elements or keys
    */
-  @SuppressWarnings({"unchecked", "rawtypes", "JdkObsolete"}) // The declared types were followed.
-  Object build(List<@Nullable Object> items, Class key, @Nullable Comparator comparator) {
+  @SuppressWarnings("unchecked") // As above.
+  Object build(@Nullable Object target, List<@Nullable Object> items) {
     return switch (this) {
-      case ARRAY_LIST -> items;
-      case LINKED_HASH_SET -> new LinkedHashSet<>(items);
-      case LINKED_HASH_MAP -> fill(new LinkedHashMap<>(), items);
-      case ARRAY_DEQUE -> new ArrayDeque<>(items);
-      case LINKED_LIST -> new LinkedList<>(items);
-      case TREE_SET -> fill(new TreeSet<>(comparator), items);
-      case TREE_MAP -> fill(new TreeMap<>(comparator), items);
-      case PRIORITY_QUEUE -> fill(new PriorityQueue<>(comparator), items);
-      case ENUM_SET -> fill(EnumSet.noneOf(key), items);
-      case ENUM_MAP -> fill(new EnumMap(key), items);
-      case HASH_SET -> new HashSet<>(items);
-      case HASH_MAP -> fill(new HashMap<>(), items);
-      case CONCURRENT_HASH_MAP -> fill(new ConcurrentHashMap<>(), items);
+      case EMPTY_SORTED_SET -> Collections.emptySortedSet();
+      case EMPTY_SORTED_MAP -> Collections.emptySortedMap();
+      case COPIES -> Collections.nCopies(items.size(), items.isEmpty() ? null : items.get(0));
       case EMPTY_LIST -> Collections.emptyList();
       case EMPTY_SET -> Collections.emptySet();
       case EMPTY_MAP -> Collections.emptyMap();
@@ -143,16 +225,22 @@ enum Container {
       case LIST_OF -> List.copyOf(items);
       case SET_OF -> Set.copyOf(items);
       case MAP_OF -> Map.copyOf(fill(new HashMap<>(), items));
+      default ->
+          target instanceof Map
+              ? fill((Map<@Nullable Object, @Nullable Object>) target, items)
+              : fill((Collection<@Nullable Object>) Objects.requireNonNull(target), items);
     };
   }
 
   private static Object fill(Collection<@Nullable Object> target, List<@Nullable Object> items) {
+    target.clear();
     target.addAll(items);
     return target;
   }
 
   private static Map<@Nullable Object, @Nullable Object> fill(
       Map<@Nullable Object, @Nullable Object> target, List<@Nullable Object> items) {
+    target.clear();
     for (int i = 0; i < items.size(); i += 2) {
       target.put(items.get(i), items.get(i + 1));
     }

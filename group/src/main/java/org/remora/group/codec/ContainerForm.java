@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.EnumSet;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,20 +24,28 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.Spliterator;
-import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.PriorityBlockingQueue;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A collection or map as one array: the name of its {@link Container} (in a state only), the name
- * of its comparator (if the container has one), then the elements, or keys and values in turn.
+ * of its comparator (if the container has one) or its capacity (a blocking queue in a state), then
+ * the elements, or keys and values in turn.
  *
  * <p>A container with an order of its own is written in that order. A hash table is sorted by the
- * bytes of its keys, because its order differs between JVMs and depends on its history.
+ * bytes of its keys, because its order differs between JVMs and depends on its history. If keys in
+ * a state have equal bytes or lead to a cycle, a {@link Survey} ranks the mutable objects. The
+ * ranks then stand for those objects in the bytes that are sorted.
  */
 final class ContainerForm implements Form {
   private static final String NATURAL = "";
 
+  private final JavaType type;
+  private final Map<View, Slot> backings = new ConcurrentHashMap<>();
   private final Class<?> declared;
   private final Slot keys;
 
@@ -49,6 +58,7 @@ final class ContainerForm implements Form {
   private final Map<String, Comparator<?>> comparators;
 
   ContainerForm(JavaType type, boolean state, Map<String, Comparator<?>> comparators) {
+    this.type = type;
     declared = type.getRawClass();
     keys = new Slot(type.isMapLikeType() ? type.getKeyType() : type.getContentType());
     values = type.isMapLikeType() ? new Slot(type.getContentType()) : null;
@@ -58,9 +68,23 @@ final class ContainerForm implements Form {
 
   @Override
   public void write(Object value, Output out, SerializerProvider provider) throws IOException {
-    Container container = fixed != null ? fixed : containerOf(value);
-    Collection<?> items = inOrder(value, out, provider);
-    int header = (fixed == null ? 1 : 0) + (container.hasComparator() ? 1 : 0);
+    View view = fixed == null ? View.of(value) : null;
+    if (view != null) {
+      out.writeStartArray(value, 2);
+      out.writeString(view.name());
+      view.writeBacking(value, backing(view), out, provider);
+      out.writeEndArray();
+      return;
+    }
+    Container container = fixed != null ? fixed : containerOf(value, out);
+    Collection<?> items = itemsOf(value);
+    boolean ordered = container == Container.COPY_ON_WRITE_ARRAY_SET || hasOrder(value, items);
+    Survey survey = ordered ? null : out.survey;
+    if (!ordered && survey == null) {
+      items = sorted(value, items, out, provider);
+    }
+    boolean bounded = fixed == null && container.hasCapacity();
+    int header = (fixed == null ? 1 : 0) + (container.hasComparator() || bounded ? 1 : 0);
     out.writeStartArray(value, header + items.size() * (values == null ? 1 : 2));
     if (fixed == null) {
       out.writeString(container.name());
@@ -68,16 +92,38 @@ final class ContainerForm implements Form {
     if (container.hasComparator()) {
       out.writeString(comparatorOf(value));
     }
+    if (bounded) {
+      out.writeNumber(items.size() + ((BlockingQueue<?>) value).remainingCapacity());
+    }
+    writeItems(items, survey, out, provider);
+    out.writeEndArray();
+  }
+
+  private void writeItems(
+      Collection<?> items, @Nullable Survey survey, Output out, SerializerProvider provider)
+      throws IOException {
     for (Object item : items) {
+      if (survey != null) {
+        survey.beginEntry(out);
+      }
       keys.write(keyOf(item), out, provider);
       if (values != null) {
         values.write(((Map.Entry<?, ?>) item).getValue(), out, provider);
       }
+      if (survey != null) {
+        survey.end(out);
+      }
     }
-    out.writeEndArray();
   }
 
-  private static Container containerOf(Object value) {
+  private Slot backing(View view) {
+    return backings.computeIfAbsent(view, any -> new Slot(view.backingType(type)));
+  }
+
+  private static Container containerOf(Object value, Output out) {
+    if (out.sharing && Container.isSubList(value)) {
+      out.detached().addRange(value);
+    }
     Container container = Container.of(value);
     if (container == null) {
       throw new IllegalArgumentException(
@@ -86,11 +132,9 @@ final class ContainerForm implements Form {
               + " cannot be rebuilt; copy it into an ArrayList, a TreeMap or another plain"
               + " collection");
     }
-    if (value instanceof LinkedHashMap<?, ?> map && hasAccessOrder(map)) {
-      throw new IllegalArgumentException(
-          "a LinkedHashMap in access order changes with each query; use insertion order");
-    }
-    return container;
+    return value instanceof LinkedHashMap<?, ?> map && hasAccessOrder(map)
+        ? Container.ACCESS_ORDER_MAP
+        : container;
   }
 
   /** Tries it on a copy, because the map has no method that reports its order. */
@@ -111,7 +155,9 @@ final class ContainerForm implements Form {
             ? map.comparator()
             : value instanceof SortedSet<?> set
                 ? set.comparator()
-                : ((PriorityQueue<?>) value).comparator();
+                : value instanceof PriorityBlockingQueue<?> queue
+                    ? queue.comparator()
+                    : ((PriorityQueue<?>) value).comparator();
     if (comparator == null) {
       return NATURAL;
     }
@@ -128,9 +174,8 @@ final class ContainerForm implements Form {
     return values != null && item instanceof Map.Entry<?, ?> entry ? entry.getKey() : item;
   }
 
-  /** The elements or entries, in an order that is the same at all replicas. */
-  private Collection<?> inOrder(Object value, Output out, SerializerProvider provider)
-      throws IOException {
+  /** The elements or entries. */
+  private Collection<?> itemsOf(Object value) {
     Collection<?> items = value instanceof Map<?, ?> map ? map.entrySet() : (Collection<?>) value;
     if (!(value instanceof Set)
         && value.getClass().getName().startsWith("java.util.AbstractMap$")) {
@@ -143,42 +188,89 @@ final class ContainerForm implements Form {
       Queue<?> copy = new PriorityQueue<>(queue);
       return Stream.generate(copy::remove).limit(queue.size()).toList();
     }
-    if (items.size() < 2
+    return items;
+  }
+
+  private static boolean hasOrder(Object value, Collection<?> items) {
+    return items.size() < 2
         || value instanceof SortedMap
         || value instanceof SortedSet
         || value instanceof Queue
         || value instanceof EnumSet
         || value instanceof EnumMap
-        || items.spliterator().hasCharacteristics(Spliterator.ORDERED)) {
-      return items;
-    }
-    List<?> known = out.sorted.get(value);
+        || items.spliterator().hasCharacteristics(Spliterator.ORDERED);
+  }
+
+  @SuppressWarnings("ArrayRecordComponent") // Nothing calls its equals.
+  private record Keyed(byte[] bytes, Object item) {}
+
+  /** The elements or entries of a hash table, in an order that is the same at all replicas. */
+  private List<?> sorted(Object table, Collection<?> items, Output out, SerializerProvider provider)
+      throws IOException {
+    List<?> known = out.sorted().get(table);
     if (known != null) {
       return known;
     }
-    Map<byte[], List<Object>> byBytes = new TreeMap<>(Arrays::compareUnsigned);
+    List<Keyed> byBytes = new ArrayList<>(items.size());
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     for (Object item : items) {
-      ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+      bytes.reset();
       try (Output key = new Output(out, bytes)) {
         keys.write(keyOf(item), key, provider);
+        if (values != null && out.ranks != null) {
+          // Immutable keys have no rank, and may still tie. Entries that tie are interchangeable.
+          values.write(((Map.Entry<?, ?>) item).getValue(), key, provider);
+        }
       }
-      byBytes.computeIfAbsent(bytes.toByteArray(), equal -> new ArrayList<>(1)).add(item);
+      byBytes.add(new Keyed(bytes.toByteArray(), item));
     }
-    // Equal elements of a message, such as those of HashMap.values(), may stand in any order.
-    if (byBytes.size() < items.size() && (fixed == null || values != null)) {
-      throw new IllegalArgumentException(
-          "a hash table has different keys with equal fields, so they have no order; use a"
-              + " LinkedHashMap or LinkedHashSet");
+    byBytes.sort((one, other) -> Arrays.compareUnsigned(one.bytes, other.bytes));
+    if (out.ranks == null
+        && IntStream.range(1, byBytes.size())
+            .anyMatch(i -> Arrays.equals(byBytes.get(i - 1).bytes, byBytes.get(i).bytes))) {
+      if (fixed == null) {
+        throw new Survey.Needed();
+      }
+      // Equal elements of a message, such as those of HashMap.values(), may stand in any order.
+      if (values != null) {
+        throw new IllegalArgumentException(
+            "a hash table has different keys with equal fields, so they have no order; use a"
+                + " LinkedHashMap or LinkedHashSet");
+      }
     }
-    List<?> sorted = byBytes.values().stream().flatMap(List::stream).toList();
-    out.sorted.put(value, sorted);
+    List<?> sorted = byBytes.stream().map(Keyed::item).toList();
+    out.sorted().put(table, sorted);
     return sorted;
   }
 
   @Override
-  public Object read(JsonParser in, DeserializationContext context) throws IOException {
+  public @Nullable Object read(JsonParser in, DeserializationContext context) throws IOException {
     Form.expect(JsonToken.START_ARRAY, in.currentToken());
-    Container container = fixed != null ? fixed : Container.valueOf(nextText(in));
+    if (fixed != null) {
+      return read(fixed, null, in, context);
+    }
+    String name = nextText(in);
+    View view = View.named(name);
+    if (view == null) {
+      return read(Container.valueOf(name), Reading.of(context), in, context);
+    }
+    in.nextToken();
+    Object backing = backing(view).read(in, context);
+    Form.expect(JsonToken.END_ARRAY, in.nextToken());
+    try {
+      return declared.cast(view.wrap.apply(Objects.requireNonNull(backing, "a value is missing")));
+    } catch (RuntimeException e) {
+      if (!Reading.postpone(e, context)) {
+        throw e;
+      }
+      return null;
+    }
+  }
+
+  private @Nullable Object read(
+      Container container, @Nullable Reading reading, JsonParser in, DeserializationContext context)
+      throws IOException {
+    Object target = reading == null ? null : reading.previous();
     if (!container.fits(declared)) {
       throw new IllegalArgumentException(container + " is no " + declared.getSimpleName());
     }
@@ -186,6 +278,11 @@ final class ContainerForm implements Form {
     Comparator<?> comparator = comparators.get(order);
     if (comparator == null && !order.equals(NATURAL)) {
       throw new IllegalArgumentException("this program has no comparator " + order);
+    }
+    int capacity = Integer.MAX_VALUE;
+    if (reading != null && container.hasCapacity()) {
+      Form.expect(JsonToken.VALUE_NUMBER_INT, in.nextToken());
+      capacity = in.getIntValue();
     }
     // The declared length of the array is not trusted: the list grows with the elements read.
     List<@Nullable Object> items = new ArrayList<>();
@@ -196,12 +293,40 @@ final class ContainerForm implements Form {
         items.add(values.read(in, context));
       }
     }
-    Object built = container.build(items, keys.type.getRawClass(), comparator);
-    int size = built instanceof Map<?, ?> map ? 2 * map.size() : ((Collection<?>) built).size();
-    if (size != items.size()) {
-      throw new IllegalArgumentException("a key occurs twice");
+    if (target == null) {
+      target = container.create(keys.type.getRawClass(), comparator, capacity, items.size());
     }
-    return built;
+    try {
+      Object built = container.build(target, items);
+      int size = built instanceof Map<?, ?> map ? 2 * map.size() : ((Collection<?>) built).size();
+      if (size != items.size()) {
+        throw new IllegalArgumentException("a key occurs twice");
+      }
+      if (reading != null && !(built instanceof List)) {
+        reading.require(() -> isIntact(container, built, items));
+      }
+      return built;
+    } catch (RuntimeException e) {
+      if (!Reading.postpone(e, context)) {
+        throw e;
+      }
+      return target;
+    }
+  }
+
+  /** Whether each key is in its place. A key that was added before it was complete may not be. */
+  @SuppressWarnings("ReferenceEquality") // Equal elements of a heap must keep their places too.
+  private boolean isIntact(Container container, Object built, List<@Nullable Object> items) {
+    Collection<?> found = built instanceof Map<?, ?> map ? map.keySet() : (Collection<?>) built;
+    Iterator<?> order = found.iterator();
+    for (int i = 0; i < items.size(); i += values == null ? 1 : 2) {
+      if (container.hasComparator()
+          ? order.next() != items.get(i)
+          : found instanceof Set && !found.contains(items.get(i))) {
+        return false;
+      }
+    }
+    return true;
   }
 
   private static String nextText(JsonParser in) throws IOException {

@@ -15,8 +15,11 @@ interface Form {
   /** Writes a value. */
   void write(Object value, Output out, SerializerProvider provider) throws IOException;
 
-  /** Reads the value that begins at the current token, and stops at its last token. */
-  Object read(JsonParser in, DeserializationContext context) throws IOException;
+  /**
+   * Reads the value that begins at the current token, and stops at its last token. Returns null
+   * only after {@link Reading#postpone}.
+   */
+  @Nullable Object read(JsonParser in, DeserializationContext context) throws IOException;
 
   /** Refuses any token but the expected one. */
   static void expect(JsonToken expected, @Nullable JsonToken found) {

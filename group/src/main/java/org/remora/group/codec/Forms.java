@@ -21,19 +21,39 @@ import com.fasterxml.jackson.databind.type.CollectionType;
 import com.fasterxml.jackson.databind.type.MapType;
 import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.io.IOException;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** Registers each {@link Form}, and {@link Sharing}, with Jackson. */
 final class Forms extends com.fasterxml.jackson.databind.Module {
   private final boolean state;
   private final Map<String, Comparator<?>> comparators;
+  private final Map<Class<?>, Conversion> conversions;
 
-  Forms(boolean state, Map<String, Comparator<?>> comparators) {
+  Forms(
+      boolean state,
+      Map<String, Comparator<?>> comparators,
+      Map<Class<?>, Conversion> conversions) {
+    this.conversions = conversions;
     this.state = state;
-    this.comparators = comparators;
+    this.comparators = state ? withBuiltIn(comparators) : comparators;
+  }
+
+  /** Adds the JDK's comparators, and the reverse of each one. The service's names come first. */
+  private static Map<String, Comparator<?>> withBuiltIn(Map<String, Comparator<?>> named) {
+    Map<String, Comparator<?>> all = new LinkedHashMap<>(named);
+    all.putIfAbsent("java:natural", Comparator.<String>naturalOrder());
+    all.putIfAbsent("java:case-insensitive", String.CASE_INSENSITIVE_ORDER);
+    new TreeMap<>(all)
+        .forEach(
+            (name, order) ->
+                all.putIfAbsent("java:reversed:" + name, Collections.reverseOrder(order)));
+    return all;
   }
 
   @Override
@@ -50,7 +70,7 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
   public void setupModule(SetupContext context) {
     context.addSerializers(new Writers());
     context.addDeserializers(new Readers());
-    context.addBeanSerializerModifier(new Sharing.Writers(state));
+    context.addBeanSerializerModifier(new Sharing.Writers());
     if (state) {
       context.addBeanDeserializerModifier(new Sharing.Readers());
     }
@@ -58,6 +78,9 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
 
   /** The form of a type; null if Jackson maps it. */
   private @Nullable Form form(JavaType type) {
+    if (conversions.containsKey(type.getRawClass())) {
+      return ConvertedForm.of(type.getRawClass(), conversions);
+    }
     if (type.isCollectionLikeType() || type.isMapLikeType()) {
       return new ContainerForm(type, state, comparators);
     }
@@ -73,7 +96,10 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
   }
 
   private @Nullable JsonSerializer<?> writer(JavaType type) {
-    Form form = form(type);
+    return writer(form(type));
+  }
+
+  static @Nullable JsonSerializer<?> writer(@Nullable Form form) {
     return form == null
         ? null
         : new JsonSerializer<Object>() {
@@ -86,12 +112,15 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
   }
 
   private @Nullable JsonDeserializer<?> reader(JavaType type) {
-    Form form = form(type);
+    return reader(type, form(type));
+  }
+
+  static @Nullable JsonDeserializer<?> reader(JavaType type, @Nullable Form form) {
     return form == null
         ? null
         : new JsonDeserializer<Object>() {
           @Override
-          public Object deserialize(JsonParser in, DeserializationContext context)
+          public @Nullable Object deserialize(JsonParser in, DeserializationContext context)
               throws IOException {
             return form.read(in, context);
           }

@@ -8,15 +8,40 @@ import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
 import com.fasterxml.jackson.databind.introspect.AnnotatedField;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.EncodedAs;
 
 /**
  * Gives Jackson the names of {@link EncodedAs}, and hides Jackson's own annotations from it. Those
- * could drop a field, ignore an unknown one, or take a class name from the input.
+ * could drop a field, ignore an unknown one, or take a class name from the input. Conversions are
+ * given here too, because Jackson asks for annotations before any other mapping.
  */
 final class Names extends NopAnnotationIntrospector {
   private static final long serialVersionUID = 1;
+
+  private final transient Map<Class<?>, Conversion> conversions;
+
+  Names(Map<Class<?>, Conversion> conversions) {
+    this.conversions = conversions;
+  }
+
+  private @Nullable Form converted(Annotated type) {
+    // Jackson describes some boxes by their primitive classes. Forms sees the declared ones.
+    return type instanceof AnnotatedClass && !type.getRawType().isPrimitive()
+        ? ConvertedForm.of(type.getRawType(), conversions)
+        : null;
+  }
+
+  @Override
+  public @Nullable Object findSerializer(Annotated type) {
+    return Forms.writer(converted(type));
+  }
+
+  @Override
+  public @Nullable Object findDeserializer(Annotated type) {
+    return Forms.reader(Types.of(type.getRawType()), converted(type));
+  }
 
   @Override
   public @Nullable PropertyName findNameForSerialization(Annotated member) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.StreamWriteConstraints;
+import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
 import java.io.IOException;
@@ -43,6 +44,7 @@ final class Nesting {
     return CBORFactory.builder()
         // With the shared table of names, an earlier input could make a later one fail.
         .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+        .disable(StreamWriteFeature.AUTO_CLOSE_CONTENT) // The bytes of a failure are not used.
         .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
         .streamReadConstraints(
             StreamReadConstraints.builder()

@@ -8,38 +8,134 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** The generator of one encoding, with the objects that the encoding has met. */
 final class Output extends JsonGeneratorDelegate {
-  /** The number of each mutable object that was written. */
+  /** The number of each mutable object that was begun; negative until it has ended. */
   final IdentityHashMap<Object, Integer> numbers = new IdentityHashMap<>(2);
 
   /** How many objects were written, the immutable ones included. */
   int count;
 
-  /** The objects that are being written. Meeting one of them again is a cycle. */
-  final Set<Object> open;
+  /** How many objects were begun. */
+  int begun;
+
+  /** Whether references are kept. False in a message, and inside a converted value. */
+  boolean sharing;
 
   /** The hash tables that were sorted. Without it, nested ones would take exponential time. */
-  final IdentityHashMap<Object, List<?>> sorted;
+  private @Nullable IdentityHashMap<Object, List<?>> sorted;
+
+  /** The same for tables that are written without sharing, which may give another order. */
+  private @Nullable IdentityHashMap<Object, List<?>> sortedCopies;
+
+  /** The survey that gets the bytes; null if they are kept. */
+  final @Nullable Survey survey;
+
+  /** The result of a survey; null without one. */
+  final @Nullable IdentityHashMap<Object, Integer> ranks;
+
+  /** The nesting depth of the outputs that wait for this one. */
+  private final int depth;
+
+  /** Whether the bytes serve only to sort a key. */
+  final boolean sorting;
+
+  /** The output that holds the detached views; null if this one does. */
+  private final @Nullable Output first;
+
+  private @Nullable Detached detached;
+
+  /** The objects that are being written without sharing. */
+  private final Set<Object> open;
+
+  /** The mutable objects that are being written as parts of keys. Not used in a message. */
+  final Set<Object> inKeys;
 
   private final JsonFactory factory;
 
-  Output(JsonFactory factory, OutputStream bytes) throws IOException {
+  Output(JsonFactory factory, OutputStream bytes, boolean state) throws IOException {
+    this(factory, bytes, state, null, null);
+  }
+
+  /** An output for the encoding that follows a survey. */
+  Output(Output surveyed, Survey survey, OutputStream bytes) throws IOException {
+    this(surveyed.factory, bytes, true, survey.ranks(), surveyed);
+  }
+
+  private Output(
+      JsonFactory factory,
+      OutputStream bytes,
+      boolean state,
+      @Nullable IdentityHashMap<Object, Integer> ranks,
+      @Nullable Output first)
+      throws IOException {
     super(factory.createGenerator(bytes), false);
     this.factory = factory;
+    this.ranks = ranks;
+    this.first = first;
+    sharing = state;
+    survey = bytes instanceof Survey target ? target : null;
     open = Collections.newSetFromMap(new IdentityHashMap<>(4));
-    sorted = new IdentityHashMap<>(2);
+
+    sorting = false;
+    inKeys = state ? Collections.newSetFromMap(new IdentityHashMap<>(4)) : open;
+    depth = 0;
   }
 
   /** An output for a key that is encoded only to sort it. */
   Output(Output outer, OutputStream bytes) throws IOException {
     super(outer.factory.createGenerator(bytes), false);
     factory = outer.factory;
+    ranks = outer.ranks;
+    first = outer.first == null ? outer : outer.first;
+    sharing = outer.sharing;
+    survey = null;
     open = outer.open;
+    inKeys = outer.inKeys;
     sorted = outer.sorted;
+    sortedCopies = outer.sortedCopies;
+    sorting = true;
     // The new generator counts from 0, but runs on the same stack.
-    factory.streamWriteConstraints().validateNestingDepth(open.size());
+    depth = outer.depth + outer.getOutputContext().getNestingDepth() + 1;
+    factory.streamWriteConstraints().validateNestingDepth(depth);
+  }
+
+  /** The cache for the current mode. The outputs of keys inherit it, so call this before them. */
+  IdentityHashMap<Object, List<?>> sorted() {
+    if (sorted == null || sortedCopies == null) {
+      sorted = new IdentityHashMap<>(2);
+      sortedCopies = new IdentityHashMap<>(2);
+    }
+    return sharing ? sorted : sortedCopies;
+  }
+
+  Detached detached() {
+    Output holder = first == null ? this : first;
+    if (holder.detached == null) {
+      holder.detached = new Detached();
+    }
+    return holder.detached;
+  }
+
+  /** Tests the detached views, once the whole state was written. */
+  void checkDetached() {
+    if ((first == null ? this : first).detached != null) {
+      detached().check(numbers.keySet());
+    }
+  }
+
+  /** Begins an object that no reference can lead back to. */
+  void enter(Object value) {
+    if (!open.add(value)) {
+      throw new IllegalArgumentException(
+          "the references form a cycle; replace one of them by a key or an id");
+    }
+  }
+
+  void leave(Object value) {
+    open.remove(value);
   }
 
   // Processors differ in the bits of the NaN that they compute.

@@ -7,21 +7,36 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.LocalTime;
+import java.time.MonthDay;
 import java.time.OffsetDateTime;
+import java.time.OffsetTime;
+import java.time.Period;
+import java.time.Year;
+import java.time.YearMonth;
+import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.BitSet;
+import java.util.Currency;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
 
-/** The immutable types without parts, and the forms of those that are not left to Jackson. */
+/** The types without parts, and the forms of those that are not left to Jackson. */
 final class Scalars {
   /** The limit on digits and scale in a message. Arithmetic on 1E+999999999 fills the heap. */
   private static final int DIGITS_MAX = 1000;
@@ -39,16 +54,32 @@ final class Scalars {
           Void.class);
 
   private static final Map<Class<?>, Function<String, Object>> PARSERS =
-      Map.of(
-          BigInteger.class, BigInteger::new,
-          BigDecimal.class, BigDecimal::new,
-          UUID.class, UUID::fromString,
-          Instant.class, Instant::parse,
-          Duration.class, Duration::parse,
-          LocalDate.class, LocalDate::parse,
-          LocalTime.class, LocalTime::parse,
-          LocalDateTime.class, LocalDateTime::parse,
-          OffsetDateTime.class, OffsetDateTime::parse);
+      Map.ofEntries(
+          Map.entry(BigInteger.class, BigInteger::new),
+          Map.entry(BigDecimal.class, BigDecimal::new),
+          Map.entry(UUID.class, UUID::fromString),
+          Map.entry(Instant.class, Instant::parse),
+          Map.entry(Duration.class, Duration::parse),
+          Map.entry(LocalDate.class, LocalDate::parse),
+          Map.entry(LocalTime.class, LocalTime::parse),
+          Map.entry(LocalDateTime.class, LocalDateTime::parse),
+          Map.entry(OffsetDateTime.class, OffsetDateTime::parse),
+          Map.entry(OffsetTime.class, OffsetTime::parse),
+          Map.entry(MonthDay.class, MonthDay::parse),
+          Map.entry(Period.class, Period::parse),
+          Map.entry(Year.class, text -> Year.of(Integer.parseInt(text))),
+          Map.entry(YearMonth.class, Texts::yearMonth),
+          Map.entry(ZonedDateTime.class, Texts::zoned),
+          Map.entry(ZoneId.class, Texts::zone),
+          Map.entry(ZoneOffset.class, ZoneOffset::of),
+          Map.entry(Currency.class, Currency::getInstance),
+          Map.entry(AtomicLong.class, text -> new AtomicLong(Long.parseLong(text))),
+          Map.entry(AtomicInteger.class, text -> new AtomicInteger(Integer.parseInt(text))),
+          Map.entry(AtomicBoolean.class, Texts::flag));
+
+  /** None of these is written as a number, because a number is a reference in a state. */
+  private static final Set<Class<?>> MUTABLE =
+      Set.of(AtomicLong.class, AtomicInteger.class, AtomicBoolean.class, BitSet.class);
 
   private Scalars() {}
 
@@ -59,11 +90,21 @@ final class Scalars {
         || form(type, true) != null;
   }
 
+  static boolean isMutable(Class<?> type) {
+    return MUTABLE.contains(type);
+  }
+
   /** The form of a type; null if it has none here. */
   static @Nullable Form form(Class<?> type, boolean state) {
     Function<String, Object> parser = PARSERS.get(type);
     if (parser != null) {
-      return new Parsed(parser, !state);
+      return new Parsed(state && type == BigDecimal.class ? Texts::decimal : parser, !state);
+    }
+    if (type == URI.class || type == Locale.class) {
+      return new FreeText(type == URI.class ? URI::create : Texts::locale);
+    }
+    if (type == BitSet.class) {
+      return new Bits();
     }
     if (type == char.class || type == Character.class) {
       return new Letter();
@@ -71,11 +112,11 @@ final class Scalars {
     return type == String.class ? new Text() : type == Value.class ? new Bytes() : null;
   }
 
-  /** A value as the text of its {@code toString}. */
+  /** A value as a short text. */
   private record Parsed(Function<String, Object> parser, boolean bounded) implements Form {
     @Override
     public void write(Object value, Output out, SerializerProvider provider) throws IOException {
-      String text = value.toString();
+      String text = Texts.of(value);
       bound(text.length());
       bound(value instanceof BigDecimal number ? number.scale() : 0);
       out.writeString(text);
@@ -180,6 +221,33 @@ final class Scalars {
       }
       Form.expect(JsonToken.VALUE_EMBEDDED_OBJECT, in.currentToken());
       return Value.of(in.getBinaryValue());
+    }
+  }
+
+  /** A value as a text of any length and any characters. */
+  private record FreeText(Function<String, Object> parser) implements Form {
+    @Override
+    public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+      new Text().write(Texts.of(value), out, provider);
+    }
+
+    @Override
+    public Object read(JsonParser in, DeserializationContext context) throws IOException {
+      return parser.apply((String) new Text().read(in, context));
+    }
+  }
+
+  /** A {@link BitSet} as its bytes. */
+  private record Bits() implements Form {
+    @Override
+    public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+      out.writeBinary(((BitSet) value).toByteArray());
+    }
+
+    @Override
+    public Object read(JsonParser in, DeserializationContext context) throws IOException {
+      Form.expect(JsonToken.VALUE_EMBEDDED_OBJECT, in.currentToken());
+      return BitSet.valueOf(in.getBinaryValue());
     }
   }
 }

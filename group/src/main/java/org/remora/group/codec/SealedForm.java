@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import java.io.IOException;
 import java.util.Map;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /** A value of a sealed type as {@code [name, value]}. The name selects a permitted subtype. */
 final class SealedForm implements Form {
@@ -32,7 +33,7 @@ final class SealedForm implements Form {
   }
 
   @Override
-  public Object read(JsonParser in, DeserializationContext context) throws IOException {
+  public @Nullable Object read(JsonParser in, DeserializationContext context) throws IOException {
     Form.expect(JsonToken.START_ARRAY, in.currentToken());
     Form.expect(JsonToken.VALUE_STRING, in.nextToken());
     Slot subtype = subtypes.get(in.getText());
@@ -42,7 +43,10 @@ final class SealedForm implements Form {
     in.nextToken();
     Object value = subtype.read(in, context);
     if (value == null) {
-      throw new IllegalArgumentException("a value is missing");
+      IllegalArgumentException missing = new IllegalArgumentException("a value is missing");
+      if (!Reading.postpone(missing, context)) {
+        throw missing;
+      }
     }
     Form.expect(JsonToken.END_ARRAY, in.nextToken());
     return value;

@@ -12,8 +12,10 @@ import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.SerializationConfig;
 import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.deser.BeanDeserializer;
 import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
 import com.fasterxml.jackson.databind.deser.std.DelegatingDeserializer;
+import com.fasterxml.jackson.databind.exc.ValueInstantiationException;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.databind.ser.ContextualSerializer;
 import com.fasterxml.jackson.databind.ser.ResolvableSerializer;
@@ -21,8 +23,6 @@ import com.fasterxml.jackson.databind.type.ArrayType;
 import com.fasterxml.jackson.databind.type.CollectionType;
 import com.fasterxml.jackson.databind.type.MapType;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,33 +30,40 @@ import org.jspecify.annotations.Nullable;
  * show in both after a restore too. Otherwise a restored replica would diverge from the others.
  *
  * <p>All objects, arrays and containers are numbered in the order in which their encodings end. The
- * second reference to a mutable one is written as its number. Cycles are refused, and so is an
- * object of a subclass, which would be restored as the declared class.
+ * second reference to a mutable one is written as its number. A reference to an object that has not
+ * ended closes a cycle. It is written as -1 for the first object that began, -2 for the second, and
+ * so on. An immutable value is written anew each time; that ends, because each cycle has a mutable
+ * object.
+ *
+ * <p>An object of a subclass is refused, because it would be restored as the declared class.
  */
 final class Sharing {
   private Sharing() {}
+
+  /** Whether immutable values are shared may differ between replicas, so it is not written. */
+  static boolean isMutable(Object value) {
+    return !(value instanceof Record) && !Container.isImmutable(value);
+  }
+
+  private static boolean isNumbered(Class<?> type) {
+    return Types.hasFields(type) || Scalars.isMutable(type);
+  }
 
   /** Wraps the serializers of objects, arrays and containers. */
   static final class Writers extends BeanSerializerModifier {
     private static final long serialVersionUID = 1;
 
-    private final boolean state;
-
-    Writers(boolean state) {
-      this.state = state;
-    }
-
     @Override
     public JsonSerializer<?> modifySerializer(
         SerializationConfig config, BeanDescription bean, JsonSerializer<?> plain) {
       Class<?> type = bean.getBeanClass();
-      return Types.hasFields(type) ? new Writer(plain, type, state) : plain;
+      return isNumbered(type) ? new Writer(plain, type) : plain;
     }
 
     @Override
     public JsonSerializer<?> modifyArraySerializer(
         SerializationConfig config, ArrayType type, BeanDescription bean, JsonSerializer<?> plain) {
-      return new Writer(plain, null, state);
+      return new Writer(plain, null);
     }
 
     @Override
@@ -65,13 +72,13 @@ final class Sharing {
         CollectionType type,
         BeanDescription bean,
         JsonSerializer<?> plain) {
-      return new Writer(plain, null, state);
+      return new Writer(plain, null);
     }
 
     @Override
     public JsonSerializer<?> modifyMapSerializer(
         SerializationConfig config, MapType type, BeanDescription bean, JsonSerializer<?> plain) {
-      return new Writer(plain, null, state);
+      return new Writer(plain, null);
     }
   }
 
@@ -82,13 +89,10 @@ final class Sharing {
     /** The class that values must have; null for arrays and containers. */
     private final @Nullable Class<?> exact;
 
-    private final boolean state;
-
     @SuppressWarnings("unchecked") // It gets only values of its type.
-    Writer(JsonSerializer<?> plain, @Nullable Class<?> exact, boolean state) {
+    Writer(JsonSerializer<?> plain, @Nullable Class<?> exact) {
       this.plain = (JsonSerializer<Object>) plain;
       this.exact = exact;
-      this.state = state;
     }
 
     @Override
@@ -101,7 +105,7 @@ final class Sharing {
     @Override
     public JsonSerializer<?> createContextual(SerializerProvider provider, BeanProperty property)
         throws JsonMappingException {
-      return new Writer(provider.handleSecondaryContextualization(plain, property), exact, state);
+      return new Writer(provider.handleSecondaryContextualization(plain, property), exact);
     }
 
     @Override
@@ -113,22 +117,38 @@ final class Sharing {
             value.getClass().getName()
                 + " would be restored as its superclass; declare a sealed abstract type");
       }
-      Integer number = out.numbers.get(value);
-      if (number != null) {
-        out.writeNumber(number.intValue());
-        return;
+      if (!out.sharing) {
+        out.enter(value);
+        out.begun++;
+        plain.serialize(value, out, provider);
+        out.count++;
+        out.leave(value);
+      } else if (!isMutable(value)) {
+        out.begun++;
+        plain.serialize(value, out, provider);
+        out.count++;
+      } else if (out.survey != null) {
+        if (out.survey.beginObject(value, out)) {
+          plain.serialize(value, out, provider);
+          out.survey.end(out);
+        }
+      } else {
+        Integer number = (out.sorting && out.ranks != null ? out.ranks : out.numbers).get(value);
+        if (number != null && (number >= 0 || !out.sorting)) {
+          out.writeNumber(number.intValue());
+          return;
+        }
+        // Each key is numbered anew while it is sorted, so a cycle through keys would never end.
+        if (out.sorting && !out.inKeys.add(value)) {
+          throw new Survey.Needed();
+        }
+        out.numbers.put(value, ~out.begun++);
+        plain.serialize(value, out, provider);
+        out.numbers.put(value, out.count++);
+        if (out.sorting) {
+          out.inKeys.remove(value);
+        }
       }
-      if (!out.open.add(value)) {
-        throw new IllegalArgumentException(
-            "the references form a cycle; replace one of them by a key or an id");
-      }
-      plain.serialize(value, out, provider);
-      out.open.remove(value);
-      // Whether immutable values are shared has no effect, and may differ between replicas.
-      if (state && !(value instanceof Record) && !Container.isImmutable(value)) {
-        out.numbers.put(value, out.count);
-      }
-      out.count++;
     }
   }
 
@@ -139,7 +159,7 @@ final class Sharing {
     @Override
     public JsonDeserializer<?> modifyDeserializer(
         DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> plain) {
-      return Types.hasFields(bean.getBeanClass()) ? new Reader(plain) : plain;
+      return isNumbered(bean.getBeanClass()) ? new Reader(plain, bean.getBeanClass()) : plain;
     }
 
     @Override
@@ -148,7 +168,7 @@ final class Sharing {
         ArrayType type,
         BeanDescription bean,
         JsonDeserializer<?> plain) {
-      return new Reader(plain);
+      return new Reader(plain, type.getRawClass());
     }
 
     @Override
@@ -157,7 +177,7 @@ final class Sharing {
         CollectionType type,
         BeanDescription bean,
         JsonDeserializer<?> plain) {
-      return new Reader(plain);
+      return new Reader(plain, type.getRawClass());
     }
 
     @Override
@@ -166,38 +186,71 @@ final class Sharing {
         MapType type,
         BeanDescription bean,
         JsonDeserializer<?> plain) {
-      return new Reader(plain);
+      return new Reader(plain, type.getRawClass());
     }
   }
-
-  /** The objects that one decoding has read, by number. */
-  private record Seen(List<Object> objects) {}
 
   private static final class Reader extends DelegatingDeserializer {
     private static final long serialVersionUID = 1;
 
-    Reader(JsonDeserializer<?> plain) {
+    private final Class<?> type;
+
+    Reader(JsonDeserializer<?> plain, Class<?> type) {
       super(plain);
+      this.type = type;
     }
 
     @Override
     protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> plain) {
-      return new Reader(plain);
+      return new Reader(plain, type);
     }
 
     @Override
-    public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
-      Seen seen = (Seen) context.getAttribute(Seen.class);
-      if (seen == null) {
-        seen = new Seen(new ArrayList<>());
-        context.setAttribute(Seen.class, seen);
-      }
+    public @Nullable Object deserialize(JsonParser in, DeserializationContext context)
+        throws IOException {
+      Reading reading = Reading.of(context);
       if (in.hasToken(JsonToken.VALUE_NUMBER_INT)) {
-        return seen.objects().get(in.getIntValue());
+        return reading.resolve(in.getIntValue(), type);
       }
-      Object value = super.deserialize(in, context);
-      seen.objects().add(value);
+      int place = reading.begin();
+      Object value = reading.previous();
+      if (type.isRecord()) {
+        value = readRecord(in, context);
+      } else if (_delegatee instanceof BeanDeserializer fields) {
+        Form.expect(JsonToken.START_OBJECT, in.currentToken());
+        if (value == null) {
+          value = fields.getValueInstantiator().createUsingDefault(context);
+          reading.created(place, value);
+        }
+        fields.deserialize(in, context, value);
+      } else {
+        Object read = _delegatee.deserialize(in, context);
+        if (value instanceof Object[] array) {
+          System.arraycopy(read, 0, array, 0, array.length);
+        } else if (value == null || !isMutable(value)) {
+          value = read;
+        }
+      }
+      reading.end(place, value);
       return value;
+    }
+
+    private @Nullable Object readRecord(JsonParser in, DeserializationContext context)
+        throws IOException {
+      Form.expect(JsonToken.START_OBJECT, in.currentToken());
+      int depth = in.getParsingContext().getNestingDepth();
+      try {
+        return _delegatee.deserialize(in, context);
+      } catch (ValueInstantiationException refused) {
+        if (!Reading.postpone(refused, context)) {
+          throw refused;
+        }
+        // Jackson calls the constructor after the last component, or at the end of the record.
+        if (in.getParsingContext().getNestingDepth() >= depth) {
+          Form.expect(JsonToken.END_OBJECT, in.nextToken());
+        }
+        return null;
+      }
     }
   }
 }

@@ -17,10 +17,15 @@ import org.remora.group.EncodedAs;
 /** Finds out from declarations alone whether the values of a type can be encoded and rebuilt. */
 public final class Types {
   private static final TypeFactory FACTORY = TypeFactory.defaultInstance();
+  private static final String OR_CONVERT = ", or convert it with Service.withType";
 
   private final Set<JavaType> checked = new HashSet<>();
 
-  private Types() {}
+  private final Map<Class<?>, Conversion> conversions;
+
+  private Types(Map<Class<?>, Conversion> conversions) {
+    this.conversions = conversions;
+  }
 
   /** The type of a class without type arguments. */
   public static JavaType of(Class<?> type) {
@@ -74,7 +79,7 @@ public final class Types {
   }
 
   static boolean isSealed(Class<?> type) {
-    return type.isSealed() && Modifier.isAbstract(type.getModifiers()) && !type.isEnum();
+    return type.isSealed() && Modifier.isAbstract(type.getModifiers()) && !Scalars.contains(type);
   }
 
   /** Whether a type is encoded as its fields. */
@@ -88,11 +93,25 @@ public final class Types {
   }
 
   /** Refuses a type that cannot be encoded, with the path to the field that is the cause. */
-  static void check(JavaType type, String where) {
-    new Types().visit(type, where);
+  static void check(JavaType type, String where, Map<Class<?>, Conversion> conversions) {
+    new Types(conversions).visit(type, where);
   }
 
-  private void visit(JavaType type, String where) {
+  /** The type that is written for a declared one, after all conversions. */
+  private JavaType encoded(JavaType declared, String where) {
+    JavaType type = declared;
+    for (int steps = 0; steps <= conversions.size(); steps++) {
+      Conversion conversion = conversions.get(type.getRawClass());
+      if (conversion == null) {
+        return type;
+      }
+      type = of(conversion.encoded());
+    }
+    throw refusal(where, type.getRawClass(), "is converted to itself by Service.withType");
+  }
+
+  private void visit(JavaType declared, String where) {
+    JavaType type = encoded(declared, where);
     Class<?> raw = type.getRawClass();
     if (Scalars.contains(raw) && raw != Enum.class) {
       return;
@@ -102,7 +121,8 @@ public final class Types {
     }
     if (type.isContainerType()) {
       if (!type.isArrayType() && Container.allowedBy(raw) == null) {
-        throw refusal(where, raw, "is not supported; declare a List, Set, Deque or Map");
+        throw refusal(
+            where, raw, "is not supported; declare a List, Set, Deque or Map" + OR_CONVERT);
       }
       if (type.isMapLikeType()) {
         visit(type.getKeyType(), where);
@@ -123,10 +143,11 @@ public final class Types {
       throw refusal(where, raw, "says nothing about its values; declare their type");
     }
     if (isOfJdk(raw) || Map.Entry.class.isAssignableFrom(raw)) {
-      throw refusal(where, raw, "is not supported; use plain values, or a record of them");
+      throw refusal(where, raw, "is not supported; use a record of plain values" + OR_CONVERT);
     }
     if (Modifier.isAbstract(raw.getModifiers())) {
-      throw refusal(where, raw, "is abstract; make it sealed, so that its subtypes are known");
+      throw refusal(
+          where, raw, "is abstract; make it sealed, so that its subtypes are known" + OR_CONVERT);
     }
     if (raw.isRecord()) {
       return;
@@ -138,7 +159,8 @@ public final class Types {
       throw refusal(where, raw, "is an inner class; make it a static class or a record");
     }
     if (Arrays.stream(raw.getDeclaredConstructors()).noneMatch(c -> c.getParameterCount() == 0)) {
-      throw refusal(where, raw, "needs a constructor without parameters, which may be private");
+      throw refusal(
+          where, raw, "needs a constructor without parameters, which may be private" + OR_CONVERT);
     }
   }
 
@@ -148,7 +170,7 @@ public final class Types {
     for (JavaType at = type; !at.hasRawClass(Object.class); at = at.getSuperClass()) {
       Class<?> raw = at.getRawClass();
       if (isOfJdk(raw) && raw != Record.class) {
-        throw refusal(where, raw, "is not supported as a superclass");
+        throw refusal(where, raw, "is not supported as a superclass; use a field" + OR_CONVERT);
       }
       if (!isOfJdk(raw) && !raw.getModule().isOpen(raw.getPackageName(), jackson())) {
         throw refusal(where, raw, "is not accessible; its module must open its package");

@@ -1,0 +1,55 @@
+package org.remora.group.codec;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import java.io.IOException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A value of a further type, as the value that its {@link Conversion} gives. That value is written
+ * as a copy without references: a converter may or may not return the same objects each time.
+ */
+record ConvertedForm(Class<?> type, Conversion conversion, Slot encoded) implements Form {
+  /** The form of a type; null if it has no conversion. */
+  static @Nullable Form of(Class<?> type, Map<Class<?>, Conversion> conversions) {
+    Conversion conversion = conversions.get(type);
+    return conversion == null
+        ? null
+        : new ConvertedForm(type, conversion, new Slot(Types.of(conversion.encoded())));
+  }
+
+  @Override
+  public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+    boolean sharing = out.sharing;
+    out.sharing = false;
+    Object converted = convert(conversion.encode(), value, "encoder");
+    // An encoder may return its argument as another type, whose writer then looks for cycles.
+    Object guard = conversion.encoded().isInstance(value) ? new Object() : value;
+    out.enter(guard);
+    encoded.write(converted, out, provider);
+    out.leave(guard);
+    out.sharing = sharing;
+  }
+
+  @Override
+  public Object read(JsonParser in, DeserializationContext context) throws IOException {
+    Object value = encoded.read(in, context);
+    if (value == null) {
+      throw new IllegalArgumentException("a value is missing");
+    }
+    return convert(conversion.decode(), value, "decoder");
+  }
+
+  private Object convert(UnaryOperator<Object> converter, Object value, String role) {
+    try {
+      return Objects.requireNonNull(converter.apply(value), "it returned null");
+    } catch (RuntimeException e) {
+      throw new IllegalArgumentException(
+          "the " + role + " of " + type.getSimpleName() + " failed: " + e, e);
+    }
+  }
+}

@@ -1,0 +1,117 @@
+package org.remora.group.codec;
+
+import com.fasterxml.jackson.databind.DeserializationContext;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One pass over the bytes of a state, with the objects that it has read.
+ *
+ * <p>In a cycle, a set or a record's constructor gets an object whose fields are not all read yet.
+ * So a state with a cycle is read again into the same mutable objects, which now have their fields.
+ * That refills the collections, and builds the immutable values anew. A failure counts only if the
+ * last pass still has it.
+ */
+final class Reading {
+  private static final int PASSES_MAX = 8;
+
+  /** The objects in the order in which they begin. All passes share this list. */
+  private final List<@Nullable Object> begun;
+
+  private final List<@Nullable Object> ended = new ArrayList<>();
+  private final List<BooleanSupplier> checks = new ArrayList<>();
+  private int count;
+  private boolean cyclic;
+  private @Nullable Exception failure;
+
+  /** Decodes all bytes once. */
+  interface Pass {
+    @Nullable Object run(Reading reading) throws IOException;
+  }
+
+  private Reading(List<@Nullable Object> begun) {
+    this.begun = begun;
+  }
+
+  /** Runs as many passes as the state needs. */
+  static @Nullable Object complete(Pass pass) throws IOException {
+    List<@Nullable Object> begun = new ArrayList<>();
+    for (int passes = 1; ; passes++) {
+      Reading reading = new Reading(begun);
+      Object state = pass.run(reading);
+      Exception failure = reading.failure;
+      if (!reading.cyclic
+          || (passes > 1
+              && failure == null
+              && reading.checks.stream().allMatch(BooleanSupplier::getAsBoolean))) {
+        return state;
+      }
+      if (passes == PASSES_MAX) {
+        throw new IllegalArgumentException(
+            "a cycle cannot be rebuilt: "
+                + (failure == null ? "a key was changed in its collection" : failure.getMessage()),
+            failure);
+      }
+    }
+  }
+
+  static Reading of(DeserializationContext context) {
+    return (Reading) context.getAttribute(Reading.class);
+  }
+
+  /** Puts off a failure until the next pass. Returns false if no cycle can be its cause. */
+  static boolean postpone(Exception failure, DeserializationContext context) {
+    if (!(context.getAttribute(Reading.class) instanceof Reading reading) || !reading.cyclic) {
+      return false;
+    }
+    if (reading.failure == null) {
+      reading.failure = failure;
+    }
+    return true;
+  }
+
+  /** Asks for another pass unless a condition holds at the end of this one. */
+  void require(BooleanSupplier check) {
+    if (cyclic) {
+      checks.add(check);
+    }
+  }
+
+  /** Begins an object, and returns its place. */
+  int begin() {
+    if (count == begun.size()) {
+      begun.add(null);
+    }
+    return count++;
+  }
+
+  /** The object that has just begun, as the previous pass left it; null in the first pass. */
+  @Nullable Object previous() {
+    return begun.get(count - 1);
+  }
+
+  void created(int place, @Nullable Object value) {
+    begun.set(place, value);
+  }
+
+  void end(int place, @Nullable Object value) {
+    created(place, value);
+    ended.add(value);
+  }
+
+  /** The object of a reference; null for an array or container that the first pass is reading. */
+  @Nullable Object resolve(int number, Class<?> type) {
+    if (number >= ended.size() || ~number >= count) {
+      throw new IllegalArgumentException("a reference leads to no object");
+    }
+    cyclic |= number < 0;
+    Object value = number < 0 ? begun.get(~number) : ended.get(number);
+    if (value != null && !(type.isInstance(value) && Sharing.isMutable(value))) {
+      throw new IllegalArgumentException("a reference leads to no mutable " + type.getSimpleName());
+    }
+    return value;
+  }
+}
