@@ -40,12 +40,16 @@ import org.remora.memory.Value;
  *
  * <ul>
  *   <li>primitives and their boxes, strings, enums, arrays, {@link Value}, {@code Optional}, {@code
- *       BigInteger}, {@code BigDecimal}, {@code UUID}, {@code Instant}, {@code Duration}, {@code
- *       LocalDate}, {@code LocalTime}, {@code LocalDateTime} and {@code OffsetDateTime};
- *   <li>the lists, sets, queues and maps of {@code java.util};
+ *       BigInteger}, {@code BigDecimal}, {@code UUID}, {@code URI}, {@code Locale}, {@code
+ *       Currency}, {@code BitSet}, {@code AtomicLong}, {@code AtomicInteger} and {@code
+ *       AtomicBoolean};
+ *   <li>the dates, times, zones, durations and periods of {@code java.time};
+ *   <li>the common lists, sets, queues and maps of {@code java.util} and {@code
+ *       java.util.concurrent};
  *   <li>records, and classes with a constructor without parameters. All fields count, except for
  *       static and transient ones;
- *   <li>sealed interfaces and sealed abstract classes of these.
+ *   <li>sealed interfaces and sealed abstract classes of these;
+ *   <li>any type that {@link #withType} converts.
  * </ul>
  *
  * <p>A type that cannot be encoded is refused by {@link #machine}, and so at the start of a member.

@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -15,6 +15,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** A test group names the common mistakes, even if no member has noticed them. */
 class SlipsTest {
   private static final Service<Shop> SHOP = Service.of(Shop::new, Slip.class, Peek.class);
+
+  /** Gives another value at each call, as a clock does. */
+  private static final AtomicLong CLOCK = new AtomicLong();
 
   static final class Shop {
     final List<String> orders = new ArrayList<>();
@@ -28,7 +31,7 @@ class SlipsTest {
 
     @Override
     public String applyTo(Shop shop) {
-      String id = this == INDEX ? "rent" : UUID.randomUUID().toString();
+      String id = this == INDEX ? "rent" : "order " + CLOCK.incrementAndGet();
       if (!shop.index.add(id)) {
         return "paid already";
       }
