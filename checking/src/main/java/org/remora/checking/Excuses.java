@@ -25,6 +25,8 @@ public record Excuses(Share all, Share withDisks, Share withRollback) {
     STALL_LEADER_STOPPED,
     /** The log stalled, and entries were lost with a lying disk or with crashed replicas. */
     STALL_ENTRIES_LOST,
+    /** The log stalled, because replicas differ and no majority of them is alive and right. */
+    STALL_NO_MAJORITY,
     /** The run ended unfinished because no event was left, as when all replicas have stopped. */
     STALL_NO_EVENTS,
     /** The log stalled, and progress is not required because a rule is broken on purpose. */

@@ -258,6 +258,7 @@ public final class LogProgram implements Program {
     private boolean gone;
 
     private boolean dismissed;
+    private boolean disputed;
 
     /** The last membership that it learned of; null if none. */
     private @Nullable Configuration members;
@@ -412,6 +413,11 @@ public final class LogProgram implements Program {
     }
 
     @Override
+    public void disputed(String why) {
+      part.disputed = !why.isEmpty();
+    }
+
+    @Override
     public void ended(String why) {
       part.gone = true;
     }
@@ -502,17 +508,13 @@ public final class LogProgram implements Program {
     return parts.containsKey(process) && !run.world().process(process).crashed();
   }
 
-  /** Whether a replica whose state differs from the others' takes part, and one of them does. */
-  private boolean isSickAmongHealthy(Run run) {
-    boolean sick = false;
-    boolean healthy = false;
-    for (Part part : parts.values()) {
-      if (isAlive(run, part.process.self())) {
-        sick |= part.machine.isSick() && !part.gone;
-        healthy |= !part.machine.isSick() && part.replica != null;
-      }
-    }
-    return sick && healthy;
+  private Disputes disputes(Run run) {
+    return new Disputes(
+        parts.values().stream()
+            .filter(part -> isAlive(run, part.process.self()) && part.replica != null)
+            .map(p -> new Disputes.Side(p.machine.isSick(), p.gone, p.disputed, isBehind(run, p)))
+            .toList(),
+        run.world().processes());
   }
 
   /** Whether two replicas take part although neither has a prefix of the other's commands. */
@@ -529,7 +531,7 @@ public final class LogProgram implements Program {
     if (disks().areUnnoticeable()) {
       return !servingReplicasDiffer(run);
     }
-    return !isSickAmongHealthy(run)
+    return !disputes(run).sickOneStays()
         && parts.values().stream()
             .allMatch(
                 part ->
@@ -634,7 +636,7 @@ public final class LogProgram implements Program {
                   .map(part -> part.own.stream().mapToInt(client -> client.left).sum())
                   .toList();
     }
-    if (isSickAmongHealthy(run)) {
+    if (disputes(run).sickOneStays()) {
       violations.add("a replica failed to stop after its state diverged from the other replicas");
     }
     violations.addAll(answers.violations(journal()));
@@ -649,6 +651,8 @@ public final class LogProgram implements Program {
   private @Nullable Kind excuseForStall(Run run) {
     if (mayStop()) {
       return Kind.STALL_MEMORIES_LOST;
+    } else if (disputes(run).lackMajority()) {
+      return Kind.STALL_NO_MAJORITY;
     }
     Part leader = parts.get(lastLeader());
     if (leader == null) {

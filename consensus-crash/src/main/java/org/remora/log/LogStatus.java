@@ -25,13 +25,19 @@ public record LogStatus(
   public enum Health {
     /** There is a leader, and this replica keeps up. */
     UP,
-    /** The log works, but some members do not answer, so it tolerates fewer failures. */
+    /**
+     * The log works, but some members do not answer, so it tolerates fewer failures. Or the state
+     * machine reports {@linkplain CheckedMachine#trouble trouble}.
+     */
     DEGRADED,
     /** This replica misses entries. */
     BEHIND,
     /** This replica knows of no leader that gets commands decided. */
     NO_LEADER,
-    /** This replica reaches too few members to get anything decided. */
+    /**
+     * This replica reaches too few members to get anything decided, or to learn whether it is right
+     * after a difference.
+     */
     CUT_OFF,
     /**
      * A disk of this member fails or does not answer, so the log may soon take no more commands.

@@ -91,4 +91,9 @@ record BothListeners(ReplicaListener first, ReplicaListener second) implements R
   public void ended(String why) {
     tell(each -> each.ended(why));
   }
+
+  @Override
+  public void disputed(String why) {
+    tell(each -> each.disputed(why));
+  }
 }

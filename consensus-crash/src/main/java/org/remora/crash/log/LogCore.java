@@ -132,7 +132,7 @@ final class LogCore
     guard = new ChangeGuard(this, requests, memories);
     statusProbe = new StatusProbe(this, leadership, this::status, memories);
     disks = new DiskComparison(this, leadership, state.keeper());
-    health = new HealthCheck(this, requests, leadership, state.keeper(), () -> status().summary());
+    health = new HealthCheck(this, requests, leadership, state, () -> status().summary());
     lossSurvey = new LossSurvey(this, requests, memories, recovery);
   }
 
@@ -154,6 +154,7 @@ final class LogCore
     messenger.onBreak(catchUp::broken);
     leadership.start();
     catchUp.follow();
+    catchUp.fetchNeededState();
     leadership.stand();
     recovery.begin(state.keeper().isWhole());
     leadership.advance();
@@ -265,6 +266,11 @@ final class LogCore
   }
 
   @Override
+  public String dispute() {
+    return state.divergence().dispute();
+  }
+
+  @Override
   public void send(int to, LogMessage message) {
     messenger.send(to, message);
   }
@@ -367,6 +373,16 @@ final class LogCore
     leadership.stand();
   }
 
+  @Override
+  public void appendCompare() {
+    requests.appends().appendCompare();
+  }
+
+  @Override
+  public void disputeEnded() {
+    requests.resume();
+  }
+
   private void membersChanged() {
     if (state.keeper().isRecovering()) {
       // The members of an old entry may be gone, and looking at them would open connections to lost
@@ -384,7 +400,8 @@ final class LogCore
 
   @Override
   public boolean isAdmitted() {
-    return admission == null || admission.mayLead(configuration().deciding());
+    return !state.keeper().needsState()
+        && (admission == null || admission.mayLead(configuration().deciding()));
   }
 
   @Override
@@ -509,8 +526,7 @@ final class LogCore
       requests.reads().received(from, ask);
     } else if (message instanceof LogMessage.ReadFrom ready) {
       requests.reads().received(from, ready);
-    } else if (message instanceof LogMessage.Failed failed) {
-      state.received(from, failed);
+
     } else if (message instanceof LogMessage.Gather gather) {
       recovery.received(from, gather);
     } else if (message instanceof LogMessage.Gathered answer) {
@@ -526,7 +542,7 @@ final class LogCore
           || (!guard.received(from, entries) && !statusProbe.received(from, entries))) {
         catchUp.received(from, entries);
       }
-    } else {
+    } else if (!state.divergence().received(from, message)) {
       catchUp.received(from, message);
     }
   }
@@ -535,7 +551,10 @@ final class LogCore
 
   @Override
   public void leave(String why, @Nullable Throwable cause) {
-    leave(why, "Restart this replica, so that it fetches the state from the others", cause);
+    leave(
+        why,
+        "The other replicas continue. Restart this replica, so that it fetches the state from the others",
+        cause);
   }
 
   @Override
@@ -547,12 +566,7 @@ final class LogCore
     if (!closed) {
       close(why, Reason.FAILED);
       leadership.abdicate();
-      LOG.error(
-          "replica {} has stopped participating: {}. The other replicas continue. {}",
-          process.self(),
-          why,
-          cure,
-          cause);
+      LOG.error("replica {} has stopped participating: {}. {}", process.self(), why, cure, cause);
       listener.ended(why);
     }
   }
@@ -605,12 +619,13 @@ final class LogCore
   }
 
   private void drain(long until, CompletableFuture<@Nullable Void> done) {
-    boolean waits = requests.isWaiting() || leadership.hasUndecided();
+    boolean waits = requests.isWaiting() || leadership.hasUndecided() || isDisputed();
     if (waits && !closed && process.clock().now() < until) {
       after(settings().timing().noticeNanos(), () -> drain(until, done));
       return;
     }
     leadership.resign();
+    state.divergence().closing();
     close();
     done.complete(null);
   }
@@ -644,8 +659,12 @@ final class LogCore
         leadership.leaderProposal(),
         decided(),
         Math.max(decided(), catchUp.highestClaimed()),
-        catchUp.isFetching(),
-        monitor.isCutOff() || catchUp.isCutOff() || memories.isMajorityLost() || !awaited.isEmpty(),
+        catchUp.isFetching() || catchUp.needsState(),
+        isDisputed()
+            || monitor.isCutOff()
+            || catchUp.isCutOff()
+            || memories.isMajorityLost()
+            || !awaited.isEmpty(),
         awaited.isEmpty() ? monitor.silent() : awaited.stream().boxed().toList(),
         state.sessions().size(),
         configuration(),

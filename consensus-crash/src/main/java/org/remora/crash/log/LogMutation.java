@@ -395,6 +395,30 @@ public enum LogMutation {
         public boolean comparesBeforeInstalling() {
           return false;
         }
+      }),
+  /** A replica answers, and hands on its state, while no majority agrees with it. */
+  SERVE_IN_DISPUTE(
+      new LogRules() {
+        @Override
+        public boolean waitsInDispute() {
+          return false;
+        }
+      }),
+  /** A replica serves after a replay that gave other outcomes. */
+  TRUST_REPLAY(
+      new LogRules() {
+        @Override
+        public boolean checksReplay() {
+          return false;
+        }
+      }),
+  /** A replica that is to follow the others computes its state from the entries again. */
+  FOLLOW_BY_ENTRIES(
+      new LogRules() {
+        @Override
+        public boolean followsBySnapshot() {
+          return false;
+        }
       });
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state

@@ -125,4 +125,13 @@ public final class LoggingListener implements ReplicaListener {
   public void overloaded(long refused, String why) {
     LOG.warn("replica {} has refused {} operations: {}", self, refused, why);
   }
+
+  @Override
+  public void disputed(String why) {
+    if (why.isEmpty()) {
+      LOG.info("replica {} answers again: a majority agrees with it", self);
+    } else {
+      LOG.warn("replica {} holds back its answers: {}", self, why);
+    }
+  }
 }

@@ -139,7 +139,7 @@ public final class Replica
       return CompletableFuture.completedFuture(false);
     }
     Value command = request.encode();
-    check(command);
+    Arguments.checkCommand(command, commandBytes());
     int place = change.kind() == Configuration.Change.Kind.ADD_REPLICA ? change.number() : 1;
     return this.<Value>ask(
             result -> {
@@ -193,7 +193,8 @@ public final class Replica
 
   /**
    * Queries the state machine of this replica as it is, which may lag behind the leader's by any
-   * time. Costs nothing but the query.
+   * time. Costs nothing but the query. Fails with an {@link IllegalStateException} while this
+   * replica differs from another one, and no majority agrees with it.
    */
   @Override
   public CompletableFuture<Value> readStale(Value question) {
@@ -398,6 +399,7 @@ public final class Replica
 
   private void check(Value command) {
     Arguments.checkCommand(command, commandBytes());
+    core.state.machine().check(command);
   }
 
   /**

@@ -99,4 +99,11 @@ public interface ReplicaListener {
    * @param why the reason, for an operator
    */
   default void ended(String why) {}
+
+  /**
+   * This replica differs from another one, and answers nothing until a majority agrees with it.
+   *
+   * @param why the difference and the votes so far; empty when a majority agrees
+   */
+  default void disputed(String why) {}
 }

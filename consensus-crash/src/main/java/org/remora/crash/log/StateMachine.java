@@ -32,8 +32,9 @@ import org.remora.memory.Value;
  * <p><b>On the log that tolerates crashes:</b>
  *
  * <ul>
- *   <li>If a command fails at one replica and succeeds at another, the replica where it failed
- *       stops.
+ *   <li>If a command fails at one replica and succeeds at another, the minority stops and keeps its
+ *       store. Replicas that differ answer nothing until a majority of the members agrees with
+ *       them. For a {@link org.remora.log.CheckedMachine}, results and states are compared too.
  *   <li>An exception from {@link #snapshot} or {@link #capture} means that this replica cannot send
  *       a snapshot to a lagging replica. The lagging replica receives the exception as the reason
  *       for the failure.

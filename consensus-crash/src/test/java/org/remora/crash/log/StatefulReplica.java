@@ -64,4 +64,10 @@ public class StatefulReplica extends FakeReplica implements ReplicatedState.Owne
 
   @Override
   public void diskChanged() {}
+
+  @Override
+  public void appendCompare() {}
+
+  @Override
+  public void disputeEnded() {}
 }

@@ -193,12 +193,12 @@ class UserCodeTest {
       test.runFor(1_000);
       assertThat(test.ended).hasSize(1);
       assertThat(test.ended.get(0))
-          .startsWith(alone + ": a command of entry 3 failed at this replica");
+          .startsWith(alone + ": the outcome of a command in entry 3 differs between replicas");
       assertThat(test.health(alone)).isEqualTo(ReplicaStatus.Health.ENDED);
       test.failsAs(
           test.replicas[alone].append(Value.ofWord(1)),
           ClosedReplicaException.class,
-          "failed at this replica, but not at replica");
+          "replicas [1, " + (5 - alone) + "] agree, and this one does not");
       assertThat(test.append(5 - alone, 1)).isEqualTo(BAD_AT + alone + 2);
     }
   }

@@ -131,6 +131,18 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
     }
   }
 
+  @Override
+  public boolean needsState() {
+    return state.keeper().needsState();
+  }
+
+  /** Asks the others for a snapshot for as long as this replica {@link #needsState}. */
+  public void fetchNeededState() {
+    if (needsState()) {
+      transfer.begin(0, 1);
+    }
+  }
+
   /** Replica {@code other} has entries that this one misses. */
   public void behindOf(int other) {
     if (!core.isClosed()) {
@@ -162,6 +174,10 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
 
   @Override
   public boolean install(int from, long index, Value snapshot, @Nullable Iterator<Value> parts) {
+    if (core.isDisputed()) {
+      transfer.noSnapshot("its state is in dispute, and is not replaced");
+      return false;
+    }
     SnapshotCodec.Decoded decoded;
     try {
       decoded = state.decode(snapshot);
@@ -267,7 +283,7 @@ public final class CatchUp implements Follower.Owner, Transfer.Owner {
 
   @Override
   public boolean holdsFollower() {
-    return owner.holdsFollower();
+    return owner.holdsFollower() || needsState();
   }
 
   @Override

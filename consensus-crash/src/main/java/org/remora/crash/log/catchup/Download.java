@@ -62,7 +62,10 @@ final class Download {
     }
     return of == sender && partsBytes > 0
         ? new LogMessage.Fetch(next, partsOf, partsBytes)
-        : new LogMessage.Fetch(next, LogMessage.Fetch.ANY_SNAPSHOT, 0);
+        : new LogMessage.Fetch(
+            next,
+            owner.needsState() ? LogMessage.Fetch.ONLY_SNAPSHOT : LogMessage.Fetch.ANY_SNAPSHOT,
+            0);
   }
 
   /** Makes the sender of any release keep its snapshot. An outdated offset brings no chunk. */

@@ -37,6 +37,11 @@ final class Transfer {
     /** Whether entries may be learned from others, because there is no own term. */
     boolean follows();
 
+    /** Whether only a snapshot will do, even if the entries are kept. */
+    default boolean needsState() {
+      return false;
+    }
+
     /** The last known leader; 0 for none. */
     int leader();
 
@@ -319,7 +324,7 @@ final class Transfer {
   }
 
   private boolean needsSnapshot(LogMessage.Offer offered) {
-    return core.decided() + 1 < offered.first();
+    return core.decided() + 1 < offered.first() || owner.needsState();
   }
 
   /** Ranks the offers; no better one is awaited after a cost of 0. */
@@ -426,6 +431,10 @@ final class Transfer {
       return;
     }
     owner.seen(message.proposal());
+    if (owner.needsState()) {
+      received(from, new LogMessage.Offer(message.decided(), message.first()));
+      return;
+    }
     long before = core.decided();
     long index = message.first();
     for (Value batch : message.batches()) {

@@ -111,6 +111,11 @@ final class TransferSource {
     if (fetch.next() < 1) {
       return;
     }
+    boolean needsSnapshot =
+        fetch.next() < cache.first() || fetch.snapshot() == LogMessage.Fetch.ONLY_SNAPSHOT;
+    if (needsSnapshot && refusesInDispute(from)) {
+      return;
+    }
     boolean isOfTransfer = fetch.next() <= core.decided() + 1 || Marker.TRANSFER.is(fetch);
     if (sent != null && isOfTransfer) {
       sent.heardAt = core.process().clock().now();
@@ -144,7 +149,7 @@ final class TransferSource {
               leadership.highestSeen(), core.decided(), fetch.next(), List.of()));
     } else if (wantsOffer(fetch)) {
       core.send(from, new LogMessage.Offer(core.decided(), cache.first()));
-    } else if (fetch.next() >= cache.first()) {
+    } else if (!needsSnapshot) {
       core.send(
           from,
           new LogMessage.Entries(
@@ -171,6 +176,15 @@ final class TransferSource {
         delayLater();
       }
     }
+  }
+
+  /** A copy of a state in dispute would vote for it, and could make a wrong state the majority. */
+  private boolean refusesInDispute(int to) {
+    if (core.isDisputed()) {
+      senders.remove(to);
+      core.send(to, new LogMessage.Refused("its state differs from that of another replica"));
+    }
+    return core.isDisputed();
   }
 
   private boolean wantsOffer(LogMessage.Fetch fetch) {
@@ -270,6 +284,9 @@ final class TransferSource {
 
   /** Sends a replica the next chunks of its snapshot. */
   private void send(int to, SnapshotSender snapshot) {
+    if (refusesInDispute(to)) {
+      return;
+    }
     long now = core.process().clock().now();
     snapshot.heardAt = now; // the time for encoding is not the receiver's silence
     List<LogMessage.SnapshotChunk> due = snapshot.due(leadership.highestSeen());
@@ -448,6 +465,9 @@ final class TransferSource {
   }
 
   private void part(int to, LegacySnapshot snapshot, int offset) {
+    if (refusesInDispute(to)) {
+      return;
+    }
     Value bytes = snapshot.from(offset, core.settings().chunkBytes());
     core.send(
         to,

@@ -219,7 +219,7 @@ public final class Appends {
       return;
     }
     Sessions.Session session = owner.sessions().peek(id);
-    if (session != null && session.isDone(sequence)) {
+    if (session != null && session.isDone(sequence) && !core.isDisputed()) {
       session.answer(sequence, result);
       return;
     }
@@ -252,7 +252,20 @@ public final class Appends {
 
   // ---- Sending.
 
+  /** Tries once to append {@link Command#COMPARE}. */
+  public void appendCompare() {
+    LeaderTerm current = owner.term();
+    if (current == null) {
+      forward(List.of(Command.COMPARE));
+    } else if (current.isLeading() && current.enqueue(Command.COMPARE)) {
+      current.fillSoon();
+    }
+  }
+
   private void push(LocalSession session, LocalSession.Pending pending) {
+    if (core.isDisputed()) {
+      return;
+    }
     LeaderTerm current = owner.term();
     if (current == null) {
       pending.marker = owner.nextMarker();
@@ -291,7 +304,7 @@ public final class Appends {
   void pushAll(long lost) {
     byNumber.values().forEach(this::pushOpening);
     for (LocalSession session : byId.values()) {
-      if (session.count() == 0) {
+      if (session.count() == 0 || core.isDisputed()) {
         continue;
       }
       List<LocalSession.Pending> waiting = new ArrayList<>();

@@ -9,7 +9,9 @@ import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.leader.Leadership;
 import org.remora.crash.log.leader.QuorumMonitor;
+import org.remora.crash.log.state.ReplicatedState;
 import org.remora.crash.log.state.StateKeeper;
+import org.remora.crash.log.state.UserMachine;
 import org.remora.log.LogStatus;
 import org.remora.log.LogStatus.Health;
 import org.remora.log.internal.Thrown;
@@ -35,6 +37,7 @@ public final class HealthCheck {
   private final Requests requests;
   private final Leadership leadership;
   private final StateKeeper keeper;
+  private final UserMachine machine;
   private final Supplier<LogStatus> known;
   private final List<CompletableFuture<LogStatus>> waiting = new ArrayList<>();
   private @Nullable CompletableFuture<Long> pending;
@@ -55,12 +58,13 @@ public final class HealthCheck {
       LogContext core,
       Requests requests,
       Leadership leadership,
-      StateKeeper keeper,
+      ReplicatedState state,
       Supplier<LogStatus> known) {
     this.core = core;
     this.requests = requests;
     this.leadership = leadership;
-    this.keeper = keeper;
+    keeper = state.keeper();
+    machine = state.machine();
     this.known = known;
     wasMember = isMember();
   }
@@ -186,6 +190,9 @@ public final class HealthCheck {
     if (status.health() == Health.ENDED) {
       return status;
     }
+    if (core.isDisputed()) {
+      return with(status, Health.CUT_OFF, core.dispute());
+    }
     if (wasMember && !isMember()) {
       return with(status, Health.NOT_MEMBER, "it was removed from the group");
     }
@@ -199,6 +206,13 @@ public final class HealthCheck {
         trouble.isEmpty() || !status.health().serves()
             ? status
             : with(status, Health.NO_LEADER, trouble);
+    String fault = found.health().serves() ? machine.trouble() : "";
+    if (!fault.isEmpty()) {
+      return with(
+          status,
+          Health.DEGRADED,
+          found.detail().isEmpty() ? fault : fault + "; " + found.detail());
+    }
     // A spare may serve, but no leader announces itself to it. A snapshot can hide a removal.
     return found.health() == Health.NO_LEADER && core.decided() > 0 && !isMember()
         ? with(status, Health.NOT_MEMBER, "it was removed from the group, or was not added yet")

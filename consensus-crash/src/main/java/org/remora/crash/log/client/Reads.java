@@ -133,6 +133,8 @@ public final class Reads {
   public void readStale(Value question, CompletableFuture<Value> answer) {
     if (core.isClosed()) {
       answer.completeExceptionally(owner.closedException());
+    } else if (core.isDisputed()) {
+      answer.completeExceptionally(new IllegalStateException(core.dispute()));
     } else {
       machine.query(question, answer);
     }
@@ -157,7 +159,7 @@ public final class Reads {
   private void push(long id) {
     Read read = reads.get(id);
     LeaderTerm current = owner.term();
-    if (read == null || read.from != 0) {
+    if (read == null || read.from != 0 || core.isDisputed()) {
       return;
     }
     if (current == null) {
@@ -169,9 +171,10 @@ public final class Reads {
       read.askedIn = current.proposal;
       current.read(
           () -> {
-            Read waiting = reads.remove(id);
-            if (waiting != null) {
-              waiting.answers.run();
+            if (core.isDisputed()) {
+              read.from = core.decided() + 1;
+            } else if (reads.remove(id) != null) {
+              read.answers.run();
             }
           });
     }
@@ -186,7 +189,7 @@ public final class Reads {
 
   /** Answers the reads that may be answered now. */
   void answer() {
-    if (reads.isEmpty()) {
+    if (reads.isEmpty() || core.isDisputed()) {
       return;
     }
     for (Map.Entry<Long, Read> each : new ArrayList<>(reads.entrySet())) {

@@ -226,6 +226,15 @@ public final class Requests implements Appends.Owner, Reads.Owner {
     resendLost();
   }
 
+  /** Answers and sends the requests that a dispute has held back. */
+  public void resume() {
+    if (!core.isDisputed()) {
+      appends.restored(state.sessions());
+      advanced();
+      pushAll();
+    }
+  }
+
   /** Refuses all further requests. */
   public void drain() {
     drains = true;

@@ -52,6 +52,16 @@ public interface LogContext {
   /** Sends to all other replicas. */
   void broadcast(LogMessage message);
 
+  /** How this replica differs from another one, while no majority agrees with it; else empty. */
+  default String dispute() {
+    return "";
+  }
+
+  /** Whether this replica must keep its answers and its state to itself, because of a dispute. */
+  default boolean isDisputed() {
+    return !dispute().isEmpty();
+  }
+
   /** Whether the replica has stopped. */
   boolean isClosed();
 

@@ -162,8 +162,7 @@ public class LogRules {
   }
 
   /**
-   * Whether a replica stops if a command failed there that succeeded at another. Its state lacks
-   * the command's effect, and it would answer reads from that state.
+   * Whether a replica stops if it differs from the majority. It would answer from a wrong state.
    */
   public boolean leavesIfAlone() {
     return true;
@@ -394,5 +393,26 @@ public class LogRules {
    */
   public long readsBegin(ProcessContext process) {
     return process.nonceBelow(Long.MAX_VALUE / 2);
+  }
+
+  /**
+   * Whether a replica that differs from another waits for a majority. Either may be wrong, and a
+   * copy of its state would vote for it.
+   */
+  public boolean waitsInDispute() {
+    return true;
+  }
+
+  /** Whether a replay must give the stored outcomes. Clients have acted on those. */
+  public boolean checksReplay() {
+    return true;
+  }
+
+  /**
+   * Whether a replica that is to follow the others fetches their state. The entries have led it to
+   * another state before.
+   */
+  public boolean followsBySnapshot() {
+    return true;
   }
 }

@@ -30,6 +30,12 @@ public record Command(Kind kind, long session, long sequence, long answeredBelow
   /** The size of a command without its payload. */
   public static final int HEADER_BYTES = 1 + 3 * Long.BYTES + Integer.BYTES;
 
+  /**
+   * Makes the replicas compare their states after its entry. No session has its id, so it changes
+   * no state, and earlier releases skip it.
+   */
+  public static final Command COMPARE = new Command(Kind.APPLY, -1, 1, 1, Value.EMPTY);
+
   /** The kinds of commands. */
   public enum Kind {
     /** Applies the payload to the state machine. */

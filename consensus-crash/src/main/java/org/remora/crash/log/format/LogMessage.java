@@ -47,6 +47,9 @@ public sealed interface LogMessage {
     /** Stands for no snapshot. The numbers of transfers are below this one. */
     public static final long ANY_SNAPSHOT = -1;
 
+    /** Asks for a new snapshot even if the entries are kept. Earlier releases then send those. */
+    public static final long ONLY_SNAPSHOT = Long.MIN_VALUE;
+
     /** Asks for the missing entries if they are few, and otherwise for an {@link Offer}. */
     public static final long INQUIRY = 1;
 
@@ -111,7 +114,7 @@ public sealed interface LogMessage {
    */
   record ReadFrom(long id, long index) implements LogMessage {}
 
-  /** Which commands have failed at the sender; see {@code DivergenceDetector}. */
+  /** Which commands have failed at the sender; see {@code FailureDigest}. */
   record Failed(List<Failed.Change> changes) implements LogMessage {
     /**
      * A replica's digest of failed commands before and after a command.
@@ -154,6 +157,44 @@ public sealed interface LogMessage {
   record History(
       long log, long last, long members, long incarnations, boolean asks, List<Long> hashes)
       implements LogMessage {}
+
+  /**
+   * The outcomes of consecutive commands; see {@code Outcomes}. Earlier releases ignore it.
+   *
+   * @param position of the first command, as in {@link Failed.Change}
+   * @param hashes four bytes for each command
+   */
+  record Results(long position, Value hashes) implements LogMessage {}
+
+  /**
+   * The sender's hash at one position of the log; see {@code Ballots}. Earlier releases ignore it.
+   *
+   * @param voters the replicas that are known to have this hash; none if the sender has passed the
+   *     position and has no hash
+   * @param fields the hashes of a state's fields; otherwise empty
+   */
+  record Vote(Subject subject, long position, Role role, long hash, List<Long> voters, Value fields)
+      implements LogMessage {
+    /** The input of the hash. The order is part of the format. */
+    public enum Subject {
+      /** The positions of all failed commands so far. */
+      FAILURES,
+      /** The outcome of one command. */
+      OUTCOME,
+      /** The state after an entry. */
+      STATE
+    }
+
+    /** The purpose of the message. The order is part of the format. */
+    public enum Role {
+      /** It needs no answer. */
+      REPORT,
+      /** It asks for the receiver's vote. */
+      REQUEST,
+      /** It confirms that the sender has the receiver's vote. */
+      ANSWER
+    }
+  }
 
   /** The message as a value. */
   default Value encode() {
@@ -229,6 +270,10 @@ public sealed interface LogMessage {
               .putInt(m.hashes.size());
       m.hashes.forEach(writer::putLong);
       return writer.toValue();
+    } else if (this instanceof Results m) {
+      return new ValueWriter().putByte(16).putLong(m.position).putValue(m.hashes).toValue();
+    } else if (this instanceof Vote m) {
+      return encodeVote(m);
     } else if (this instanceof Offer m) {
       return new ValueWriter().putByte(15).putLong(m.decided).putLong(m.first).toValue();
     } else if (this instanceof Refused m) {
@@ -305,10 +350,36 @@ public sealed interface LogMessage {
                   reader.takeByte() == 1,
                   Membership.takeLongs(reader));
           case 15 -> new Offer(reader.takeLong(), reader.takeLong());
+          case 16 -> new Results(reader.takeLong(), takeBytes(reader));
+          case 17 ->
+              new Vote(
+                  takeOne(reader, Vote.Subject.values()),
+                  reader.takeLong(),
+                  takeOne(reader, Vote.Role.values()),
+                  reader.takeLong(),
+                  Membership.takeLongs(reader),
+                  takeBytes(reader));
           default -> throw Format.unknownKind("a message", kind);
         };
     reader.end();
     return message;
+  }
+
+  @SuppressWarnings("EnumOrdinal") // these enums fix their order
+  private static Value encodeVote(Vote vote) {
+    ValueWriter writer =
+        new ValueWriter().putByte(17).putByte(vote.subject.ordinal()).putLong(vote.position);
+    writer.putByte(vote.role.ordinal()).putLong(vote.hash).putInt(vote.voters.size());
+    vote.voters.forEach(writer::putLong);
+    return writer.putValue(vote.fields).toValue();
+  }
+
+  private static <T> T takeOne(ValueReader reader, T[] choices) {
+    int code = reader.takeByte();
+    if (code >= choices.length) {
+      throw Format.unknownKind("a vote", code);
+    }
+    return choices[code];
   }
 
   private static Entries takeEntries(ValueReader reader) {

@@ -1,195 +1,266 @@
 package org.remora.crash.log.state;
 
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
-import java.util.Objects;
-import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.LogMessage;
-import org.remora.crash.log.format.LogMessage.Failed.Change;
-import org.remora.memory.MalformedValueException;
-import org.remora.memory.ValueReader;
-import org.remora.memory.ValueWriter;
+import org.remora.crash.log.format.LogMessage.Vote;
+import org.remora.log.CheckedMachine;
+import org.remora.log.internal.DivergenceText;
+import org.remora.log.internal.OutcomeHash;
+import org.remora.memory.Value;
 
 /**
- * Detects replicas that diverge because a command failed at some replicas only. A command fails if
- * the state machine's {@code apply} throws. Every replica keeps a digest of all failed commands, in
- * the field {@code total}. The digest combines their count and a hash of their positions in the
- * log. The replica reports each change of its digest to the others, and remembers the last {@value
- * #CHANGES_MAX} changes.
+ * Finds out whether this replica's state machine behaves as those of the others, and as in its own
+ * previous run. {@link FailureDigest} compares which commands fail, for every state machine. For a
+ * {@link CheckedMachine}, {@link Outcomes} compares the results too, and {@link StateChecks} the
+ * states. {@link Ballots} decides about each difference.
  *
- * <p>Suppose two replicas had equal digests before a command, and have different digests after it.
- * Then the command failed at only one of them. The replica at which it failed stops, because it
- * lacks the command's effect. So all remaining replicas agree, and at least one remains. Only the
- * first difference counts, because a wrong state makes other commands fail later.
- *
- * <p>Replicas compare only whether a command failed. These cases go undetected:
- *
- * <ul>
- *   <li>The state machine gives different results at different replicas.
- *   <li>A command changes the state before it fails.
- *   <li>The digest has changed more than {@value #CHANGES_MAX} times since the command at which the
- *       replicas differ.
- *   <li>All replicas that could report a different digest for that command have crashed.
- * </ul>
- *
- * <p>A replica does not take back the answers that it gave before it learned of the difference.
+ * <p>A replica does not take back the answers that it gave before it learned of a difference.
  */
-final class DivergenceDetector {
-
-  private static final int CHANGES_MAX = 256;
-
+public final class DivergenceDetector implements Ballots.Owner {
   /** An entry has fewer commands than 2 to the power of this. */
   private static final int PLACE_BITS = 24;
 
+  private static final int LAST_PLACE = (1 << PLACE_BITS) - 1;
+
+  /** So many bytes of the latest entries are kept, to name a command that differs. */
+  private static final long NAMED_BYTES = 8 << 20;
+
   private final LogContext core;
+  private final ReplicatedState state;
+  private final ReplicatedState.Owner owner;
+  private final Ballots ballots;
+  final FailureDigest failures;
+  private final @Nullable Checks checks;
 
-  /** Makes the next run begin without a state. */
-  private final Runnable forgetStoredState;
+  /** Whether the entry that is being applied holds {@link Command#COMPARE}. */
+  private boolean compares;
 
-  /**
-   * The total after each change, by the position of the command that changed it: part of the
-   * replicated state.
-   */
-  private NavigableMap<Long, Long> changes = none();
+  /** Whether the state of a checked machine is no longer only the program's initial one. */
+  private boolean founded;
 
-  private long total;
+  /** The first difference between the replay and the store; empty if there is none. */
+  private String replayDiffers = "";
 
-  /** Changes that others have reported, by position, for entries not applied here yet. */
-  private final NavigableMap<Long, Map<Integer, Change>> ahead = new TreeMap<>();
+  /** The parts for a checked machine. */
+  private record Checks(
+      CheckedMachine machine, Outcomes outcomes, StateChecks states, EntryCache entries) {}
 
-  /** The last change that was reported to the others. */
-  private long told;
-
-  private boolean tellsLater;
-
-  DivergenceDetector(LogContext core, Runnable forgetStoredState) {
-    this.forgetStoredState = forgetStoredState;
+  DivergenceDetector(
+      LogContext core, ReplicatedState state, ReplicatedState.Owner owner, StateMachine machine) {
     this.core = core;
+    this.state = state;
+    this.owner = owner;
+    ballots = new Ballots(core, this);
+    failures = new FailureDigest(core, ballots);
+    checks =
+        machine instanceof CheckedMachine checked
+            ? new Checks(
+                checked,
+                new Outcomes(core, ballots),
+                new StateChecks(core, state, checked, ballots, owner::appendCompare),
+                new EntryCache(NAMED_BYTES))
+            : null;
   }
 
-  /** The initial changes: before the first entry nothing has failed. */
-  static NavigableMap<Long, Long> none() {
-    NavigableMap<Long, Long> changes = new TreeMap<>();
-    changes.put(0L, 0L);
-    return changes;
-  }
-
-  private static long index(Change change) {
-    return change.position() >> PLACE_BITS;
-  }
-
-  private static long position(long index, int place) {
+  /** The position of a command in the log; {@code place} is its place in the entry. */
+  static long position(long index, int place) {
     return index << PLACE_BITS | place;
   }
 
-  /** A command of the entry that is being applied has failed; {@code place} is its place there. */
-  void failed(long index, int place) {
-    int which = Objects.hash(total, index, place);
-    total = ((total >>> 32) + 1) << 32 | Integer.toUnsignedLong(which);
-    changes.put(position(index, place), total);
-    if (changes.size() > CHANGES_MAX) {
-      changes.pollFirstEntry();
+  /** The position after all commands of an entry. */
+  static long after(long index) {
+    return position(index, LAST_PLACE);
+  }
+
+  static long index(long position) {
+    return position >> PLACE_BITS;
+  }
+
+  /** As {@link LogContext#dispute}. */
+  public String dispute() {
+    return core.rules().waitsInDispute() ? ballots.dispute() : "";
+  }
+
+  // ---- Entries and snapshots.
+
+  void beginEntry(Value batch) {
+    compares = false;
+    if (checks != null) {
+      checks.outcomes.beginEntry();
+      checks.entries.add(batch);
     }
   }
 
-  /** An entry was applied. */
-  void applied(long index) {
-    if (changes.lastKey() > told) {
-      tell();
-    }
-    while (!ahead.isEmpty() && ahead.firstKey() < position(index + 1, 0)) {
-      ahead.pollFirstEntry().getValue().forEach(this::compare);
-    }
+  void compareAfterEntry() {
+    compares = true;
   }
 
-  /** A snapshot was installed, with the totals of the replica that made it. */
-  void restored(long index, NavigableMap<Long, Long> there) {
-    changes = there;
-    total = changes.lastEntry().getValue();
-    ahead.headMap(position(index + 1, 0)).clear();
-    told = 0; // that replica may have been about to stop: then this one has to
-    tell();
-  }
-
-  /** Reports new changes to the others, together if many commands fail. */
-  private void tell() {
-    if (tellsLater || changes.lastKey() <= told) {
-      return;
+  /** The state machine has applied a command; {@code outcome} is from {@link UserMachine#apply}. */
+  void applied(long index, int place, Value command, int outcome) {
+    if (outcome == OutcomeHash.FAILED) {
+      failures.failed(index, place);
     }
-    List<Change> news = new ArrayList<>();
-    long before = changes.firstEntry().getValue();
-    for (Map.Entry<Long, Long> change : changes.entrySet()) {
-      if (change.getKey() > told && change.getValue() != before) {
-        news.add(new Change(change.getKey(), before, change.getValue()));
-      }
-      before = change.getValue();
-    }
-    told = changes.lastKey();
-    core.broadcast(new LogMessage.Failed(news));
-    tellsLater = true;
-    core.after(
-        core.settings().timing().noticeNanos(),
-        () -> {
-          tellsLater = false;
-          tell();
-        });
-  }
-
-  /** Another replica reports its total. */
-  void received(int from, LogMessage.Failed message) {
-    for (Change theirs : message.changes()) {
-      if (index(theirs) <= core.decided()) {
-        compare(from, theirs);
-      } else if (ahead.size() < CHANGES_MAX) {
-        ahead.computeIfAbsent(theirs.position(), i -> new TreeMap<>()).put(from, theirs);
+    if (checks != null) {
+      checks.outcomes.add(position(index, place), outcome);
+      checks.states.applied(command);
+      if (!founded) {
+        founded = true;
+        state.keeper().requestSnapshot(); // A later program may have another initial state.
       }
     }
   }
 
-  private void compare(int from, Change theirs) {
-    Map.Entry<Long, Long> before = changes.lowerEntry(theirs.position());
-    if (core.isClosed() || before == null || before.getValue() != theirs.before()) {
+  /** Ends a new entry, and returns its record for the store. */
+  Value endEntry(long index, Value batch) {
+    if (checks == null) {
+      return batch;
+    }
+    boolean requested = checks.machine.takeSnapshotRequest();
+    if (requested) {
+      state.keeper().requestSnapshot();
+    }
+    if (requested || (compares && founded)) {
+      checks.states.compare(index, requested);
+    }
+    return checks.outcomes.record(batch);
+  }
+
+  /** Ends an entry from the store; {@code hashes} is empty if its outcomes are not known. */
+  void endReplayedEntry(Value hashes) {
+    if (checks == null) {
       return;
     }
-    long after = changes.floorEntry(theirs.position()).getValue();
-    if (after < theirs.after()) {
-      Change mine = new Change(theirs.position(), theirs.before(), after);
-      core.send(from, new LogMessage.Failed(List.of(mine))); // that one stops
-    } else if (after > theirs.after() && core.rules().leavesIfAlone()) {
-      forgetStoredState.run();
-      core.leave(
-          "a command of entry "
-              + index(theirs)
-              + " failed at this replica, but not at replica "
-              + from
-              + ": the state machine's apply method must be deterministic",
-          null);
+    boolean known = hashes.length() > 0;
+    if (checks.machine.takeSnapshotRequest() || (!known && checks.outcomes.hasCommands())) {
+      state.keeper().requestSnapshot();
+    }
+    long position = known ? checks.outcomes.firstOtherThan(hashes) : 0;
+    if (position != 0 && replayDiffers.isEmpty() && core.rules().checksReplay()) {
+      replayDiffers = DivergenceText.replay(index(position), describe(position));
     }
   }
 
-  // ---- Encoding in snapshots; nothing if nothing has failed.
-
-  boolean hasFailures() {
-    return total != 0;
+  /**
+   * The replay is over. It has gone on after a difference, so that the saved state has all entries.
+   * The others have heard nothing of it, and so a wrong replay cannot get them into a dispute.
+   */
+  void endReplay() {
+    if (replayDiffers.isEmpty()) {
+      advanced();
+    } else {
+      String steps = state.keeper().keepDiverged();
+      owner.refuse(
+          replayDiffers + (steps.isEmpty() ? "" : ". If that is not possible: " + steps),
+          "It has answered nothing");
+    }
   }
 
-  void encodeTo(ValueWriter writer) {
-    writer.putInt(changes.size());
-    changes.forEach((position, after) -> writer.putLong(position).putLong(after));
+  void restored(long index, NavigableMap<Long, Long> failed) {
+    failures.restored(index, failed);
+    ballots.restored();
+    if (checks != null) {
+      founded = true;
+      checks.outcomes.restored();
+      checks.entries.restart(index + 1);
+      checks.states.restored(state.machine().restoredBytes());
+    }
   }
 
-  static NavigableMap<Long, Long> decodeFrom(ValueReader reader) {
-    NavigableMap<Long, Long> changes = new TreeMap<>();
-    for (int left = reader.takeInt(); left > 0; left--) {
-      changes.put(reader.takeLong(), reader.takeLong());
+  /** Reports and compares after a change of the state. That may stop this replica. */
+  void advanced() {
+    if (checks != null) {
+      checks.outcomes.report();
+      checks.states.plan();
     }
-    if (changes.isEmpty()) {
-      throw new MalformedValueException(
-          "a malformed snapshot: its section on failed commands is empty");
+    failures.applied(core.decided());
+    ballots.applied(core.decided());
+  }
+
+  /** The replica is about to stop in good order. */
+  public void closing() {
+    if (core.isClosed()) {
+      return;
     }
-    return changes;
+    if (!dispute().isEmpty()) {
+      stop(dispute()); // Otherwise the next run would serve this state.
+    } else if (founded) {
+      state.keeper().leaveNoReplay();
+    }
+  }
+
+  // ---- Messages.
+
+  /** Processes a message; false if it is for another part. */
+  public boolean received(int from, LogMessage message) {
+    if (message instanceof LogMessage.Failed failed) {
+      failures.received(from, failed);
+    } else if (message instanceof Vote vote) {
+      ballots.received(from, vote);
+    } else if (message instanceof LogMessage.Results results && checks != null) {
+      checks.outcomes.received(from, results);
+    } else {
+      return false;
+    }
+    return true;
+  }
+
+  // ---- The rest of the replica, for the ballots.
+
+  @Override
+  public @Nullable Long hashAt(Ballots.Topic topic) {
+    return switch (topic.subject()) {
+      case FAILURES -> failures.totalAt(topic.position());
+      case OUTCOME -> checks == null ? null : checks.outcomes.hashAt(topic.position());
+      case STATE -> null; // Only the ballots keep these.
+    };
+  }
+
+  @Override
+  public String describe(long position) {
+    if (checks != null && index(position) >= checks.entries.first()) {
+      List<Command> commands = Command.decodeAll(checks.entries.from(index(position), 0).get(0));
+      int place = (int) position & LAST_PLACE;
+      if (place < commands.size()) {
+        return checks.machine.describe(commands.get(place).payload());
+      }
+    }
+    return "a command";
+  }
+
+  @Override
+  public void abstained() {
+    if (checks != null) {
+      checks.states.hurry();
+    }
+  }
+
+  @Override
+  public void probe(int replica, long position) {
+    failures.probe(replica, position);
+  }
+
+  @Override
+  public void dismiss(int replica, long position) {
+    failures.dismiss(replica, position);
+  }
+
+  @Override
+  public void disputeChanged() {
+    core.listener().disputed(dispute());
+    if (dispute().isEmpty()) {
+      core.after(0, owner::disputeEnded);
+    }
+  }
+
+  @Override
+  public void stop(String why) {
+    String steps = state.keeper().keepDiverged();
+    state.keeper().bar(why);
+    owner.refuse(DivergenceText.withSteps(why, steps), "Nothing was deleted");
   }
 }

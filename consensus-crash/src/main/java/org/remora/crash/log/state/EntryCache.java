@@ -27,7 +27,11 @@ public final class EntryCache {
 
   /** An empty cache of at most {@link LogSettings#tailBytes} bytes. */
   public EntryCache(LogSettings settings) {
-    bytesUsual = settings.tailBytes();
+    this(settings.tailBytes());
+  }
+
+  EntryCache(long bytesUsual) {
+    this.bytesUsual = bytesUsual;
     bytesMax = bytesUsual;
   }
 

@@ -276,6 +276,9 @@ public final class HistoryComparison {
     }
     if (report.asks()) {
       core.send(from, report(false, false));
+      if (!state.identity().isForeign(from)) {
+        state.divergence().failures.repeatFor(from); // A replica asks when it starts.
+      }
     }
     checkIdentity();
   }

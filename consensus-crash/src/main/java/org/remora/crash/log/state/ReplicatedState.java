@@ -9,7 +9,6 @@ import org.remora.crash.log.LogSettings;
 import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.Command;
-import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.Membership;
 import org.remora.crash.log.format.Shape;
 import org.remora.memory.Archive;
@@ -54,6 +53,12 @@ public final class ReplicatedState implements StateKeeper.Owner {
 
     /** The archive has begun or ceased to fail. */
     void diskChanged();
+
+    /** Tries once to append {@link Command#COMPARE}. */
+    void appendCompare();
+
+    /** A majority agrees with this replica, so it may answer again. */
+    void disputeEnded();
   }
 
   private final LogContext core;
@@ -99,7 +104,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
     cache = new EntryCache(settings);
     sessions = new Sessions(settings, failure);
     keeper = new StateKeeper(core, this, archive);
-    divergence = new DivergenceDetector(core, keeper::forget);
+    divergence = new DivergenceDetector(core, this, owner, machine);
     history = new History(settings.ring());
     identity =
         new LogIdentity(
@@ -195,6 +200,19 @@ public final class ReplicatedState implements StateKeeper.Owner {
   // ---- Entries.
 
   @Override
+  public void replay(long index, Value batch, Value outcomes) {
+    decide(index, batch, null);
+    if (!core.isClosed()) {
+      divergence.endReplayedEntry(outcomes);
+    }
+  }
+
+  @Override
+  public void endReplay() {
+    divergence.endReplay();
+  }
+
+  /** Applies the next entry, which is decided. */
   public void decide(long index, Value batch) {
     decide(index, batch, null);
   }
@@ -216,6 +234,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
     }
     cache.add(batch);
     owner.learned(index);
+    divergence.beginEntry(batch);
     if (batch.length() > 0) {
       List<Command> commands = known != null ? known : commandsOf(index, batch);
       for (int i = 0; i < commands.size() && !core.isClosed(); i++) {
@@ -224,13 +243,15 @@ public final class ReplicatedState implements StateKeeper.Owner {
       if (core.isClosed()) {
         return;
       }
-      divergence.applied(index);
     }
     if (keeper.isRecovering()) {
       return;
     }
-    keeper.decided(index, batch);
-    owner.applied(index);
+    keeper.decided(index, divergence.endEntry(index, batch));
+    divergence.advanced();
+    if (!core.isClosed()) {
+      owner.applied(index);
+    }
   }
 
   /** The commands of a batch; stops this replica if this release cannot read them. */
@@ -254,6 +275,10 @@ public final class ReplicatedState implements StateKeeper.Owner {
       become(Membership.with(configuration, answering, index), index);
       return;
     }
+    if (command.session() == Command.COMPARE.session()) {
+      divergence.compareAfterEntry();
+      return;
+    }
     Sessions.Session session = sessions.use(command.session());
     if (session == null || !sessions.accepts(session, command)) {
       owner.commandRefused(command, session == null);
@@ -269,12 +294,12 @@ public final class ReplicatedState implements StateKeeper.Owner {
             false);
       } else if (command.kind() != Command.Kind.APPLY) {
         session.done(command.sequence(), configure(index, command.payload()), false);
-      } else if (!machine.apply(index, command, session)) {
-        divergence.failed(index, place);
+      } else {
+        divergence.applied(index, place, command.payload(), machine.apply(index, command, session));
       }
     }
     LocalSession local = session.local;
-    if (local != null) {
+    if (local != null && !core.isDisputed()) {
       local.answered(command.sequence(), session);
     }
     while (sessions.holdMoreThan(machine.keptResultBytesMax())) {
@@ -309,9 +334,9 @@ public final class ReplicatedState implements StateKeeper.Owner {
     return changes;
   }
 
-  /** Another replica reports which commands have failed there. */
-  public void received(int from, LogMessage.Failed failed) {
-    divergence.received(from, failed);
+  /** The comparison of the state machine with those of the others. */
+  public DivergenceDetector divergence() {
+    return divergence;
   }
 
   // ---- Snapshots.
@@ -328,7 +353,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
 
   private Value frame(Value last) {
     return SnapshotCodec.frame(
-        core.rules(), configuration, sessions, divergence, region.shape(), last);
+        core.rules(), configuration, sessions, divergence.failures, region.shape(), last);
   }
 
   @Override
@@ -389,6 +414,7 @@ public final class ReplicatedState implements StateKeeper.Owner {
       keeper.keepUncompared(replaced);
     }
     keeper.restored(index);
+    divergence.advanced();
     return true;
   }
 
@@ -401,7 +427,11 @@ public final class ReplicatedState implements StateKeeper.Owner {
       core.leave("its store holds " + notOurs.getMessage(), null);
       return;
     }
-    if (machine.restore(index, state)) {
+    if (keeper.isResolving() && !otherLog(decoded).isEmpty()) {
+      owner.refuse(
+          "the chosen state " + otherLog(decoded),
+          "Its store is unchanged. Run 'remora resolve' with a state of this log");
+    } else if (machine.restore(index, state)) {
       replace(index, decoded, decoded.state());
     }
   }

@@ -33,7 +33,7 @@ public final class SnapshotCodec {
       LogRules rules,
       Configuration configuration,
       Sessions sessions,
-      DivergenceDetector divergence,
+      FailureDigest divergence,
       Shape shape,
       Value last) {
     boolean fails = divergence.hasFailures();
@@ -68,7 +68,7 @@ public final class SnapshotCodec {
       sessions.decodeFrom(reader);
     }
     NavigableMap<Long, Long> failures =
-        (holds & 2) != 0 ? DivergenceDetector.decodeFrom(reader) : DivergenceDetector.none();
+        (holds & 2) != 0 ? FailureDigest.decodeFrom(reader) : FailureDigest.none();
     Shape shape = (holds & 4) != 0 ? Shape.decodeFrom(reader) : null;
     Value state = reader.takeValue();
     reader.end();
@@ -80,7 +80,7 @@ public final class SnapshotCodec {
    *
    * @param configuration the members
    * @param sessions the client sessions
-   * @param failures as in {@link DivergenceDetector}
+   * @param failures as in {@link FailureDigest}
    * @param shape the log's shape; null if it never changed
    * @param state the state machine's bytes; the {@link History} if those follow in parts
    */

@@ -1,9 +1,11 @@
 package org.remora.crash.log.state;
 
 import java.util.Iterator;
+import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.context.LogRules;
+import org.remora.log.internal.Thrown;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.slf4j.Logger;
@@ -32,8 +34,11 @@ public final class StateKeeper {
     /** Restores a snapshot that this replica has kept itself, in the parts that it was made of. */
     void recover(long index, Value frame, Iterator<Value> state);
 
-    /** The next entry is decided: applies it. */
-    void decide(long index, Value batch);
+    /** Applies the next stored entry. It must have these outcomes again, unless there are none. */
+    void replay(long index, Value batch, Value outcomes);
+
+    /** All stored entries are applied. Stops the replica if one had another outcome. */
+    void endReplay();
 
     /** Notifies Ω again whether this replica is fit to lead. */
     void stand();
@@ -72,6 +77,17 @@ public final class StateKeeper {
 
   private boolean yields;
 
+  /** The last entry of the newest snapshot in the archive; 0 for none. */
+  private long snapshotAt;
+
+  private boolean snapshotRequested;
+
+  /** The operator's decision, until the archive gets a snapshot of the state that it leads to. */
+  private Archive.@Nullable Resolution resolution;
+
+  /** The last entry of the contents that a resolution replaces; 0 without one. */
+  private long replacedUpTo;
+
   StateKeeper(LogContext core, Owner owner, Archive archive) {
     this.core = core;
     this.owner = owner;
@@ -88,30 +104,81 @@ public final class StateKeeper {
   /** Restores the state that the previous run of this replica has left. */
   public void recover() {
     recovers = true;
+    resolution = archive.resolution().orElse(null);
+    if (resolution instanceof Archive.Resolution.Take take) {
+      Iterator<Value> parts = take.parts().iterator();
+      owner.recover(take.index(), parts.next(), parts);
+    }
     long last =
         archive.recover(
             new Archive.Recovery() {
               @Override
               public void snapshot(long number, Iterator<Value> parts) {
-                owner.recover(number, parts.next(), parts);
+                if (resolution == null) {
+                  snapshotAt = number;
+                  owner.recover(number, parts.next(), parts);
+                }
               }
 
               @Override
-              public void record(long number, Value batch) {
-                owner.decide(number, batch);
+              public void record(long number, Value record) {
+                Outcomes.Stored stored = Outcomes.Stored.decode(record);
+                if (resolution == null) {
+                  owner.replay(number, stored.batch(), stored.hashes());
+                } else if (!needsState() && number == core.decided() + 1) {
+                  // The memories may no longer have this entry. Its outcomes are of the rejected
+                  // state.
+                  owner.replay(number, stored.batch(), Value.EMPTY);
+                }
               }
             });
     recovers = false;
     archive.markIncomplete(!archive.isWhole());
     isFirstRun = last == 0 && !isDamaged();
-    if (last > 0) {
-      LOG.info("replica {} has loaded its state up to entry {}", core.process().self(), last);
+    replacedUpTo = resolution == null ? 0 : last;
+    if (!core.isClosed()) {
+      owner.endReplay();
+    }
+    if (core.isClosed() || core.decided() == 0) {
+      return;
+    }
+    LOG.info(
+        "replica {} has loaded its state up to entry {}", core.process().self(), core.decided());
+    if (resolution != null) {
+      restored(core.decided());
+    } else if (snapshotRequested) {
+      snapshot(last);
     }
   }
 
-  /** Whether the previous run has left its whole state. */
+  /** Whether the previous run has left its whole state, and this run has it. */
   public boolean isWhole() {
-    return archive.isWhole();
+    return archive.isWhole() && resolution == null;
+  }
+
+  boolean isResolving() {
+    return resolution != null;
+  }
+
+  /** Whether this replica must fetch a snapshot before it applies any entry. */
+  public boolean needsState() {
+    return resolution instanceof Archive.Resolution.Follow
+        && core.decided() == 0
+        && core.rules().followsBySnapshot();
+  }
+
+  /** Asks for a snapshot after the present entry, or after the replay. */
+  void requestSnapshot() {
+    snapshotRequested = true;
+  }
+
+  /** Stores the present state, because the next run may have a program with other commands. */
+  void leaveNoReplay() {
+    if (snapshotAt < core.decided() || !archive.trouble().isEmpty()) {
+      noSnapshotUntil = Long.MIN_VALUE;
+      snapshot(core.decided());
+    }
+    archive.finishSnapshot();
   }
 
   /**
@@ -135,7 +202,7 @@ public final class StateKeeper {
   }
 
   /** An entry was learned and applied. */
-  void decided(long index, Value batch) {
+  void decided(long index, Value record) {
     if (ring != core.settings().ring()) {
       ring = core.settings().ring();
       // The leader stops appending if an archive lags by more than the ring (see FollowerProgress).
@@ -144,8 +211,12 @@ public final class StateKeeper {
     if (isFirstRun) {
       mayLackAnswered(false);
     }
-    archive.append(index, batch);
-    if (archive.wantsSnapshot()) {
+    if (index <= replacedUpTo) {
+      restored(index);
+      return;
+    }
+    archive.append(index, record);
+    if (archive.wantsSnapshot() || snapshotRequested) {
       snapshot(index);
     }
     lookLater();
@@ -168,6 +239,9 @@ public final class StateKeeper {
 
   /** A snapshot of another replica was installed, with all entries up to this one. */
   void restored(long index) {
+    if (index < replacedUpTo) {
+      return; // An archive cannot go back. A restart before that entry repeats the resolution.
+    }
     if (isFirstRun) {
       mayLackAnswered(false);
     }
@@ -176,20 +250,30 @@ public final class StateKeeper {
     snapshot(index);
     if (lacksSnapshot) {
       // The archive must know that it has a gap, or it would take itself for whole.
-      archive.snapshot(index, new NoState());
+      archive.snapshot(
+          index,
+          new NoState(
+              "the state from another replica was installed, but cannot be saved to disk:"
+                  + " saving needs a snapshot of the state machine, and none could be taken"));
       lookLater();
     }
   }
 
   private void snapshot(long index) {
     long now = core.process().clock().now();
-    if (archive == Archive.NONE || now < noSnapshotUntil) {
+    if (archive == Archive.NONE || now < noSnapshotUntil || index < replacedUpTo || needsState()) {
       return;
     }
     try {
       // The frame is encoded here, because only this thread may read the sessions.
       archive.snapshot(index, new Parts(owner.frame(), owner.capture()));
       lacksSnapshot = false;
+      snapshotRequested = false;
+      snapshotAt = index;
+      if (resolution != null) {
+        resolution = null;
+        archive.resolved();
+      }
     } catch (Throwable thrown) { // the user's code; all entries are still kept one by one
       noSnapshotUntil = now + RETRY_NANOS;
       LOG.warn(
@@ -227,7 +311,7 @@ public final class StateKeeper {
   }
 
   /** Stands for the parts of a state that could not be copied. */
-  private static final class NoState implements Iterator<Value> {
+  private record NoState(String why) implements Iterator<Value> {
     @Override
     public boolean hasNext() {
       return true;
@@ -235,9 +319,7 @@ public final class StateKeeper {
 
     @Override
     public Value next() {
-      throw new IllegalStateException(
-          "the state from another replica was installed, but cannot be saved to disk:"
-              + " saving needs a snapshot of the state machine, and none could be taken");
+      throw new IllegalStateException(why);
     }
   }
 
@@ -286,9 +368,21 @@ public final class StateKeeper {
     return core.rules().mayReuseRing(next, kept, reach);
   }
 
-  /** Makes the next run begin without a state, because this one's is wrong. */
-  void forget() {
-    archive.forget();
+  /**
+   * Saves the present state for the operator, and returns the next steps; empty without a store.
+   */
+  String keepDiverged() {
+    if (archive == Archive.NONE) {
+      return "";
+    }
+    Iterator<Value> parts;
+    try {
+      parts = new Parts(owner.frame(), owner.capture());
+    } catch (Throwable thrown) { // the user's code; the operator can still choose another state
+      LOG.warn("replica {} cannot save its state", core.process().self(), thrown);
+      parts = new NoState(Thrown.text(thrown));
+    }
+    return archive.keepDiverged(core.decided(), parts);
   }
 
   /** Whether another replica should lead, because nothing can be written here. */

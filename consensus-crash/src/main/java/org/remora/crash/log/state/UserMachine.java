@@ -5,12 +5,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.Iterator;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.StateMachine;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.Command;
+import org.remora.log.CheckedMachine;
 import org.remora.log.Origin;
 import org.remora.log.internal.Meters;
+import org.remora.log.internal.OutcomeHash;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.Value;
 import org.slf4j.Logger;
@@ -36,32 +39,53 @@ public final class UserMachine {
   private final StateMachine machine;
   private final Warnings commands = new Warnings("commands");
   private final Warnings reads = new Warnings("reads");
+  private final @Nullable OutcomeHash hash;
+  private long restoredBytes;
 
   /** Wraps a state machine; only the event loop may call it from now on. */
   public UserMachine(LogContext core, StateMachine machine) {
     this.core = core;
     this.machine = machine;
+    hash = machine instanceof CheckedMachine ? new OutcomeHash() : null;
+  }
+
+  /** As {@link CheckedMachine#check}, on any thread. */
+  public void check(Value command) {
+    if (machine instanceof CheckedMachine checked) {
+      checked.check(command);
+    }
+  }
+
+  /** As {@link CheckedMachine#trouble}. */
+  public String trouble() {
+    return machine instanceof CheckedMachine checked ? checked.trouble() : "";
+  }
+
+  /** The size of the last state that a checked machine has restored from parts. */
+  long restoredBytes() {
+    return restoredBytes;
   }
 
   /**
    * Applies a command and keeps the answer in its session.
    *
-   * @return false if it failed
+   * @return {@link OutcomeHash#FAILED} if it failed; else the hash of a checked machine's result,
+   *     or 0
    */
-  boolean apply(long index, Command command, Sessions.Session session) {
+  int apply(long index, Command command, Sessions.Session session) {
     try {
       Value result =
           Objects.requireNonNull(
               machine.apply(Origin.TRUSTED, index, command.payload()), "no result");
       session.done(command.sequence(), result, false);
-      return true;
+      return hash == null ? 0 : hash.of(result);
     } catch (Throwable thrown) {
       if (Thrown.isOfThisJvm(thrown)) {
         // The error may have interrupted a change, at another point than in the other replicas.
         core.leave(
             "the state machine's apply threw " + Thrown.text(thrown) + " in entry " + index,
             thrown);
-        return false;
+        return OutcomeHash.FAILED;
       }
       if (!core.rules().containsApplyFailures()) {
         throw thrown;
@@ -70,7 +94,7 @@ public final class UserMachine {
       // Kept in the session, it is also the answer if the command is sent again.
       session.done(command.sequence(), Value.of(Thrown.text(thrown)), true);
       commands.log(", in entry " + index, thrown);
-      return false;
+      return OutcomeHash.FAILED;
     }
   }
 
@@ -134,7 +158,10 @@ public final class UserMachine {
 
   /** As below, with the parts of a captured state. */
   boolean restore(long index, Iterator<Value> parts) {
-    return restore(index, () -> machine.restore(parts));
+    MeasuredParts measured = new MeasuredParts(parts);
+    boolean restored = restore(index, () -> machine.restore(hash == null ? parts : measured));
+    restoredBytes = measured.bytes();
+    return restored;
   }
 
   /** Replaces the state; false if that failed, and this replica has stopped. */

@@ -62,6 +62,12 @@ class StatePartsTest {
 
     @Override
     public void recover(long index, Value frame, Iterator<Value> state) {}
+
+    @Override
+    public void replay(long index, Value batch, Value outcomes) {}
+
+    @Override
+    public void endReplay() {}
   }
 
   @Nested

@@ -1,0 +1,29 @@
+package org.remora.checking;
+
+import java.util.List;
+
+/** Judges the replicas of a run in which a state machine fails alone, and so is called sick. */
+record Disputes(List<Disputes.Side> alive, int members) {
+  /** One live replica; {@code disputed} if it holds back its answers, or has stopped for that. */
+  record Side(boolean sick, boolean stopped, boolean disputed, boolean behind) {}
+
+  /** Whether replicas differ, and the healthy ones are too few to decide. */
+  boolean lackMajority() {
+    // A replica cannot vote while it needs a snapshot, and it gets none during a dispute.
+    long voters = alive.stream().filter(side -> !side.sick && !side.behind).count();
+    return 2 * voters <= members && alive.stream().anyMatch(Side::disputed);
+  }
+
+  /** Whether a sick replica serves beside a healthy one, or outlasts a healthy majority. */
+  boolean sickOneStays() {
+    if (lackMajority()) {
+      return serves(true) && serves(false);
+    }
+    return alive.stream().anyMatch(side -> !side.sick)
+        && alive.stream().anyMatch(side -> side.sick && !side.stopped);
+  }
+
+  private boolean serves(boolean sick) {
+    return alive.stream().anyMatch(side -> side.sick == sick && !side.stopped && !side.disputed);
+  }
+}

@@ -1,0 +1,384 @@
+package org.remora.crash.log.state;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.context.LogContext;
+import org.remora.crash.log.format.LogMessage.Vote;
+import org.remora.log.internal.DivergenceText;
+import org.remora.log.internal.FieldHashes;
+import org.remora.memory.ProcessSet;
+import org.remora.memory.Value;
+
+/**
+ * Decides by majority which replicas are right when they differ. There is one ballot for each hash
+ * that is compared.
+ *
+ * <pre>
+ * when another replica's hash differs from this one's: request the votes of all members
+ * if a majority of the members has this replica's hash: go on
+ * else if a majority has another hash, or no hash can get a majority any more:
+ *   stop, once the other voters have this replica's vote
+ * else: answer no client, hand the state to nobody, and repeat the request
+ * </pre>
+ *
+ * <p>A replica in dispute still applies entries, and may lead. The order of the entries does not
+ * depend on the state machine, and a missing member needs them in order to vote.
+ *
+ * <p>A member abstains if it has passed the position and has no hash, for example after a restart.
+ * It then has the states compared, and counts for the side whose state it has.
+ */
+final class Ballots {
+  /** The part that owns this one. */
+  interface Owner {
+    /** This replica's hash at a position that it has passed; null if it has none. */
+    @Nullable Long hashAt(Topic topic);
+
+    /** Names the command at a position. */
+    String describe(long position);
+
+    /** This replica cannot vote. */
+    void abstained();
+
+    /** Requests a vote on failures in the way of earlier releases. */
+    void probe(int replica, long position);
+
+    /** Reports a lost vote on failures in the way of earlier releases. */
+    void dismiss(int replica, long position);
+
+    /** {@link Ballots#dispute} has changed. */
+    void disputeChanged();
+
+    /** Stops this replica, saves its state and bars its store. */
+    void stop(String why);
+  }
+
+  /** The hash that a ballot is about. */
+  record Topic(Vote.Subject subject, long position) implements Comparable<Topic> {
+    long index() {
+      return DivergenceDetector.index(position);
+    }
+
+    @Override
+    public int compareTo(Topic other) {
+      return position == other.position
+          ? subject.compareTo(other.subject)
+          : Long.compare(position, other.position);
+    }
+  }
+
+  private static final int KEPT_MAX = 64;
+
+  /** The longest wait for the voters' answers before a stop. A voter may have crashed. */
+  private static final int PERIODS_TO_ANSWER = 20;
+
+  private final LogContext core;
+  private final Owner owner;
+  private final int self;
+  private final NavigableMap<Topic, Ballot> ballots = new TreeMap<>();
+  private String dispute = "";
+
+  /** The ballot for which this replica is about to stop. */
+  private @Nullable Ballot lost;
+
+  private int periodsSinceLost;
+  private boolean timerSet;
+
+  /** The lowest entry on which a vote was requested before this replica applied it. */
+  private long awaited = Long.MAX_VALUE;
+
+  private final class Ballot {
+    final Topic topic;
+    final Map<Integer, Long> votes = new TreeMap<>();
+    final Map<Integer, Value> fields = new TreeMap<>();
+    final Set<Integer> abstainers = new TreeSet<>();
+
+    /** The replicas that wait for this one's vote. */
+    final Set<Integer> requesters = new TreeSet<>();
+
+    /** The replicas that have confirmed this one's vote. */
+    final Set<Integer> informed = new TreeSet<>();
+
+    /** The opponents for which a request was sent, and those that were told of their loss. */
+    final Set<Integer> challenged = new TreeSet<>();
+
+    final Set<Integer> dismissed = new TreeSet<>();
+    String command = "";
+
+    Ballot(Topic topic) {
+      this.topic = topic;
+    }
+
+    /** The replicas with this one's hash, or those with another; none before it has voted. */
+    List<Integer> voters(boolean agreeing) {
+      Long own = votes.get(self);
+      return votes.keySet().stream()
+          .filter(p -> own != null && own.equals(votes.get(p)) == agreeing)
+          .toList();
+    }
+
+    /** The members that have voted, grouped by their hashes; the largest group first. */
+    List<List<Integer>> sides() {
+      Map<Long, List<Integer>> sides = new LinkedHashMap<>();
+      votes.forEach(
+          (replica, hash) -> {
+            if (members().contains(replica)) {
+              sides.computeIfAbsent(hash, h -> new ArrayList<>()).add(replica);
+            }
+          });
+      return sides.values().stream().sorted(Comparator.comparingInt(side -> -side.size())).toList();
+    }
+
+    List<Integer> missing() {
+      return members().stream().filter(p -> !votes.containsKey(p)).boxed().toList();
+    }
+
+    boolean isWon() {
+      return isMajority(voters(true).stream().filter(members()::contains).count());
+    }
+
+    boolean isDisputed() {
+      return voters(false).stream().anyMatch(members()::contains) && !isWon();
+    }
+
+    String difference() {
+      if (topic.subject != Vote.Subject.STATE) {
+        return DivergenceText.outcome(topic.index(), command);
+      }
+      Value theirs =
+          voters(false).stream()
+              .map(fields::get)
+              .filter(Objects::nonNull)
+              .findFirst()
+              .orElse(Value.EMPTY);
+      return DivergenceText.state(
+          topic.index(), FieldHashes.difference(fields.getOrDefault(self, Value.EMPTY), theirs));
+    }
+
+    Vote vote(Vote.Role role) {
+      return new Vote(
+          topic.subject,
+          topic.position,
+          role,
+          votes.getOrDefault(self, 0L),
+          voters(true).stream().map(Integer::longValue).toList(),
+          fields.getOrDefault(self, Value.EMPTY));
+    }
+  }
+
+  Ballots(LogContext core, Owner owner) {
+    this.core = core;
+    this.owner = owner;
+    self = core.process().self();
+  }
+
+  /** Why this replica must not answer; empty if it may. */
+  String dispute() {
+    return dispute;
+  }
+
+  private ProcessSet members() {
+    return core.configuration().replicas();
+  }
+
+  private boolean isMajority(long count) {
+    return 2 * count > members().size();
+  }
+
+  private Ballot ballot(Topic topic) {
+    if (ballots.size() >= KEPT_MAX && !ballots.containsKey(topic)) {
+      // The oldest dispute stays, so this replica cannot forget that it may be wrong.
+      ballots.remove(
+          ballots.values().stream()
+              .filter(each -> !each.isDisputed())
+              .map(each -> each.topic)
+              .findFirst()
+              .orElse(ballots.lastKey()));
+    }
+    return ballots.computeIfAbsent(topic, Ballot::new);
+  }
+
+  /** This replica has hashed its state. */
+  void cast(Topic topic, long hash, Value fields) {
+    Ballot ballot = ballot(topic);
+    ballot.votes.put(self, hash);
+    ballot.fields.put(self, fields);
+    core.broadcast(ballot.vote(Vote.Role.REPORT));
+    update(ballot);
+  }
+
+  /** Another replica has reported a hash that is not this one's. */
+  void differs(int from, Topic topic, long hash) {
+    Ballot ballot = ballot(topic);
+    ballot.votes.put(from, hash);
+    ballot.challenged.remove(from); // It may have restarted, and forgotten the ballot.
+    ballot.dismissed.remove(from);
+    update(ballot);
+  }
+
+  /** Another replica has the same digest of failures at a position, and so at all earlier ones. */
+  void sharesFailures(int from, long position) {
+    if (dispute.isEmpty()) {
+      return;
+    }
+    for (Ballot ballot : List.copyOf(ballots.values())) {
+      if (ballot.topic.subject == Vote.Subject.FAILURES
+          && ballot.topic.position <= position
+          && ballot.isDisputed()) {
+        ballot.votes.put(from, ballot.votes.get(self));
+        update(ballot);
+      }
+    }
+  }
+
+  void received(int from, Vote vote) {
+    Ballot ballot = ballot(new Topic(vote.subject(), vote.position()));
+    if (vote.voters().isEmpty()) {
+      ballot.abstainers.add(from);
+    } else {
+      ballot.votes.put(from, vote.hash());
+      ballot.fields.put(from, vote.fields());
+      members().stream()
+          .filter(p -> p != self && vote.voters().contains((long) p))
+          .forEach(p -> ballot.votes.putIfAbsent(p, vote.hash()));
+    }
+    if (vote.role() == Vote.Role.REQUEST) {
+      ballot.requesters.add(from);
+    } else if (vote.role() == Vote.Role.ANSWER) {
+      ballot.informed.add(from);
+    }
+    update(ballot);
+  }
+
+  /** An entry was applied. */
+  void applied(long index) {
+    if (index >= awaited) {
+      awaited = Long.MAX_VALUE;
+      List.copyOf(ballots.values()).stream()
+          .filter(each -> !each.requesters.isEmpty())
+          .forEach(this::update);
+    }
+  }
+
+  /** A snapshot has replaced the state that this replica has voted for. */
+  void restored() {
+    ballots.clear();
+  }
+
+  private void update(Ballot ballot) {
+    Topic topic = ballot.topic;
+    if (core.isClosed() || !core.rules().leavesIfAlone()) {
+      return;
+    }
+    if (topic.index() > core.decided()) {
+      awaited = Math.min(awaited, topic.index());
+      return;
+    }
+    if (!ballot.votes.containsKey(self)) {
+      Long own = owner.hashAt(topic);
+      if (own != null) {
+        ballot.votes.put(self, own);
+        ballot.command = owner.describe(topic.position);
+      } else if (!ballot.requesters.isEmpty() && ballot.abstainers.add(self)) {
+        owner.abstained();
+      }
+    }
+    if (ballot.challenged.addAll(ballot.voters(false))) {
+      request(ballot);
+    }
+    ballot.requesters.forEach(to -> core.send(to, ballot.vote(Vote.Role.ANSWER)));
+    ballot.requesters.clear();
+    if (topic.subject == Vote.Subject.FAILURES && ballot.isWon()) {
+      for (int loser : ballot.voters(false)) {
+        if (!ballot.informed.contains(loser) && ballot.dismissed.add(loser)) {
+          owner.dismiss(loser, topic.position);
+        }
+      }
+    }
+    if (!dispute.isEmpty() || ballot.isDisputed()) {
+      judge();
+    }
+  }
+
+  private void request(Ballot ballot) {
+    Vote vote = ballot.vote(Vote.Role.REQUEST);
+    core.broadcast(vote);
+    ballot.voters(false).stream()
+        .filter(p -> !members().contains(p))
+        .forEach(spare -> core.send(spare, vote));
+    if (ballot.topic.subject == Vote.Subject.FAILURES) {
+      ballot.missing().forEach(replica -> owner.probe(replica, ballot.topic.position));
+    }
+  }
+
+  private List<Ballot> disputed() {
+    return ballots.values().stream().filter(Ballot::isDisputed).toList();
+  }
+
+  private void countAbstainers(Ballot ballot) {
+    for (Ballot later : ballots.tailMap(ballot.topic, false).values()) {
+      if (later.topic.subject == Vote.Subject.STATE) {
+        later.voters(true).stream()
+            .filter(ballot.abstainers::contains)
+            .forEach(p -> ballot.votes.putIfAbsent(p, ballot.votes.get(self)));
+      }
+    }
+  }
+
+  private void judge() {
+    String before = dispute;
+    if (lost == null) {
+      disputed().forEach(this::countAbstainers);
+      dispute = verdict();
+    }
+    if (!dispute.equals(before)) {
+      owner.disputeChanged();
+    }
+    Ballot last = lost;
+    // Without this vote, the others could wait for it for ever, or not learn of the difference.
+    if (last != null
+        && (periodsSinceLost >= PERIODS_TO_ANSWER
+            || last.informed.containsAll(last.voters(false)))) {
+      owner.stop(dispute);
+    } else if (!dispute.isEmpty() && !timerSet) {
+      timerSet = true;
+      core.after(core.settings().timing().silenceNanos(), this::tick);
+    }
+  }
+
+  /** The text for {@link #dispute}. Sets {@link #lost} if this replica must stop. */
+  private String verdict() {
+    List<Ballot> open = disputed();
+    for (Ballot ballot : open) {
+      List<Integer> most = ballot.sides().get(0);
+      if (isMajority(most.size())) {
+        lost = ballot;
+        return DivergenceText.outvoted(ballot.difference(), most);
+      } else if (!isMajority((long) most.size() + ballot.missing().size())) {
+        lost = ballot;
+        return DivergenceText.noMajority(ballot.difference(), ballot.sides());
+      }
+    }
+    return open.isEmpty()
+        ? ""
+        : DivergenceText.noMajority(open.get(0).difference(), open.get(0).sides())
+            + ". Replicas "
+            + open.get(0).missing()
+            + " have not voted: start them, or stop all members to choose a state";
+  }
+
+  private void tick() {
+    timerSet = false;
+    periodsSinceLost += lost == null ? 0 : 1;
+    disputed().forEach(this::request);
+    judge();
+  }
+}
