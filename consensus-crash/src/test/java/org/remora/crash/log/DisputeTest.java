@@ -236,4 +236,27 @@ class DisputeTest {
         .isEqualTo(stepOfSecond == 1);
     assertThat(ended.keySet()).hasSize(stepOfSecond == 1 ? 0 : 1).doesNotContain(2);
   }
+
+  @Test
+  void anEarlierReleaseDecidesAlthoughItKnowsNoResults() {
+    Messenger old = new Messenger(world.process(3), SETTINGS);
+    old.onReceive(
+        (from, value) -> {
+          if (LogMessage.decode(value) instanceof LogMessage.Failed failed) {
+            var none = new LogMessage.Failed.Change(failed.changes().get(0).position(), 0, 0);
+            // It answers so late that the others have compared their results too.
+            world
+                .process(3)
+                .clock()
+                .after(300 * DELAY, () -> old.send(from, new LogMessage.Failed(List.of(none))));
+          }
+        });
+    join(1, 1, Archive.NONE);
+    join(2, 0, Archive.NONE);
+    append();
+    var read = replicas[1].read(Value.EMPTY);
+    run();
+    assertThat(ended).containsOnlyKeys(2);
+    assertThat(read).isCompletedWithValue(Value.ofWord(1));
+  }
 }

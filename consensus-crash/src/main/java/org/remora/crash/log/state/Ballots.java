@@ -89,6 +89,9 @@ final class Ballots {
   /** The ballot for which this replica is about to stop. */
   private @Nullable Ballot lost;
 
+  /** The replicas that have just lost a vote against this one, and are about to stop. */
+  private final Set<Integer> stopping = new TreeSet<>();
+
   private int periodsSinceLost;
   private boolean timerSet;
 
@@ -107,10 +110,14 @@ final class Ballots {
     /** The replicas that have confirmed this one's vote. */
     final Set<Integer> informed = new TreeSet<>();
 
-    /** The opponents for which a request was sent, and those that were told of their loss. */
+    /** The opponents for which a request was sent, and those that have lost. */
     final Set<Integer> challenged = new TreeSet<>();
 
     final Set<Integer> dismissed = new TreeSet<>();
+
+    /** The opponents that have lost another vote. An earlier release may never decide this one. */
+    final Set<Integer> refuted = new TreeSet<>();
+
     String command = "";
 
     Ballot(Topic topic) {
@@ -146,7 +153,8 @@ final class Ballots {
     }
 
     boolean isDisputed() {
-      return voters(false).stream().anyMatch(members()::contains) && !isWon();
+      return voters(false).stream().anyMatch(p -> members().contains(p) && !refuted.contains(p))
+          && !isWon();
     }
 
     String difference() {
@@ -296,15 +304,36 @@ final class Ballots {
     }
     ballot.requesters.forEach(to -> core.send(to, ballot.vote(Vote.Role.ANSWER)));
     ballot.requesters.clear();
-    if (topic.subject == Vote.Subject.FAILURES && ballot.isWon()) {
-      for (int loser : ballot.voters(false)) {
-        if (!ballot.informed.contains(loser) && ballot.dismissed.add(loser)) {
-          owner.dismiss(loser, topic.position);
-        }
-      }
+    if (ballot.isWon()) {
+      dismissLosers(ballot);
+    }
+    if (!stopping.isEmpty()) {
+      ballots
+          .values()
+          .forEach(
+              each ->
+                  each.voters(false).stream()
+                      .filter(stopping::contains)
+                      .forEach(each.refuted::add));
     }
     if (!dispute.isEmpty() || ballot.isDisputed()) {
       judge();
+    }
+  }
+
+  private void dismissLosers(Ballot ballot) {
+    for (int loser : ballot.voters(false)) {
+      if (!ballot.dismissed.add(loser)) {
+        continue;
+      }
+      if (ballot.topic.subject == Vote.Subject.FAILURES && !ballot.informed.contains(loser)) {
+        owner.dismiss(loser, ballot.topic.position);
+      }
+      if (stopping.add(loser)) {
+        core.after(
+            2 * PERIODS_TO_ANSWER * core.settings().timing().silenceNanos(),
+            () -> stopping.remove(loser));
+      }
     }
   }
 
