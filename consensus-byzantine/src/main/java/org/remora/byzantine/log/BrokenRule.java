@@ -624,6 +624,38 @@ public enum BrokenRule {
         public boolean fetchesForItsWish() {
           return false;
         }
+      }),
+  /** A replica stops when f others contradict it. */
+  STOP_FOR_FEWER(
+      new ByzantineLogRules() {
+        @Override
+        public int accusers(int faults) {
+          return faults;
+        }
+      }),
+  /** A replica that differs stops before the others know its side. */
+  STOP_IN_SILENCE(
+      new ByzantineLogRules() {
+        @Override
+        public boolean leavesEvidence() {
+          return false;
+        }
+      }),
+  /** A replay ignores the stored outcomes. */
+  REPLAY_UNCHECKED(
+      new ByzantineLogRules() {
+        @Override
+        public boolean checksReplays() {
+          return false;
+        }
+      }),
+  /** A clean stop stores no state of a checkpoint that is not stable. */
+  DROP_UNSTABLE_STATES(
+      new ByzantineLogRules() {
+        @Override
+        public boolean storesUnstableStates() {
+          return false;
+        }
       });
 
   @SuppressWarnings("ImmutableEnumChecker") // rules have no state

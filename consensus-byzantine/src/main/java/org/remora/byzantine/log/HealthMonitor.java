@@ -353,6 +353,9 @@ final class HealthMonitor {
               : "it has not rejoined since its restart");
     }
     lies().forEach(lie -> all.add(lie.toString()));
+    if (!core.executor.checks.trouble().isEmpty()) {
+      all.add(core.executor.checks.trouble());
+    }
     return all;
   }
 
@@ -382,6 +385,8 @@ final class HealthMonitor {
     if (core.executor.successor() != null) {
       return Health.ENDED;
 
+    } else if (status.awaitedState() > 0 || core.divergence.isProven()) {
+      return Health.BEHIND;
     } else if (isServing()) {
       return weaknesses().isEmpty() ? Health.UP : Health.DEGRADED;
     } else if (!hasSigners() || core.context.memories().loss() != null) {
@@ -419,6 +424,11 @@ final class HealthMonitor {
     Successor successor = core.executor.successor();
     if (successor != null) {
       return String.valueOf(new LogEndedException(successor).getMessage());
+    }
+    // A liar can sign any state. That matters only if the correct replicas cannot go on alone.
+    String stall = health.serves() && silent().isEmpty() ? "" : core.divergence.stall();
+    if (!stall.isEmpty()) {
+      return silent().isEmpty() ? stall : silent + "; " + stall;
     }
     return switch (health) {
       case UP, ENDED, DISK_FAILS, NOT_MEMBER -> "";

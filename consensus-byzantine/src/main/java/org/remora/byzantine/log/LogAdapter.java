@@ -404,7 +404,7 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
   }
 
   private void stop() {
-    core.status.stop(new ClosingException());
+    core.lifecycle.close(new ClosingException());
   }
 
   /** The process has ended. May be called on any thread, and does not use the process. */

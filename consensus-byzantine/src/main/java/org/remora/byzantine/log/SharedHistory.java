@@ -137,6 +137,7 @@ public final class SharedHistory {
     RequestExecutor executor =
         new RequestExecutor(
             log.config(), ByzantineLogRules.KEPT, signer, machine, new Unanswered());
+    executor.checks.amongLiars();
     if (base.index() > 0) {
       executor.restore(stateOf(first));
     } else if (beginning != null) {

@@ -4,6 +4,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -40,6 +41,10 @@ final class LateDisk implements Archive {
   UnaryOperator<Value> corrupts = UnaryOperator.identity();
 
   List<String> damage = List.of();
+
+  Resolution resolution;
+  Resolution.Take saved;
+  String barred = "";
 
   /** How many writes were forced, and how many states have room now. */
   int forces;
@@ -201,6 +206,30 @@ final class LateDisk implements Archive {
   @SuppressWarnings("deprecation") // every archive must still implement it
   public void forget() {
     throw new AssertionError("a Byzantine replica never deletes its store");
+  }
+
+  @Override
+  public String bar(String why) {
+    barred = why;
+    return "";
+  }
+
+  @Override
+  public String keepDiverged(long index, Iterator<Value> parts) {
+    List<Value> all = new ArrayList<>();
+    parts.forEachRemaining(all::add);
+    saved = new Resolution.Take(index, all);
+    return "Resolve it";
+  }
+
+  @Override
+  public Optional<Resolution> resolution() {
+    return Optional.ofNullable(resolution);
+  }
+
+  @Override
+  public void resolved() {
+    writes.add(() -> resolution = null);
   }
 
   @Override

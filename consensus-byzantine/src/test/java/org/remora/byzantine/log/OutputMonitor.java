@@ -13,6 +13,7 @@ import org.remora.byzantine.log.format.CertificateRecord;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
+import org.remora.byzantine.log.format.Note;
 import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.memory.Archive;
@@ -102,6 +103,9 @@ final class OutputMonitor {
           }
         }
         case HISTORY, CHUNK -> {
+          if (Note.in(message) == Note.OUTCOMES) {
+            break; // It answers no request.
+          }
           long period = clock().now() / config.pauseNanos();
           answers[to] = period == periods[to] ? answers[to] + 1 : 1;
           periods[to] = period;

@@ -15,6 +15,7 @@ import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.Proofs;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.disk.Disk;
+import org.remora.byzantine.log.disk.OwnState;
 import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
@@ -40,8 +41,8 @@ import org.remora.memory.Value;
  * It is also due when the entries since the last checkpoint reach a size limit (the field {@link
  * #interval}). That limit is {@link Config#checkpointBytes} or the size of the last snapshot,
  * whichever is larger. So the snapshots that the size limit triggers never cost much more than the
- * entries between them. Both triggers depend only on the log, so all replicas make their
- * checkpoints at the same entries.
+ * entries between them. A checked machine may ask for one, too. All triggers depend only on the
+ * log, so all replicas make their checkpoints at the same entries.
  *
  * <p>A replica with a disk learns the size of a snapshot only when another thread has hashed it
  * ({@link States}). Until then it applies entries only as far as that size cannot matter.
@@ -63,6 +64,7 @@ public final class Checkpoints {
   private final Disk disk;
   private final LongConsumer stabilized;
   private final Runnable resumed;
+  private final Divergence divergence;
 
   /**
    * The newest known stable checkpoint, whether or not its state is held here; null if there is
@@ -134,6 +136,7 @@ public final class Checkpoints {
       Decider decider,
       RequestExecutor executor,
       Disk disk,
+      Divergence divergence,
       LongConsumer stabilized,
       Runnable resumed) {
     config = context.config();
@@ -147,6 +150,7 @@ public final class Checkpoints {
     this.decider = decider;
     this.executor = executor;
     this.disk = disk;
+    this.divergence = divergence;
     this.stabilized = stabilized;
     this.resumed = resumed;
     snapshots = new States(context, executor, disk, this::hashed);
@@ -217,10 +221,52 @@ public final class Checkpoints {
 
   /** This process continues from a state of other replicas, and holds no entries. */
   public void installed(Snapshot snapshot) {
-    stableBytes = 0;
+    stableBytes = history.decided().bytes;
     appliedBytes = 0;
     keep(snapshot);
     sized(snapshot);
+  }
+
+  /** The kept state after an entry; null if there is none. */
+  public @Nullable Snapshot state(long index) {
+    return snapshots.get(index);
+  }
+
+  /** Keeps a state from the disk, and signs it again unless it is stable. */
+  public void hold(Snapshot snapshot) {
+    keep(snapshot);
+    if (snapshot.checkpoint.index() > index()) {
+      unsigned.add(new Unsigned(snapshot.checkpoint, 0));
+    }
+  }
+
+  /** This process continues from an own state on its disk. */
+  public void resumed(OwnState own) {
+    snapshots.keepOwn(own);
+    appliedBytes = own.appliedBytes();
+    interval = own.interval();
+  }
+
+  /**
+   * This process continues from the state that an operator has chosen. That state becomes a
+   * checkpoint, because the log may be at its limit. So does the next one, because another state of
+   * this entry may be stable already.
+   */
+  public void taken(Node node) {
+    if (node.index > index()) {
+      snapshots.capture(node);
+    }
+  }
+
+  /** Hashes and compares the states of a replay at once. */
+  public void replayed() {
+    snapshots.hashAll();
+    forget();
+  }
+
+  /** Whether the log cannot grow until another checkpoint is stable. */
+  public boolean isAtLimit() {
+    return history.decided().index >= limit() || !hasRoomAfter(history.decided());
   }
 
   private void sized(Snapshot snapshot) {
@@ -241,12 +287,17 @@ public final class Checkpoints {
   /** This process has applied all entries up to this one. */
   public void applied(Node node) {
     appliedBytes += node.entry.length();
+    if (executor.checks.wantsState()) {
+      disk.owe(node.index);
+    }
     // A process that skips snapshots, below, does not know the intervals. It learns them again at
     // the stable checkpoint.
     boolean isDue =
         node.index % config.checkpointEvery() == 0
             || appliedBytes >= interval
             || node.index == index()
+            || executor.checks.wantsState()
+            || node.index == disk.chosen() + 1
             || node.index == executor.end();
     if (!isDue || status.isStopped()) {
       return;
@@ -293,12 +344,14 @@ public final class Checkpoints {
     snapshots.hashNext();
     signKept();
     offerStable();
+    store();
   }
 
   private void signKept() {
     // The others may discard their entries once this signature makes the checkpoint stable. This
     // process must then be able to make the state again, whenever it crashes.
     while (!unsigned.isEmpty()
+        && !disk.isRecovering()
         && (disk.has(unsigned.element().record) || !rules.checkpointsOnlyKept())) {
       Checkpoint checkpoint = unsigned.remove().checkpoint;
       Signed own = new Signed(checkpoint, proofs.sign(checkpoint));
@@ -324,10 +377,32 @@ public final class Checkpoints {
     }
   }
 
+  /** Gives the disk the state that it is {@linkplain Disk#owed owed}, now or soon. */
+  public void store() {
+    if (disk.owed() > 0) {
+      offerStable();
+      snapshots.captureOwn(history.decided(), appliedBytes, interval, resumed);
+    }
+  }
+
   private void offerStable() {
-    Snapshot own = snapshots.get(index());
-    if (stable == null || (own != null && own.checkpoint.equals(stable))) {
-      disk.offer(own, proof);
+    Snapshot state = snapshots.get(index());
+    if (state != null && !state.checkpoint.equals(stable)) {
+      return;
+    }
+    OwnState own = snapshots.own();
+    if (own != null
+        && (own.index() < history.root().index || (state != null && own.index() <= index()))) {
+      snapshots.keepOwn(null);
+      own = null;
+    }
+    if (own != null && (own.index() >= index() || disk.owed() > 0)) {
+      // A replica that is behind stores no stable state. A correct signer of the newest one has it.
+      Node base = history.decided().upTo(Math.min(index(), own.index()));
+      long last = rules.storesUnstableStates() ? own.index() : base.index;
+      disk.offer(base, state, proof, snapshots.between(base.index, last), own);
+    } else if (stable == null || state != null) {
+      disk.offer(state, proof);
     }
   }
 
@@ -346,7 +421,9 @@ public final class Checkpoints {
       return;
     }
     TreeMap<Long, Signed> known = signed.get(from);
-    known.putIfAbsent(checkpoint.index(), new Signed(checkpoint, signature));
+    // A correct process signs a second state of one entry after an operator has chosen that.
+    known.put(checkpoint.index(), new Signed(checkpoint, signature));
+    divergence.signed(from, checkpoint);
     // A correct process signs at most this many before one becomes stable.
     if (known.size() > config.checkpointsMax()) {
       known.pollFirstEntry();
@@ -461,12 +538,7 @@ public final class Checkpoints {
     due = false;
     Snapshot own = snapshots.get(newest.index());
     if (own != null && !own.checkpoint.equals(newest)) {
-      status.stop(
-          new IllegalStateException(
-              "the state after entry "
-                  + newest.index()
-                  + " differs between this replica and the other replicas: check that the"
-                  + " state machine and its snapshots are deterministic"));
+      divergence.outvoted(own.checkpoint, proof);
       return;
     }
     discardOldStates(newest.index() - 1);
@@ -476,7 +548,6 @@ public final class Checkpoints {
 
   /** Discards the states up to an index that are older than the stable one, and not fetched. */
   private void discardOldStates(long last) {
-
     snapshots.discardBefore(Math.min(last + 1, index()), this::isFetched);
   }
 
@@ -496,6 +567,7 @@ public final class Checkpoints {
   /** The replica has stopped. Frees the room of its states. */
   public void close() {
     snapshots.discardBefore(Long.MAX_VALUE, index -> false);
+    snapshots.keepOwn(null);
   }
 
   /**
@@ -508,7 +580,7 @@ public final class Checkpoints {
     stableBytes = Math.max(stableBytes, node.bytes);
     long bytes = node.bytes - 2 * interval;
     while (node.parent() != null
-        && node.index > index - config.entriesMax()
+        && node.index > Math.max(disk.floor(), index - config.entriesMax())
         && node.parent().bytes >= bytes) {
       node = node.parent();
     }

@@ -68,7 +68,9 @@ public final class StateTransfer extends ChunkFetcher {
    */
   public void begin() {
     Checkpoint newest = stable.get();
-    if (newest != null && newest.index() > history.decided().index) {
+    if (newest != null
+        && newest.index() > history.decided().index
+        && newest.index() >= status.awaitedState()) {
       start();
     }
   }
@@ -161,6 +163,9 @@ public final class StateTransfer extends ChunkFetcher {
    * already appended to them.
    */
   private boolean hasEntries(Checkpoint wanted) {
+    if (status.awaitedState() > 0) {
+      return false; // Its own entries have led this replica to a wrong state.
+    }
     Node node = history.find(wanted.history());
     if (node != null) {
       decider.decide(node);

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.disk.Disk;
+import org.remora.byzantine.log.disk.OwnState;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
@@ -28,7 +29,8 @@ final class States {
   private final Disk disk;
   private final Consumer<Snapshot> listener;
 
-  private record Capture(long index, Value history, Iterator<Value> parts) {}
+  private record Capture(
+      long index, Value history, Iterator<Value> parts, Consumer<Snapshot> taker) {}
 
   /** The captured states that wait to be hashed, by index. */
   private final TreeMap<Long, Capture> waiting = new TreeMap<>();
@@ -37,6 +39,9 @@ final class States {
   private long hashing;
 
   private final TreeMap<Long, Snapshot> kept = new TreeMap<>();
+
+  /** The newest own state, until a stable one replaces it. */
+  private @Nullable OwnState own;
 
   /** No states yet. {@code listener} gets each captured state once it is hashed and kept. */
   States(Context context, RequestExecutor executor, Disk disk, Consumer<Snapshot> listener) {
@@ -49,8 +54,17 @@ final class States {
 
   /** Captures the current state, which is that after a history. */
   void capture(Node node) {
+    capture(
+        node,
+        state -> {
+          keep(state);
+          listener.accept(state);
+        });
+  }
+
+  private void capture(Node node, Consumer<Snapshot> taker) {
     try {
-      waiting.put(node.index, new Capture(node.index, node.hash, executor.capture()));
+      waiting.put(node.index, new Capture(node.index, node.hash, executor.capture(), taker));
     } catch (Throwable thrown) { // user code: without snapshots the log cannot continue
       failed(thrown);
     }
@@ -71,27 +85,69 @@ final class States {
     }
   }
 
+  /** Hashes all captured states on this thread, at the end of a recovery. */
+  void hashAll() {
+    while (!waiting.isEmpty() && !status.isStopped()) {
+      hash(waiting.pollFirstEntry().getValue()).run();
+    }
+  }
+
+  /**
+   * Captures an {@link OwnState} if the disk is owed a newer one. That waits until all checkpoints
+   * are hashed: the disk needs them too, and the interval depends on their sizes.
+   */
+  void captureOwn(Node node, long appliedBytes, long interval, Runnable then) {
+    boolean isOwed = disk.owed() > (own == null ? 0 : own.index()) && disk.owed() <= node.index;
+    if (isOwed
+        && hashing == 0
+        && waiting.isEmpty()
+        && !disk.isRecovering()
+        && !status.isStopped()) {
+      capture(
+          node,
+          state -> {
+            keepOwn(new OwnState(state, appliedBytes, interval));
+            then.run();
+          });
+    }
+  }
+
+  @Nullable OwnState own() {
+    return own;
+  }
+
+  void keepOwn(@Nullable OwnState newer) {
+    if (own != null) {
+      disk.release(own.state());
+    }
+    own = newer;
+  }
+
+  /** The kept states after one entry, up to another. */
+  List<Snapshot> between(long after, long last) {
+    return List.copyOf(kept.subMap(after, false, last, true).values());
+  }
+
   /** Runs on any thread. Returns what remains to be done on the event loop. */
   private Runnable hash(Capture capture) {
     Archive.Staging room = disk.stage();
     try {
       int chunkBytes = context.config().chunkBytes();
       Snapshot state = Snapshot.of(capture.index, capture.history, capture.parts, chunkBytes, room);
-      return () -> hashed(state);
+      return () -> hashed(state, capture.taker);
     } catch (Throwable thrown) { // user code, as above
       room.close();
       return () -> failed(thrown);
     }
   }
 
-  private void hashed(Snapshot state) {
+  private void hashed(Snapshot state, Consumer<Snapshot> taker) {
     hashing = 0;
     if (status.isStopped()) {
       disk.release(state);
       return;
     }
-    keep(state);
-    listener.accept(state);
+    taker.accept(state);
     hashNext();
   }
 

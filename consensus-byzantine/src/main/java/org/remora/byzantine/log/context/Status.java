@@ -25,6 +25,9 @@ public final class Status {
 
   private long certified;
 
+  private boolean stopping;
+  private long awaitedState;
+
   private volatile @Nullable Throwable failure;
 
   private volatile boolean keptItsDisk;
@@ -138,6 +141,31 @@ public final class Status {
       failure = why;
       listener.accept(why);
     }
+  }
+
+  /** This replica will stop soon, and its state must stay as it is. */
+  public void beginToStop() {
+    stopping = true;
+  }
+
+  /** Whether {@link #beginToStop} was called. */
+  public boolean isStopping() {
+    return stopping;
+  }
+
+  /** Applies nothing until it has fetched a state of this entry or a later one; 0 ends the wait. */
+  public void awaitState(long index) {
+    awaitedState = index;
+  }
+
+  /** As set by {@link #awaitState}. */
+  public long awaitedState() {
+    return awaitedState;
+  }
+
+  /** Whether this replica applies entries. */
+  public boolean applies() {
+    return failure == null && !stopping && awaitedState == 0;
   }
 
   /** Whether this replica has stopped for good. */

@@ -1,11 +1,11 @@
 package org.remora.byzantine.log.core;
 
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.catchup.AnswerLimits;
 import org.remora.byzantine.log.catchup.Checkpoints;
 import org.remora.byzantine.log.catchup.CommitVotes;
+import org.remora.byzantine.log.catchup.Divergence;
 import org.remora.byzantine.log.catchup.HistoryFetcher;
 import org.remora.byzantine.log.catchup.StateTransfer;
 import org.remora.byzantine.log.context.Context;
@@ -13,7 +13,6 @@ import org.remora.byzantine.log.context.Peers;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.disk.Rejoining;
-import org.remora.byzantine.log.disk.Replay;
 import org.remora.byzantine.log.epoch.EarlyMessages;
 import org.remora.byzantine.log.epoch.Epoch;
 import org.remora.byzantine.log.epoch.EpochTimer;
@@ -24,6 +23,7 @@ import org.remora.byzantine.log.format.Checkpoint;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.Message;
 import org.remora.byzantine.log.format.Message.Kind;
+import org.remora.byzantine.log.format.Note;
 import org.remora.byzantine.log.format.Request;
 import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.memory.CertificateWriter;
@@ -44,17 +44,19 @@ import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.crash.log.StateMachine;
 import org.remora.memory.Archive;
+import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessContext;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * One replica of a Byzantine log. This class makes the parts and connects them: it passes each
  * message to its part, and each decision, new epoch and installed state to all parts that it
- * concerns. No part knows this class. Its fields are open only to the facade, the liars and tests.
- * Up to f replicas may be Byzantine.
+ * concerns. Only {@link Lifecycle} knows this class. Its fields are open only to the facade, the
+ * liars and tests. Up to f replicas may be Byzantine.
  *
  * <p>The leader and the other replicas decide by different rules:
  *
@@ -133,6 +135,12 @@ public final class Core {
   /** The timeout, as it has adapted to the machines. */
   public final Timeout timeout;
 
+  /** Compares outcomes and states. */
+  public final Divergence divergence;
+
+  /** The start from the disk, and the clean stop. */
+  public final Lifecycle lifecycle;
+
   private final EpochTimer timer;
   private final Pace pace;
   private final AnswerLimits answers;
@@ -153,14 +161,11 @@ public final class Core {
 
   private Epoch epoch;
 
-  /** Whether the disk had entries or a state at the start. */
-  private boolean hasRecovered;
+  /** The highest epoch that was reached while this replica has waited for a state. */
+  private long postponed;
 
   /** A decided history whose entries wait until a state is hashed; null if none does. */
   private @Nullable Node deferred;
-
-  /** The state with which the log begins; null if there is none, and once it was restored. */
-  private RequestExecutor.@Nullable Predecessor beginning;
 
   /**
    * Makes the parts, each from those before it. They do nothing until {@link #begin}.
@@ -177,7 +182,7 @@ public final class Core {
       Archive archive,
       Failures failures,
       RequestExecutor.@Nullable Predecessor beginning) {
-    this.beginning = beginning;
+
     this.machine = machine;
     Decider decider = this::decide;
     history = new History(identity);
@@ -188,12 +193,16 @@ public final class Core {
     context.proofs().useTable(executor::knows);
     disk = new Disk(context, history, archive, this::kept);
     rejoining = new Rejoining(context, history, disk);
+    answers = new AnswerLimits(context);
+    divergence =
+        new Divergence(context, history, executor, disk, archive, answers, this::checkpoints);
     checkpoints =
-        new Checkpoints(context, history, decider, executor, disk, this::stabilized, this::resume);
+        new Checkpoints(
+            context, history, decider, executor, disk, divergence, this::stabilized, this::resume);
     transfer =
         new StateTransfer(
             context, history, decider, checkpoints::stable, disk::stage, this::install);
-    answers = new AnswerLimits(context);
+
     votes = new EpochVotes(context, new SignedWishes(context, disk), this::enter);
     context
         .memories()
@@ -204,7 +213,8 @@ public final class Core {
     requests = new RequestPool(context, executor, failures, new Waiting());
     pace = new Pace(context, history, disk, mark);
     reads = new Reads(context, history, executor, requests, failures, pace::limitNanos);
-    feed = new LearnerFeed(context, history, executor, checkpoints, reads, answers, mark::shown);
+    feed =
+        new LearnerFeed(context, history, executor, checkpoints, disk, reads, answers, mark::shown);
     clients = new Clients(context, executor, requests, reads, feed, checkpoints::finalPart);
     timeout = new Timeout(context);
     timer =
@@ -236,6 +246,11 @@ public final class Core {
             pace,
             requests::take);
     epoch = new Epoch(context, parts);
+    lifecycle = new Lifecycle(this, archive, rejoining, beginning);
+  }
+
+  private Checkpoints checkpoints() {
+    return checkpoints;
   }
 
   private final class Results implements RequestExecutor.Listener {
@@ -328,6 +343,7 @@ public final class Core {
     @Override
     public void expired() {
       votes.timedOut();
+      divergence.stall();
       boolean lacksState = executor.lastApplied() == 0 && status.certified() > 0;
       if (lacksState && ++timeoutsWithoutState == TIMEOUTS_BEFORE_WARNING) {
         LOG.warn("replica {} makes no progress: {}", context.self(), missingEntries());
@@ -356,27 +372,11 @@ public final class Core {
     }
   }
 
-  private final class Recovered implements Replay.Listener {
-    @Override
-    public void install(Snapshot snapshot) {
-      Core.this.install(snapshot);
-    }
-
-    @Override
-    public void stable(Value proof) {
-      checkpoints.found(proof);
-    }
-
-    @Override
-    public void decide(Node node) {
-      Core.this.decide(node);
-    }
-  }
-
   private void kept() {
     votes.kept();
     epoch.kept();
     checkpoints.kept();
+    lifecycle.stored();
     rejoining.check(mark.shown());
     observer.run();
   }
@@ -388,7 +388,9 @@ public final class Core {
       decide(node);
     }
     checkpoints.forget();
+    checkpoints.store();
     epoch.decided();
+    lifecycle.stored();
   }
 
   private void stabilized(long index) {
@@ -438,6 +440,11 @@ public final class Core {
 
   /** Describes the entries that this replica misses, for an operator. */
   public String missingEntries() {
+    if (status.awaitedState() > 0) {
+      return "it follows the others, and waits for a stable state from entry "
+          + status.awaitedState()
+          + " on";
+    }
     long applied = executor.lastApplied();
     return "it waits for other replicas to send the entries after "
         + applied
@@ -455,17 +462,11 @@ public final class Core {
   public void begin() {
     // First, because messages pile up without a receiver, even if this replica has stopped.
     peers.onReceive(this::received);
-    RequestExecutor.Predecessor before = beginning;
-    beginning = null;
-    if (before != null && !isDone(() -> executor.succeed(before))) {
-      return;
-    }
     requests.begin();
-    disk.recover(new Recovered());
+    lifecycle.recover();
     if (status.isStopped()) {
       return;
     }
-    hasRecovered = history.size() > 1 || history.decided().index > 0;
     if (disk.isComplete()) {
       status.keptItsDisk();
     }
@@ -475,36 +476,7 @@ public final class Core {
     }
     checkpoints.kept();
     timer.entered();
-    votes.findEpoch(this::found);
-  }
-
-  /** No earlier run of this process has signed anything in a higher epoch than this one. */
-  private void found(long highest) {
-    if (status.isStopped()) {
-      return;
-    }
-    if (highest == 0 && hasRecovered && context.rules().forgoesEarlierEpochs()) {
-      // Epoch 1 would begin again with the empty history, and could decide other entries.
-      status.stop(
-          new IllegalStateException(
-              "the store of replica "
-                  + context.self()
-                  + " has entries of this log, but the memories know nothing of it. Start the"
-                  + " memories with their stores. If those are lost, run 'remora client backup FILE"
-                  + " --from-stores', and restore that backup into a new group"));
-      return;
-    }
-    status.signedUpTo(highest);
-    rejoining.found(highest);
-    // This run signs nothing in that epoch, so it need not wait for a timeout.
-    boolean leaves = disk.exists() && highest > 0;
-    votes.want(leaves ? highest + 1 : Math.max(1, highest));
-    epoch.maySign();
-    if (leaves && context.sets().actives(highest).contains(context.self())) {
-      // The others leave the epoch only if something waits. An idle log must not stay without a
-      // signer, and this replica has rejoined only in the next epoch.
-      requests.append(Value.BOTTOM, new CompletableFuture<>());
-    }
+    lifecycle.join();
   }
 
   /**
@@ -513,6 +485,9 @@ public final class Core {
    */
   private void enter(long number) {
     if (number <= status.epoch() || status.isStopped()) {
+      return;
+    } else if (status.awaitedState() > 0) {
+      postponed = Math.max(postponed, number);
       return;
     }
     epoch.leave();
@@ -582,7 +557,7 @@ public final class Core {
       case CHECKPOINT -> checkpoints.signed(from, message);
       case STABLE -> checkpoints.shown(from, message.body());
       case FETCH -> answers.serve(from, () -> checkpoints.serve(from, message));
-      case CHUNK -> transfer.received(from, message);
+      case CHUNK -> chunk(from, message);
       case INPUT, START, PROPOSE, SIGNED -> {
         if (message.epoch() == status.epoch()) {
           epoch.received(from, message);
@@ -593,10 +568,29 @@ public final class Core {
     }
   }
 
+  private void chunk(int from, Message message) {
+    Note note = Note.in(message);
+    if (note == null) {
+      transfer.received(from, message);
+      return;
+    }
+    try {
+      ValueReader body = new ValueReader(message.body());
+      if (note == Note.NEEDS_STATE) {
+        checkpoints.show(from);
+        lifecycle.fillUntil(Math.min(body.takeLong(), history.decided().index + 1));
+      } else if (from != context.self()) {
+        divergence.received(from, note, body);
+      }
+    } catch (MalformedValueException garbage) {
+      peers.guilty(from, Finding.Guilt.MALFORMED_MESSAGE);
+    }
+  }
+
   /** Decides a history: applies its new entries, and notifies the other processes. */
-  private void decide(Node node) {
+  void decide(Node node) {
     Node decided = history.decided();
-    if (node.index <= decided.index || status.isStopped()) {
+    if (node.index <= decided.index || !status.applies()) {
       return;
     }
     if (!node.continues(decided)) {
@@ -613,13 +607,14 @@ public final class Core {
     }
     disk.decided(last);
     for (Node entry : last.since(decided)) {
-      if (!checkpoints.mayApply(entry)) {
+      if (!status.applies() || !checkpoints.mayApply(entry)) {
         deferred = last;
         break;
       }
       history.decide(entry);
       executor.apply(entry.index, entry.entry);
       if (!status.isStopped()) {
+        divergence.applied(entry);
         checkpoints.applied(entry);
       }
       if (status.isStopped()) {
@@ -628,6 +623,7 @@ public final class Core {
       afterEntry.run();
     }
     checkpoints.forget();
+    checkpoints.store();
     fetcher.decided();
     reads.decided();
     feed.decided();
@@ -645,12 +641,23 @@ public final class Core {
   }
 
   /** Installs the snapshot of a stable checkpoint that is ahead of this process. */
-  private void install(Snapshot snapshot) {
-    if (!isDone(() -> executor.restore(snapshot))) {
+  void install(Snapshot snapshot) {
+    if (status.isStopping()) {
+      disk.release(snapshot);
+      return;
+    } else if (!lifecycle.restores(() -> executor.restore(snapshot))) {
       return;
     }
     Checkpoint checkpoint = snapshot.checkpoint;
-    history.restart(checkpoint.index(), checkpoint.history());
+    Node held = history.find(checkpoint.history());
+    if (held == null) {
+      history.restart(checkpoint.index(), checkpoint.history());
+    } else {
+      history.skipTo(held); // The entries after it may be signed.
+      history.forget(held.index);
+    }
+    boolean wasAwaited = status.awaitedState() > 0;
+    status.awaitState(0);
     deferred = null;
     disk.installed(snapshot);
     checkpoints.installed(snapshot);
@@ -667,17 +674,9 @@ public final class Core {
     reads.decided();
     feed.decided();
     epoch.decided();
-  }
-
-  /** Restores a state; false if the state machine has thrown. Then this replica stops. */
-  private boolean isDone(Runnable restoring) {
-    try {
-      restoring.run();
-      return true;
-    } catch (Throwable thrown) { // user code: the state is unknown after an exception
-      status.stop(
-          new IllegalStateException("the state machine failed to restore a snapshot", thrown));
-      return false;
+    if (wasAwaited) {
+      enter(postponed);
+      lifecycle.join();
     }
   }
 }

@@ -36,7 +36,7 @@ public final class Invariants {
 
   /** Checks the replica. Returns the first invariant that was ever found broken, or null. */
   public @Nullable String check() {
-    if (violation == null && !core.status.isStopped()) {
+    if (violation == null && core.status.applies()) {
       checkLog();
       checkCheckpoints();
       checkEpoch();

@@ -83,10 +83,31 @@ public final class Disk {
 
   private long stateBytes;
 
-  /** The state that the archive may be reading, and whether it is to be closed afterwards. */
-  private @Nullable Snapshot writing;
+  /** The entry of the newest stored state, own or stable, and the entry that it must reach. */
+  private long storedIndex;
 
-  private boolean closesWriting;
+  private long owedIndex;
+  private long chosen = -1;
+  private long floor;
+
+  /** The format that this run needs, and whether the archive has an older one. */
+  private int version = 1;
+
+  private boolean outdated;
+
+  /** Whether the last snapshot has an own state. */
+  private boolean hasOwn;
+
+  /** Whether the next state carries out the archive's resolution. */
+  private boolean resolving;
+
+  /** Whether the archive completes its snapshot after the replica has stopped. */
+  private boolean finishes;
+
+  /** The states that the archive may be reading, and those to be closed afterwards. */
+  private final List<Snapshot> writing = new ArrayList<>();
+
+  private final List<Snapshot> released = new ArrayList<>();
   private long writingNumber;
 
   /** The last snapshot whose parts the archive has taken completely. Set on another thread. */
@@ -126,15 +147,24 @@ public final class Disk {
     return recovering;
   }
 
-  /** Hands over what the previous run has left. If that cannot be used, the replica stops. */
-  public void recover(Replay.Listener replica) {
+  /**
+   * Hands over what the previous run has left. If that cannot be used, the replica stops.
+   *
+   * @param checked whether this run will store outcomes
+   */
+  public void recover(Replay.Listener replica, boolean checked) {
     if (!exists()) {
       return;
     }
     Replay replay = new Replay(context, history, archive, replica);
     recovering = true;
+    resolving = archive.resolution().isPresent();
+    version = checked ? Records.VERSION : 1;
     try {
       last = archive.recover(replay);
+
+      outdated = last > 0 && replay.version() < version;
+      replay.end();
     } catch (Snapshot.NoRoomException full) {
       status.stop(full);
     } catch (RuntimeException unusable) { // wrong contents, or a failed read
@@ -158,10 +188,13 @@ public final class Disk {
     archive.onKept(() -> process.execute(this::look));
     archive.onSlow(this::slow);
     if (last == 0) {
-      write(Records.head(history.identity(), context.self()));
+      write(Records.head(version, history.identity(), context.self()));
     } else if (!archive.isWhole() && archive.wantsSnapshot()) {
       // A killed process leaves records that can be read, although they were never forced.
       openGap(true);
+    }
+    if (resolving) {
+      openGap(true); // Later records continue a state that the disk lacks.
     }
     for (String damage : archive.damage()) {
       LOG.warn("replica {} counts as faulty until it has rejoined: {}", context.self(), damage);
@@ -204,6 +237,67 @@ public final class Disk {
     }
   }
 
+  /** Notes the outcomes of an entry that was just applied. */
+  public void applied(Node node) {
+    write(Records.outcomes(node));
+    // Without a state, a program with other initial values would give another past.
+    // After a replay, the disk may lack outcomes.
+    if (recovering || ((storedIndex == 0 || outdated) && owedIndex == 0)) {
+      owe(node.index);
+    }
+  }
+
+  /** The disk is to get a state of this entry or a later one, even if no snapshot is due. */
+  public void owe(long index) {
+    owedIndex = exists() ? Math.max(owedIndex, index) : 0;
+  }
+
+  /** The entry of {@link #owe} until such a state was given to the archive; else 0. */
+  public long owed() {
+    return owedIndex > storedIndex ? owedIndex : 0;
+  }
+
+  /** The replica is closing. The disk is to get its last state, unless it never had a command. */
+  public void oweLast() {
+    if (storedIndex > 0 || owedIndex > 0) {
+      owe(history.decided().index);
+    }
+  }
+
+  /** Makes the archive complete its last snapshot when it is closed. */
+  public void finish() {
+    finishes = true;
+    archive.finishSnapshot();
+  }
+
+  /**
+   * A state before this entry may be from the time before an operator has chosen one, so no other
+   * process may continue from it. 0 if there is no such entry.
+   */
+  public long floor() {
+    return floor;
+  }
+
+  /** The entry of the state that an operator has chosen; −1 if there is none. */
+  public long chosen() {
+    return chosen;
+  }
+
+  /** Sets {@link #chosen} and {@link #floor}. The next snapshot stores them. */
+  public void chose(long index, long newFloor) {
+    chosen = index;
+    floor = newFloor;
+  }
+
+  /** The replica continues from an own state on this disk. */
+  public void resumed(OwnState own) {
+    decided = history.decided();
+    stateIndex = history.root().index;
+    storedIndex = own.index();
+    hasOwn = true;
+    stateBytes = own.state().bytes();
+  }
+
   /** Notes the proof of a newer stable checkpoint. It lets a restart discard older entries. */
   public void stable(Value proven) {
     proof = proven;
@@ -242,6 +336,7 @@ public final class Disk {
     decided = history.decided();
     stateIndex = snapshot.checkpoint.index();
     stateBytes = snapshot.bytes();
+    storedIndex = recovering ? stateIndex : storedIndex;
     // Later records continue a state that the disk lacks. Alone they could not be read again.
     if (exists() && !recovering && rules.keepsInstalled()) {
       openGap(true);
@@ -297,21 +392,38 @@ public final class Disk {
    * @param proven the proof of that checkpoint
    */
   public void offer(@Nullable Snapshot state, Value proven) {
-    if (!exists() || recovering || status.isStopped()) {
+    Value base = state == null ? history.identity() : state.checkpoint.history();
+    offer(history.find(base), state, proven, List.of(), null);
+  }
+
+  /**
+   * As the other method, with a later state of this replica.
+   *
+   * @param base the history of {@code state}; without one, a prefix of that of {@code own}
+   * @param unstable the states of the checkpoints in between, which the next run cannot make again
+   */
+  public void offer(
+      @Nullable Node base,
+      @Nullable Snapshot state,
+      Value proven,
+      List<Snapshot> unstable,
+      @Nullable OwnState own) {
+    if (!exists() || recovering || status.isStopped() || base == null || base.index < stateIndex) {
       return;
     }
-    Node base = history.find(state == null ? history.identity() : state.checkpoint.history());
+    long newest = own == null ? base.index : own.index();
+    boolean isOwed = owed() > 0 && newest >= owedIndex;
     boolean closesGap = hasGap() && (urgent || kept >= last);
-    if (base == null || base.index < stateIndex || !(closesGap || archive.wantsSnapshot())) {
+    // A backup from the stores trusts only stable states, so the next one follows an own state.
+    boolean proves = hasOwn && state != null && base.index > stateIndex;
+    boolean isDue = closesGap || proves || archive.wantsSnapshot();
+    if (!isOwed && (resolving || newest < storedIndex || !isDue)) {
       return;
     }
-    List<Iterator<Value>> parts = new ArrayList<>();
-    parts.add(List.of(Records.head(history.identity(), context.self())).iterator());
-    if (state != null) {
-      parts.add(List.of(Records.state(state.checkpoint, proven)).iterator());
-      parts.add(IntStream.range(0, state.checkpoint.chunks()).mapToObj(state::chunk).iterator());
-    }
-    parts.add(recordsAfter(base).iterator());
+    List<Snapshot> abandoned = List.copyOf(released);
+    released.clear();
+    writing.clear();
+    List<Iterator<Value>> parts = contents(base, state, proven, unstable, own);
     if (!hasGap()) {
       write(Records.complete(complete)); // Two snapshots must not have the same number.
     }
@@ -321,16 +433,55 @@ public final class Disk {
     probe = 0;
     bytesSinceProbe = 0;
     stateIndex = base.index;
-    stateBytes = state == null ? 0 : state.bytes();
+    storedIndex = newest;
+    hasOwn = own != null;
+    outdated = false;
+    stateBytes = writing.stream().mapToLong(Snapshot::bytes).sum();
     archive.snapshot(number, Parts.concat(parts));
     archive.hurry();
-    Snapshot before = writing;
-    if (before != null && closesWriting) {
-      archive.offload(before::close); // The archive abandons that snapshot.
-    }
-    writing = state;
+    abandoned.forEach(each -> archive.offload(each::close));
     writingNumber = number;
-    closesWriting = false;
+    if (resolving) {
+      resolving = false;
+      archive.resolved();
+    }
+  }
+
+  private List<Iterator<Value>> contents(
+      Node base,
+      @Nullable Snapshot state,
+      Value proven,
+      List<Snapshot> unstable,
+      @Nullable OwnState own) {
+    List<Iterator<Value>> parts = new ArrayList<>();
+    int needed = own != null || floor > base.index ? Records.VERSION : version;
+    parts.add(List.of(Records.head(needed, history.identity(), context.self())).iterator());
+    if (own != null) {
+      parts.add(List.of(Records.root(base)).iterator());
+    }
+    if (state != null) {
+      parts.add(withChunks(Records.state(state.checkpoint, proven), state));
+    }
+    long applied = own == null ? base.index : own.index();
+    if (own != null) {
+      // Other replicas may need these entries, although this one will not apply them again.
+      parts.add(
+          history.decided().upTo(applied).since(base).stream()
+              .map(Records::entry)
+              .toList()
+              .iterator());
+      unstable.forEach(each -> parts.add(withChunks(Records.unstable(each.checkpoint), each)));
+      parts.add(withChunks(Records.own(own), own.state()));
+    }
+    parts.add(recordsAfter(base, applied).iterator());
+    return parts;
+  }
+
+  private Iterator<Value> withChunks(Value record, Snapshot state) {
+    writing.add(state);
+    return IntStream.range(-1, state.checkpoint.chunks())
+        .mapToObj(chunk -> chunk < 0 ? record : state.chunk(chunk))
+        .iterator();
   }
 
   /** The archive takes the last part of a snapshot, on its own thread. */
@@ -339,18 +490,24 @@ public final class Disk {
     return part;
   }
 
-  /** The records that restore everything after a state. */
-  private List<Value> recordsAfter(Node base) {
+  /** The records that restore everything after the state of entry {@code applied}. */
+  private List<Value> recordsAfter(Node base, long applied) {
     List<Value> records = new ArrayList<>();
     records.add(Records.stable(proof));
     if (wishes.length() > 0) {
       records.add(Records.wishes(wishes));
     }
+    if (floor > base.index) {
+      records.add(Records.chosen(chosen, floor));
+    }
     for (Node node : history.held()) {
       // An undecided entry may be certified, and this replica may be its only correct signer.
       boolean needed = node.index <= decided.index || rules.keepsSignedTail();
-      if (node.index > base.index && node.record > 0 && needed) {
+      if (node.index > applied && node.record > 0 && needed) {
         records.add(Records.entry(node));
+        if (node.outcomes.length() > 0) {
+          records.add(Records.outcomes(node));
+        }
       }
     }
     if (decided.index > base.index) {
@@ -371,17 +528,17 @@ public final class Disk {
 
   /** Frees the room of a state that is no longer served, once the archive has read it. */
   public void release(Snapshot state) {
-    if (state.equals(writing)) {
-      closesWriting = true;
+    if (writing.remove(state)) {
+      released.add(state);
     } else if (exists()) {
       archive.offload(state::close); // Freeing a large file takes long.
     }
-    Snapshot written = writing;
+
     // The archive completes a snapshot that closes a gap even after a stop, and frees its state.
-    boolean isNeeded = taken < writingNumber && (!status.isStopped() || kept < gapEnd);
-    if (written != null && closesWriting && !isNeeded) {
-      writing = null;
-      archive.offload(written::close);
+    boolean isNeeded = taken < writingNumber && (!status.isStopped() || kept < gapEnd || finishes);
+    if (!isNeeded) {
+      released.forEach(each -> archive.offload(each::close));
+      released.clear();
     }
   }
 

@@ -54,16 +54,16 @@ public final class LastEntry implements Archive.Recovery {
       begun = true;
       if (kind != Records.HEAD) {
         decided = -1;
-      } else if (reader.takeInt() != Records.VERSION) {
+      } else if (reader.takeInt() > Records.VERSION) {
         throw new MalformedValueException("its records have the format of a later release");
       } else {
         indices.put(reader.takeValue(), 0L);
       }
-    } else if (kind == Records.STATE) {
-      Checkpoint checkpoint = Checkpoint.decode(reader.takeValue());
-      if (checkpoint == null) {
-        throw new MalformedValueException("its snapshot has no checkpoint");
-      }
+    } else if (kind == Records.ROOT) {
+      decided = reader.takeLong();
+      indices.put(reader.takeValue(), decided);
+    } else if (Records.hasChunks(kind)) {
+      Checkpoint checkpoint = Records.checkpoint(reader);
       decided = checkpoint.index();
       indices.put(checkpoint.history(), decided);
       return checkpoint.chunks();

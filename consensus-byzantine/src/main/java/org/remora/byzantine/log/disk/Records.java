@@ -14,10 +14,13 @@ import org.remora.memory.ValueWriter;
  *
  * <p>The parts of a snapshot are records, too: {@link #HEAD}; unless no checkpoint is stable yet,
  * {@link #STATE} and its chunks; then the records that describe everything after that state.
+ *
+ * <p>A snapshot with an {@link OwnState} has {@link #ROOT} after its head, and {@link #UNSTABLE}
+ * and {@link #OWN} after its entries. It lacks {@link #STATE} if the replica did.
  */
 final class Records {
-  /** The version of this format. */
-  static final int VERSION = 1;
+  /** The newest version of this format. Version 1 lacks the kinds from {@link #OUTCOMES} on. */
+  static final int VERSION = 2;
 
   /** The version, the log and the replica. */
   static final int HEAD = 'B';
@@ -40,12 +43,27 @@ final class Records {
   /** Signed wishes for an epoch. Only in logs whose memories may lie. */
   static final int WISHES = 6;
 
+  /** The hash of a history, and the outcomes of its last entry. */
+  static final int OUTCOMES = 7;
+
+  /** The index and the hash of the history that the entries continue. {@link #OWN} follows. */
+  static final int ROOT = 8;
+
+  /** A checkpoint of this replica that was not stable yet. Its chunks follow. */
+  static final int UNSTABLE = 9;
+
+  /** The checkpoint and the two numbers of an {@link OwnState}. Its chunks follow. */
+  static final int OWN = 10;
+
+  /** The two indexes of {@link Disk#chose}. */
+  static final int CHOSEN = 11;
+
   private Records() {}
 
-  static Value head(Value identity, int replica) {
+  static Value head(int version, Value identity, int replica) {
     return new ValueWriter()
         .putByte(HEAD)
-        .putInt(VERSION)
+        .putInt(version)
         .putValue(identity)
         .putInt(replica)
         .toValue();
@@ -57,9 +75,9 @@ final class Records {
       throw new MalformedValueException("it was not written by a Byzantine log");
     }
     int version = reader.takeInt();
-    if (version != VERSION) {
+    if (version < 1 || version > VERSION) {
       throw new MalformedValueException(
-          "it has format " + version + ", and this release reads format " + VERSION);
+          "it has format " + version + ", and this release reads formats 1 to " + VERSION);
     }
     if (!reader.takeValue().equals(identity)) {
       throw new MalformedValueException(
@@ -70,6 +88,45 @@ final class Records {
 
   static Value state(Checkpoint checkpoint, Value proof) {
     return of(STATE, checkpoint.encode(), proof);
+  }
+
+  /** Whether a record begins with a checkpoint, and is followed by its chunks. */
+  static boolean hasChunks(int kind) {
+    return kind == STATE || kind == UNSTABLE || kind == OWN;
+  }
+
+  /** Reads the checkpoint of such a record. */
+  static Checkpoint checkpoint(ValueReader reader) {
+    Checkpoint checkpoint = Checkpoint.decode(reader.takeValue());
+    if (checkpoint == null) {
+      throw new MalformedValueException("its snapshot has no checkpoint");
+    }
+    return checkpoint;
+  }
+
+  static Value root(Node node) {
+    return new ValueWriter().putByte(ROOT).putLong(node.index).putValue(node.hash).toValue();
+  }
+
+  static Value unstable(Checkpoint checkpoint) {
+    return new ValueWriter().putByte(UNSTABLE).putValue(checkpoint.encode()).toValue();
+  }
+
+  static Value own(OwnState own) {
+    return new ValueWriter()
+        .putByte(OWN)
+        .putValue(own.state().checkpoint.encode())
+        .putLong(own.appliedBytes())
+        .putLong(own.interval())
+        .toValue();
+  }
+
+  static Value outcomes(Node node) {
+    return of(OUTCOMES, node.hash, node.outcomes);
+  }
+
+  static Value chosen(long index, long floor) {
+    return new ValueWriter().putByte(CHOSEN).putLong(index).putLong(floor).toValue();
   }
 
   static Value entry(Node node) {

@@ -16,6 +16,9 @@ import org.remora.memory.ValueReader;
  * is checked against its proof, and an entry is applied only if a later note names its hash. So
  * changed bytes never reach the state machine. Contents that cannot be right cause a {@link
  * MalformedValueException}.
+ *
+ * <p>If the archive has a {@linkplain Archive#resolution resolution}, its states and outcomes do
+ * not count. The replica then only gets the entries, and applies none.
  */
 public final class Replay implements Archive.Recovery {
   /** The parts of the replica that take what was found. */
@@ -28,12 +31,35 @@ public final class Replay implements Archive.Recovery {
 
     /** A history is decided. */
     void decide(Node node);
+
+    /** The state of a checkpoint is held, but a later one will be restored. */
+    void hold(Snapshot snapshot);
+
+    /** Restores the replica's own state, whose history is decided. */
+    void resume(OwnState own);
+
+    /** An earlier run has got these outcomes from an entry. */
+    void outcomes(Node node, Value stored);
+
+    /** As {@link Disk#chose}. */
+    void chosen(long index, long floor);
+
+    /** All is read, and nothing is written yet. {@code decided} is the last noted decision. */
+    void end(Node decided);
   }
 
   private final Context context;
   private final History history;
   private final Archive archive;
   private final Listener listener;
+  private final boolean resolves;
+  private Node decided;
+  private Value proof = Value.EMPTY;
+
+  /** Whether an own state follows, which replaces the stable one. */
+  private boolean awaitsOwn;
+
+  private int version;
   private boolean begun;
   private boolean complete;
   private Value wishes = Value.EMPTY;
@@ -43,6 +69,26 @@ public final class Replay implements Archive.Recovery {
     this.history = history;
     this.archive = archive;
     this.listener = listener;
+    resolves = archive.resolution().isPresent();
+    decided = history.decided();
+  }
+
+  /** The format of the archive; 0 if it is empty. */
+  int version() {
+    return version;
+  }
+
+  /** The archive has handed over everything. */
+  void end() {
+    if (resolves) {
+      listener.stable(proof);
+    }
+    if (context.status().isStopped()) {
+      return;
+    } else if (awaitsOwn) {
+      throw new MalformedValueException("its snapshot lacks the replica's state");
+    }
+    listener.end(decided.index > history.decided().index ? decided : history.decided());
   }
 
   /** The last note of the kind {@link Records#COMPLETE}; false if there was none. */
@@ -59,8 +105,8 @@ public final class Replay implements Archive.Recovery {
   public void snapshot(long number, Iterator<Value> parts) {
     while (parts.hasNext()) {
       Value part = parts.next();
-      if (begun && part.length() > 0 && part.byteAt(0) == Records.STATE) {
-        state(new ValueReader(part.slice(1, part.length() - 1)), parts);
+      if (begun && part.length() > 0 && Records.hasChunks(part.byteAt(0))) {
+        state(new ValueReader(part), parts);
       } else {
         record(number, part);
       }
@@ -68,13 +114,44 @@ public final class Replay implements Archive.Recovery {
   }
 
   private void state(ValueReader reader, Iterator<Value> parts) {
-    Checkpoint checkpoint = Checkpoint.decode(reader.takeValue());
-    Value proof = reader.takeValue();
-    if (checkpoint == null
-        || (context.rules().replacesByStableOnly()
-            && !checkpoint.equals(context.proofs().stable(proof)))) {
-      throw new MalformedValueException("the signatures of its snapshot are invalid");
+    int kind = reader.takeByte();
+    Checkpoint checkpoint = Records.checkpoint(reader);
+    if (kind == Records.STATE) {
+      proof = reader.takeValue();
+      if (context.rules().replacesByStableOnly()
+          && !checkpoint.equals(context.proofs().stable(proof))) {
+        throw new MalformedValueException("the signatures of its snapshot are invalid");
+      }
     }
+    Snapshot snapshot = chunks(checkpoint, parts);
+    awaitsOwn &= kind != Records.OWN;
+    if (resolves) {
+      archive.offload(snapshot::close);
+      if (kind == Records.STATE) {
+        history.restart(checkpoint.index(), checkpoint.history());
+      }
+    } else if (kind == Records.OWN) {
+      history.skipTo(named(checkpoint.history(), "its snapshot"));
+      listener.resume(new OwnState(snapshot, reader.takeLong(), reader.takeLong()));
+    } else {
+      listener.stable(proof);
+      if (awaitsOwn) {
+        listener.hold(snapshot);
+      } else {
+        listener.install(snapshot);
+      }
+    }
+  }
+
+  private Node named(Value hash, String where) {
+    Node node = history.find(hash);
+    if (node == null) {
+      throw new MalformedValueException(where + " names entries that are missing");
+    }
+    return node;
+  }
+
+  private Snapshot chunks(Checkpoint checkpoint, Iterator<Value> parts) {
     Snapshot.Builder chunks = new Snapshot.Builder(archive.stage());
     int count = 0;
     for (; count < checkpoint.chunks() && parts.hasNext(); count++) {
@@ -85,8 +162,7 @@ public final class Replay implements Archive.Recovery {
       chunks.close();
       throw new MalformedValueException("its snapshot is not the state that the replicas signed");
     }
-    listener.stable(proof);
-    listener.install(snapshot);
+    return snapshot;
   }
 
   @Override
@@ -98,6 +174,7 @@ public final class Replay implements Archive.Recovery {
     int kind = reader.takeByte();
     if (!begun) {
       head(kind, reader);
+      version = new ValueReader(record.slice(1, Integer.BYTES)).takeInt();
       return;
     }
     switch (kind) {
@@ -114,13 +191,30 @@ public final class Replay implements Archive.Recovery {
         }
       }
       case Records.DECIDED -> {
-        Node node = history.find(reader.takeValue());
-        if (node == null) {
-          throw new MalformedValueException("record " + number + " names entries that are missing");
+        decided = named(reader.takeValue(), "record " + number);
+        if (!resolves) {
+          listener.decide(decided);
         }
-        listener.decide(node);
       }
-      case Records.STABLE -> listener.stable(reader.takeValue());
+      case Records.STABLE -> {
+        proof = reader.takeValue();
+        if (!resolves) {
+          listener.stable(proof);
+        }
+      }
+      case Records.OUTCOMES -> {
+        // An entry that is no longer held lies before a stable checkpoint, which is compared.
+        Node node = history.find(reader.takeValue());
+        Value stored = reader.takeValue();
+        if (node != null && !resolves) {
+          listener.outcomes(node, stored);
+        }
+      }
+      case Records.ROOT -> {
+        history.restart(reader.takeLong(), reader.takeValue());
+        awaitsOwn = true;
+      }
+      case Records.CHOSEN -> listener.chosen(reader.takeLong(), reader.takeLong());
       case Records.WISHES -> wishes = reader.takeValue();
       case Records.COMPLETE -> complete = reader.takeByte() == 1;
       default -> throw new MalformedValueException("record " + number + " is of an unknown kind");

@@ -106,6 +106,13 @@ public final class StoredHistories implements Archive.Recovery {
     } else if (kind == Records.STATE) {
       reader.takeValue(); // The proof names the checkpoint, too.
       takeState(proofs.stable(reader.takeValue()), following);
+    } else if (Records.hasChunks(kind)) {
+      // No other replica has signed this state.
+      for (int left = Records.checkpoint(reader).chunks();
+          left > 0 && following.hasNext();
+          left--) {
+        following.next();
+      }
     } else if (kind == Records.ENTRY) {
       Link parent = byHash.get(reader.takeValue());
       if (parent != null) {

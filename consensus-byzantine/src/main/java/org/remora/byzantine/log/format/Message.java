@@ -67,7 +67,7 @@ public record Message(Kind kind, long epoch, long index, Value hash, Value body,
     FETCH(12),
     /**
      * Answers {@link #FETCH}: {@code body} is the chunk; empty if the sender does not keep that
-     * state.
+     * state. With the index 0 it carries a {@link Note}.
      */
     CHUNK(13);
 

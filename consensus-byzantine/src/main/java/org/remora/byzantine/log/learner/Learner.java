@@ -119,6 +119,7 @@ public final class Learner {
     int commandBytes = config.commandBytes() - proofs.keyBytes();
     Exchanges exchanges = new Exchanges(config, clock, carrier, rules, commandBytes);
     executor = new RequestExecutor(config, rules, process.signer(), machine, new Results());
+    executor.checks.amongLiars();
     submissions = new Submissions(config, clock, rules, exchanges, this::rejected);
     sources = new Sources(config, clock, carrier, needed, this::rejected, submissions::resend);
     reports = new Reports(config, rules, sources, proofs.identity());
@@ -394,6 +395,9 @@ public final class Learner {
     List<String> faults = new ArrayList<>();
     silent.forEach(p -> faults.add("replica " + p + " does not answer"));
     liars().forEach(p -> faults.add("replica " + p + " is proven Byzantine"));
+    if (!executor.checks.trouble().isEmpty()) {
+      faults.add(executor.checks.trouble());
+    }
     Health health;
     if (passed) {
       health = faults.isEmpty() ? Health.UP : Health.DEGRADED;

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.log.catchup.AnswerLimits;
 import org.remora.byzantine.log.catchup.Checkpoints;
 import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.disk.Disk;
 import org.remora.byzantine.log.format.Config;
 import org.remora.byzantine.log.format.LogHead;
 import org.remora.byzantine.log.format.Poll;
@@ -51,6 +52,7 @@ public final class LearnerFeed {
   private final History history;
   private final RequestExecutor executor;
   private final Checkpoints checkpoints;
+  private final Disk disk;
   private final AnswerLimits limits;
   private final Strangers strangers;
 
@@ -101,6 +103,7 @@ public final class LearnerFeed {
       History history,
       RequestExecutor executor,
       Checkpoints checkpoints,
+      Disk disk,
       Reads reads,
       AnswerLimits limits,
       Supplier<LogHead> certified) {
@@ -110,6 +113,7 @@ public final class LearnerFeed {
     this.history = history;
     this.executor = executor;
     this.checkpoints = checkpoints;
+    this.disk = disk;
     this.limits = limits;
     this.certified = certified;
     strangers = new Strangers(config, executor, reads, (ticket, reply) -> reply.complete(LATER));
@@ -271,7 +275,7 @@ public final class LearnerFeed {
     if (poll.kind() == Poll.Kind.CHUNK) {
       return checkpoints.serveLearner(poll.index(), poll.chunk());
     }
-    if (poll.index() < history.root().index) {
+    if (poll.index() < Math.max(history.root().index, disk.floor())) {
       return new Report(List.of(), List.of(), checkpoints.proof()).encode();
     }
     return report(config, poll, reported()).encode();

@@ -554,4 +554,30 @@ public class ByzantineLogRules extends ClientRules {
   public boolean fetchesForItsWish() {
     return true;
   }
+
+  /** How many replicas must contradict this one before it stops. Fewer may all be liars. */
+  public int accusers(int faults) {
+    return faults + 1;
+  }
+
+  /**
+   * Whether a replica that differs shows its side before it stops. The others may need it as their
+   * last proof.
+   */
+  public boolean leavesEvidence() {
+    return true;
+  }
+
+  /** Whether a replay must give the stored outcomes. Otherwise a new program changes the past. */
+  public boolean checksReplays() {
+    return true;
+  }
+
+  /**
+   * Whether an own state is stored with the unstable checkpoints before it. Otherwise nobody can
+   * sign those again, and the log stays at its limit.
+   */
+  public boolean storesUnstableStates() {
+    return true;
+  }
 }

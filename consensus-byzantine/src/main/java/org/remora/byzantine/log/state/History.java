@@ -118,6 +118,9 @@ public final class History {
     /** The number of the record that has this history on the replica's disk; 0 for none. */
     public long record;
 
+    /** The entry's {@link MachineChecks#outcomes}, as applied or stored; empty if unknown. */
+    public Value outcomes = Value.EMPTY;
+
     private Node(long index, Value hash, @Nullable Node parent, Value entry) {
       this.index = index;
       this.hash = hash;
@@ -210,6 +213,11 @@ public final class History {
     byHash.put(hash, node);
     undecided.computeIfAbsent(node.index, i -> new ArrayList<>(1)).add(node);
     return node;
+  }
+
+  /** Decides all new entries of a history, whose state comes from elsewhere. */
+  public void skipTo(Node node) {
+    node.since(decided).forEach(this::decide);
   }
 
   /** Marks a history as decided, and discards the histories that contradict it. */

@@ -58,6 +58,9 @@ public final class RequestExecutor {
   /** The measurements of this replica. */
   public final Meters meters = new Meters();
 
+  /** The checks of a {@code CheckedMachine}. */
+  public final MachineChecks checks;
+
   private final Config config;
   private final ByzantineLogRules rules;
   private final StateMachine machine;
@@ -120,6 +123,7 @@ public final class RequestExecutor {
     this.machine = machine;
     this.listener = listener;
     clients = new ClientTable(config, rules, founders);
+    checks = new MachineChecks(config, machine);
     budget = new ResultBudget(config);
     for (int sender = 0; sender <= config.processes(); sender++) {
       sessions(sender).put(0L, new Applied(AHEAD_MAX));
@@ -213,7 +217,11 @@ public final class RequestExecutor {
 
   /** Replaces the whole state. */
   public void restore(Snapshot snapshot) {
-    Iterator<Value> parts = snapshot.parts();
+    restore(snapshot.checkpoint.index(), snapshot.parts());
+  }
+
+  /** Replaces the whole state by one that was captured after an entry. */
+  public void restore(long index, Iterator<Value> parts) {
     Value first = parts.next();
     first =
         ValueWriter.sizeOf(new ValueReader(first).takeValue()) == first.length()
@@ -240,7 +248,7 @@ public final class RequestExecutor {
           new RequestId(reader.takeInt(), reader.takeLong(), reader.takeLong()), reader.takeInt());
     }
     machine.restore(parts);
-    lastApplied = snapshot.checkpoint.index();
+    lastApplied = index;
   }
 
   private void takeSessions(ValueReader reader, int sender) {
@@ -427,6 +435,11 @@ public final class RequestExecutor {
    */
   public void apply(long index, Value encoded) {
     lastApplied = index;
+    applyRequests(index, encoded);
+    checks.endEntry();
+  }
+
+  private void applyRequests(long index, Value encoded) {
     Entry entry = Entry.decode(encoded);
     if (entry == null) {
       // A correct active never signs such an entry. If it was decided anyway, all replicas skip it.
@@ -437,6 +450,7 @@ public final class RequestExecutor {
       int unsent = 0;
       // No part of a batch changes the table of clients.
       for (Request part : Batch.parts(request, config)) {
+        checks.nextPart();
         if (isKnown && isOpen(RequestId.of(part, config)) && !apply(index, part, ++unsent)) {
           return;
         }
@@ -561,7 +575,10 @@ public final class RequestExecutor {
    * signed by its sender, or comes from the leader that signed the entry.
    */
   private Value execute(Origin origin, long index, Value command) {
-    return machine.apply(origin, before + index, copy(command));
+    checks.beginCommand();
+    Value result = machine.apply(origin, before + index, copy(command));
+    checks.endCommand(Objects.requireNonNull(result, "no result"));
+    return result;
   }
 
   private Value change(int client, Value content) {

@@ -1,0 +1,278 @@
+package org.remora.byzantine.log.core;
+
+import java.util.Iterator;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.catchup.SavedState;
+import org.remora.byzantine.log.context.Context;
+import org.remora.byzantine.log.context.Status;
+import org.remora.byzantine.log.disk.Disk;
+import org.remora.byzantine.log.disk.OwnState;
+import org.remora.byzantine.log.disk.Rejoining;
+import org.remora.byzantine.log.disk.Replay;
+import org.remora.byzantine.log.format.Note;
+import org.remora.byzantine.log.format.Snapshot;
+import org.remora.byzantine.log.state.History;
+import org.remora.byzantine.log.state.History.Node;
+import org.remora.byzantine.log.state.RequestExecutor;
+import org.remora.memory.Archive;
+import org.remora.memory.Value;
+import org.remora.memory.ValueWriter;
+
+/** Starts a replica from its disk, carries out an operator's resolution, and stops it cleanly. */
+public final class Lifecycle {
+  private final Core core;
+  private final Context context;
+  private final Status status;
+  private final History history;
+  private final Disk disk;
+  private final Archive archive;
+  private final Rejoining rejoining;
+
+  /** The state with which the log begins; null if there is none, and once it was restored. */
+  private RequestExecutor.@Nullable Predecessor beginning;
+
+  /** Whether the disk had entries or a state at the start. */
+  private boolean hasRecovered;
+
+  /** This replica appends empty requests until a checkpoint from this entry on is stable. */
+  private long goal;
+
+  private boolean fills;
+
+  /** The reason for a clean stop that waits for the last state; null before that. */
+  private @Nullable Throwable closing;
+
+  Lifecycle(
+      Core core,
+      Archive archive,
+      Rejoining rejoining,
+      RequestExecutor.@Nullable Predecessor beginning) {
+    this.core = core;
+    context = core.context;
+    status = core.status;
+    history = core.history;
+    disk = core.disk;
+    this.archive = archive;
+    this.rejoining = rejoining;
+    this.beginning = beginning;
+  }
+
+  /** Brings the replica to the state that its disk describes, or stops it. */
+  void recover() {
+    core.executor.checks.amongLiars();
+    RequestExecutor.Predecessor before = beginning;
+    beginning = null;
+    if (before != null && !restores(() -> core.executor.succeed(before))) {
+      return;
+    }
+    if (archive.resolution().isPresent()) {
+      status.awaitState(Long.MAX_VALUE);
+    }
+    disk.recover(new Recovered(), core.executor.checks.exist());
+    hasRecovered = history.size() > 1 || history.decided().index > 0;
+  }
+
+  private final class Recovered implements Replay.Listener {
+    @Override
+    public void install(Snapshot snapshot) {
+      core.install(snapshot);
+    }
+
+    @Override
+    public void stable(Value proof) {
+      core.checkpoints.found(proof);
+    }
+
+    @Override
+    public void decide(Node node) {
+      core.decide(node);
+    }
+
+    @Override
+    public void hold(Snapshot snapshot) {
+      core.checkpoints.hold(snapshot);
+    }
+
+    @Override
+    public void resume(OwnState own) {
+      disk.resumed(own);
+      core.checkpoints.resumed(own);
+      restores(() -> core.executor.restore(own.state()));
+    }
+
+    @Override
+    public void outcomes(Node node, Value stored) {
+      if (core.executor.checks.exist()) {
+        core.divergence.compareWithStore(node, stored);
+      }
+    }
+
+    @Override
+    public void chosen(long index, long floor) {
+      disk.chose(index, floor);
+    }
+
+    @Override
+    public void end(Node decided) {
+      Archive.Resolution resolution = archive.resolution().orElse(null);
+      if (resolution instanceof Archive.Resolution.Take chosen) {
+        take(chosen, decided);
+      } else if (resolution != null) {
+        // From an earlier state, this replica would compute the entry again at which it differed.
+        status.awaitState(decided.index + 1);
+        disk.owe(decided.index + 1);
+      } else {
+        if (core.executor.checks.exist()) {
+          core.checkpoints.replayed(); // Else the replica would serve before it has compared.
+        }
+        core.divergence.replayed(decided.index);
+      }
+    }
+  }
+
+  private void take(Archive.Resolution.Take chosen, Node decided) {
+    Iterator<Value> parts;
+    Node node;
+    try {
+      parts = chosen.parts().iterator();
+      node = SavedState.history(chosen.index(), parts, history, core.checkpoints, decided);
+    } catch (RuntimeException unusable) { // wrong contents, or a failed read
+      status.stop(
+          new IllegalStateException(
+              "the chosen state cannot be taken: "
+                  + unusable.getMessage()
+                  + ". Run 'remora resolve' again, with another state or with --follow",
+              unusable));
+      return;
+    }
+    if (!restores(() -> core.executor.restore(node.index, parts))) {
+      return;
+    }
+    // A learner may have applied any entry that is held here to a state of its own.
+    disk.chose(
+        node.index, history.held().stream().mapToLong(each -> each.index).max().orElseThrow() + 1);
+    history.skipTo(node);
+    disk.decided(node);
+    disk.owe(node.index);
+    status.awaitState(0);
+    core.checkpoints.taken(node);
+    core.decide(decided);
+    core.checkpoints.forget();
+  }
+
+  /** Restores a state; false if the state machine has thrown. Then this replica stops. */
+  boolean restores(Runnable restoring) {
+    try {
+      restoring.run();
+      return true;
+    } catch (Throwable thrown) { // user code: the state is unknown after an exception
+      status.stop(
+          new IllegalStateException("the state machine failed to restore a snapshot", thrown));
+      return false;
+    }
+  }
+
+  /** Begins to take part in epochs. A replica that follows the others first fetches their state. */
+  void join() {
+    if (status.awaitedState() == 0) {
+      core.votes.findEpoch(this::found);
+    } else {
+      askForState();
+    }
+  }
+
+  private void askForState() {
+    if (status.awaitedState() > 0 && !status.isStopped()) {
+      core.peers.broadcast(Note.NEEDS_STATE.with(new ValueWriter().putLong(status.awaitedState())));
+      core.transfer.begin();
+      context.clock().after(context.config().patienceNanos(), this::askForState);
+    }
+  }
+
+  /** No earlier run of this process has signed anything in a higher epoch than this one. */
+  private void found(long highest) {
+    if (status.isStopped()) {
+      return;
+    }
+    if (highest == 0 && hasRecovered && context.rules().forgoesEarlierEpochs()) {
+      // Epoch 1 would begin again with the empty history, and could decide other entries.
+      status.stop(
+          new IllegalStateException(
+              "the store of replica "
+                  + context.self()
+                  + " has entries of this log, but the memories know nothing of it. Start the"
+                  + " memories with their stores. If those are lost, run 'remora client backup FILE"
+                  + " --from-stores', and restore that backup into a new group"));
+      return;
+    }
+    status.signedUpTo(highest);
+    rejoining.found(highest);
+    // This run signs nothing in that epoch, so it need not wait for a timeout.
+    boolean leaves = disk.exists() && highest > 0;
+    core.votes.want(leaves ? highest + 1 : Math.max(1, highest));
+    core.epoch().maySign();
+    if (leaves && context.sets().actives(highest).contains(context.self())) {
+      // The others leave the epoch only if something waits. An idle log must not stay without a
+      // signer, and this replica has rejoined only in the next epoch.
+      core.requests.append(Value.BOTTOM, new CompletableFuture<>());
+    }
+    fillUntil(disk.floor());
+  }
+
+  /**
+   * Appends empty requests, one at a time, until a checkpoint from an entry on is stable. An idle
+   * log would never reach it. A liar gains nothing by asking for this: it can append requests
+   * itself.
+   */
+  void fillUntil(long index) {
+    goal = Math.max(goal, index);
+    if (fills || goal <= core.checkpoints.index() || !status.applies() || core.executor.end() > 0) {
+      return;
+    }
+    fills = true;
+    CompletableFuture<Value> placed = new CompletableFuture<>();
+    Runnable next =
+        () -> {
+          fills = false;
+          fillUntil(goal);
+        };
+    long pause = context.config().patienceNanos();
+    var unused =
+        placed.whenComplete(
+            (result, full) -> {
+              if (!status.isStopped()) {
+                context.clock().after(full == null ? 0 : pause, next);
+              }
+            });
+    core.requests.append(Value.BOTTOM, placed);
+  }
+
+  /** Stops cleanly. The disk of a checked machine first gets the state after the last entry. */
+  public void close(Throwable why) {
+    if (closing != null || status.isStopped()) {
+      return;
+    }
+    closing = why;
+    core.divergence.sendOutcomes();
+    if (status.applies() && core.executor.checks.exist()) {
+      status.beginToStop();
+      disk.oweLast();
+      core.checkpoints.store();
+      stored();
+    } else {
+      core.divergence.conclude();
+      status.stop(why);
+    }
+  }
+
+  /** The disk may have got a state. */
+  void stored() {
+    Throwable why = closing;
+    if (why != null && !status.isStopped() && (disk.owed() == 0 || core.divergence.isProven())) {
+      disk.finish();
+      core.divergence.conclude();
+      status.stop(why);
+    }
+  }
+}
