@@ -27,7 +27,7 @@ public record LogStatus(
     UP,
     /**
      * The log works, but some members do not answer, so it tolerates fewer failures. Or the state
-     * machine reports {@linkplain CheckedMachine#trouble trouble}.
+     * machine reports {@linkplain org.remora.crash.log.CheckedMachine#trouble trouble}.
      */
     DEGRADED,
     /** This replica misses entries. */

@@ -33,6 +33,10 @@ import org.remora.memory.metrics.DiskMetrics;
  */
 public class Member implements AutoCloseable {
   private static final long HAND_OVER_SECONDS_MAX = 5;
+
+  /** A service also saves its state, which may be large. Only a blocked command takes this long. */
+  private static final long SAVE_SECONDS_MAX = 300;
+
   private static final long POLL_MILLIS = 10;
 
   private final Group group;
@@ -232,7 +236,8 @@ public class Member implements AutoCloseable {
 
   /**
    * Stops the member in good order: waits a second at most for the answers to pending commands,
-   * hands over the leadership, and releases ports and stores. The other members go on.
+   * hands over the leadership, saves the state of a {@link Service}, and releases ports and stores.
+   * The other members go on.
    *
    * <p>It may be called at any time, more than once, and from any thread. It does not throw, and an
    * interrupt is kept but does not shorten it. It returns when all is released; on the event loop
@@ -261,6 +266,6 @@ public class Member implements AutoCloseable {
     if (aborted.get() || node.failure().isPresent()) {
       return;
     }
-    log.close().get(HAND_OVER_SECONDS_MAX, TimeUnit.SECONDS);
+    log.close().get(keeper == null ? HAND_OVER_SECONDS_MAX : SAVE_SECONDS_MAX, TimeUnit.SECONDS);
   }
 }

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
+import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.CommandFailedException;
 import org.remora.crash.log.StateMachine;
-import org.remora.log.CheckedMachine;
 import org.remora.memory.Value;
 
 /** Whole members of a Byzantine group that differ, on simulated machines with real stores. */

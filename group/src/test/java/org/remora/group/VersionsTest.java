@@ -179,6 +179,13 @@ class VersionsTest {
       }
     }
 
+    record Show() implements Query<Noted, String> {
+      @Override
+      public String answer(Noted till) {
+        return "sum " + till.sum;
+      }
+    }
+
     record Note() implements Command<Noted, String> {
       @Override
       public String applyTo(Noted till) {
@@ -190,7 +197,8 @@ class VersionsTest {
 
   @Test
   void aProgramWithoutVersionsGetsAFieldAndACommand() throws Exception {
-    Service<Noted> noted = Service.of(Noted::new, Noted.Add.class, Noted.Note.class);
+    Service<Noted> noted =
+        Service.of(Noted::new, Noted.Add.class, Noted.Note.class, Noted.Show.class);
     try (var group = start(One.SERVICE)) {
       assertThatThrownBy(group.any().log().append(noted.encode(new Noted.Note()))::get)
           .hasMessageContaining("IllegalArgumentException");
@@ -264,7 +272,8 @@ class VersionsTest {
   @Test
   void aGroupWithoutAContextIsQuiet() throws Exception {
     try (var group = start(One.SERVICE)) {
-      group.simulation().runFor(Duration.ofSeconds(1));
+      group.simulation().runFor(Duration.ofSeconds(3)); // The replicas compare their first state.
+
       long applied = group.member(1).log().summary().get().applied();
       group.simulation().runFor(Duration.ofSeconds(20));
       assertThat(group.member(1).log().summary().get().applied()).isEqualTo(applied);

@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.ObjIntConsumer;
 import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
-import org.remora.log.CheckedMachine;
+import org.remora.crash.log.CheckedMachine;
 import org.remora.log.LogStatus;
 import org.remora.memory.Clock;
 import org.remora.memory.ProcessContext;

@@ -34,7 +34,8 @@ import org.remora.memory.Value;
  * <ul>
  *   <li>If a command fails at one replica and succeeds at another, the minority stops and keeps its
  *       store. Replicas that differ answer nothing until a majority of the members agrees with
- *       them. For a {@link org.remora.log.CheckedMachine}, results and states are compared too.
+ *       them. For a {@link org.remora.crash.log.CheckedMachine}, results and states are compared
+ *       too.
  *   <li>An exception from {@link #snapshot} or {@link #capture} means that this replica cannot send
  *       a snapshot to a lagging replica. The lagging replica receives the exception as the reason
  *       for the failure.

@@ -18,7 +18,6 @@ import org.remora.crash.ScriptedOmega;
 import org.remora.crash.log.context.LogRules;
 import org.remora.crash.log.context.Messenger;
 import org.remora.crash.log.format.LogMessage;
-import org.remora.log.CheckedMachine;
 import org.remora.memory.Archive;
 import org.remora.memory.LogIdentity;
 import org.remora.memory.ProcessSet;

@@ -275,7 +275,9 @@ public final class LearnerFeed {
     if (poll.kind() == Poll.Kind.CHUNK) {
       return checkpoints.serveLearner(poll.index(), poll.chunk());
     }
-    if (poll.index() < Math.max(history.root().index, disk.floor())) {
+    // A new learner may have another initial state or program than the first entries have met.
+    boolean isNew = poll.index() == 0 && checkpoints.index() > 0 && executor.checks.exist();
+    if (isNew || poll.index() < Math.max(history.root().index, disk.floor())) {
       return new Report(List.of(), List.of(), checkpoints.proof()).encode();
     }
     return report(config, poll, reported()).encode();

@@ -23,6 +23,7 @@ import org.remora.byzantine.log.format.Snapshot;
 import org.remora.byzantine.log.format.Successor;
 import org.remora.byzantine.log.format.UsedNumbers;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
+import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
 import org.remora.log.internal.Meters;
@@ -285,6 +286,9 @@ public final class RequestExecutor {
     old.restore(from.snapshot());
     before = old.before + old.end;
     clients.succeed(old.clients);
+    if (machine instanceof CheckedMachine checked) {
+      checked.beginSuccessor();
+    }
     if (rules.keepsSessions()) {
       int shift = config.processes() - old.config.processes();
       IntPredicate stays = sender -> clients.contains(sender - old.config.processes());
@@ -556,7 +560,10 @@ public final class RequestExecutor {
       throw new MalformedValueException("a client has signed a malformed request");
     }
     return switch (operation.kind()) {
-      case QUESTION -> machine.query(operation.content());
+      case QUESTION ->
+          machine instanceof CheckedMachine checked
+              ? checked.queryInLog(operation.content())
+              : machine.query(operation.content());
       case COMMAND -> execute(Origin.client(client), index, operation.content());
       case END -> end(index, client, operation.content());
       case CLIENTS -> change(client, operation.content());

@@ -2,10 +2,10 @@ package org.remora.crash.log.state;
 
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage;
 import org.remora.crash.log.format.LogMessage.Vote;
-import org.remora.log.CheckedMachine;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;

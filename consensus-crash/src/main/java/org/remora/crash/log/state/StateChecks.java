@@ -1,11 +1,11 @@
 package org.remora.crash.log.state;
 
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.CheckedMachine;
 import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.Command;
 import org.remora.crash.log.format.LogMessage.Vote;
-import org.remora.log.CheckedMachine;
 import org.remora.log.internal.FieldHashes;
 import org.remora.memory.Clock;
 import org.remora.memory.Value;

@@ -1,9 +1,8 @@
-package org.remora.log;
+package org.remora.crash.log;
 
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.SortedMap;
-import org.remora.crash.log.StateMachine;
 import org.remora.memory.Value;
 
 /**
