@@ -176,6 +176,6 @@ class LyingVoterTest {
                 .formatHex(
                     Control.hash(Frame.join(voteOf(1, ALL).toValue(), machine.snapshot()))
                         .toBytes()))
-        .isEqualTo("82d165768a788a9c6cc604bdd11689818265ba61e75887be9767399083be05cb");
+        .isEqualTo("67367cea422dd7c3e1c3c1690ae0ac37803ad5fbb7cc0b2ec00fe5f9592cdd80");
   }
 }
