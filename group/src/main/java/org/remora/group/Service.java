@@ -220,7 +220,8 @@ public final class Service<S> {
   /**
    * This service with another period for the {@linkplain Context#now agreed time}; a second by
    * default. If the service uses a context, each replica of an idle group appends up to one command
-   * per period. Timers are not late with a long period.
+   * per period. With a long period timers still fire on time, and a replica's {@link
+   * Replicated#submit} refreshes the time first; other senders get the old one.
    *
    * @throws IllegalArgumentException unless it is from 10 ms to a day
    */

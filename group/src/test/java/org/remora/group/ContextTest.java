@@ -161,6 +161,17 @@ class ContextTest {
   }
 
   @Test
+  void aCommandGetsARecentTimeInAQuietGroup() throws Exception {
+    try (var group = start(ALARMS.withClockPeriod(Duration.ofHours(1)))) {
+      group.simulation().runFor(Duration.ofSeconds(5));
+      long applied = group.member(1).log().summary().get().applied();
+      group.simulation().runFor(Duration.ofSeconds(20));
+      assertThat(group.member(1).log().summary().get().applied()).isEqualTo(applied);
+      assertRecent(group);
+    }
+  }
+
+  @Test
   void aTestAdvancesFromTimerToTimer() throws Exception {
     try (var group = start(ALARMS.withClockPeriod(Duration.ofHours(1)))) {
       group.any().submit(new Arm("daily", 86_400, 100)).get();

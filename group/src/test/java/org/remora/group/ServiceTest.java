@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.remora.crash.log.StateMachine;
 import org.remora.log.Origin;
@@ -291,5 +292,25 @@ class ServiceTest {
       assertThat(results.get(0)).isEqualTo(results.get(1));
     }
     assertThat(refused).isBetween(1_000, 1_999);
+  }
+
+  record Match(Pattern pattern) implements Command<List<Pattern>, Pattern> {
+    @Override
+    public Pattern applyTo(List<Pattern> all) {
+      all.add(pattern);
+      return all.get(0);
+    }
+  }
+
+  @Test
+  void aFurtherTypeWorksInCommandsStatesAndResults() {
+    Service<List<Pattern>> plain = Service.of(ArrayList::new, Match.class);
+    assertThatThrownBy(plain::machine).hasMessageContaining("withType");
+    Service<List<Pattern>> service =
+        plain.withType(Pattern.class, String.class, Pattern::pattern, Pattern::compile).version(2);
+    StateMachine machine = service.machine();
+    apply(service, machine, new Match(Pattern.compile("a+")));
+    machine.restore(machine.snapshot());
+    assertThat("aaa").matches(apply(service, machine, new Match(Pattern.compile("b"))));
   }
 }

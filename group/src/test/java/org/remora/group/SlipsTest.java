@@ -3,6 +3,7 @@ package org.remora.group;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A test group names the common mistakes, even if no member has noticed them. */
 class SlipsTest {
@@ -76,6 +78,20 @@ class SlipsTest {
       group.member(3).submit(Slip.INDEX).get();
       group.stop(3);
       assertThat(group.restart(3).submit(Slip.INDEX).get()).isEqualTo("paid already");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void oneCommandIsEnoughForAGroupInProduction(boolean byzantine) throws Exception {
+    try (var group = Tills.seeded(TestGroup.of(3, SHOP), byzantine).productionSizes().start()) {
+      group.any().submit(Slip.STATE).get();
+      group.simulation().runFor(Duration.ofSeconds(8));
+      for (int member = 1; member <= 3; member++) {
+        assertThat(group.member(member).failure().orElse(""))
+            .contains("Shop.orders", "no majority", "remora resolve");
+        group.kill(member);
+      }
     }
   }
 }

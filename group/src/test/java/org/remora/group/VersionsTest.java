@@ -272,8 +272,9 @@ class VersionsTest {
   @Test
   void aGroupWithoutAContextIsQuiet() throws Exception {
     try (var group = start(One.SERVICE)) {
-      group.simulation().runFor(Duration.ofSeconds(3)); // The replicas compare their first state.
-
+      group.any().submit(new One.Add(1)).get();
+      // The replicas compare their states once.
+      group.simulation().runFor(Duration.ofSeconds(6));
       long applied = group.member(1).log().summary().get().applied();
       group.simulation().runFor(Duration.ofSeconds(20));
       assertThat(group.member(1).log().summary().get().applied()).isEqualTo(applied);

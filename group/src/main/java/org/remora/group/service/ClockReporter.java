@@ -12,19 +12,27 @@ final class ClockReporter {
   /** The period while commands read the time. */
   static final long BUSY_MILLIS = 100;
 
+  /** The period while a timer or another replica waits for the time. */
+  private static final long WANTED_MILLIS = 1000;
+
+  /** A command would set its timers too early by the lag, so it waits if that is longer. */
+  private static final long LAG_MILLIS_MAX = 2000;
+
   /**
    * If no majority of a crash log answers its reports for so long, one clock sets the first time.
    */
   private static final long ALONE_MILLIS = 30_000;
+
+  private static final long NEVER = Long.MIN_VALUE / 2;
 
   private final ServiceMachine machine;
   private final Platform platform;
   private final Random random;
 
   /** The highest agreed time minus the monotonic time at which this replica saw it. */
-  private long offset = Long.MIN_VALUE / 2;
+  private long offset = NEVER;
 
-  private long reportedAt = Long.MIN_VALUE / 2;
+  private long reportedAt = NEVER;
   private long reported;
   private long firstReportAt = Long.MAX_VALUE;
 
@@ -37,46 +45,72 @@ final class ClockReporter {
     random = platform.random();
   }
 
-  /** Whether the agreed time is about that of this machine. */
+  /** Whether the agreed time is about that of this machine, or later. */
   boolean isFresh() {
-    return platform.currentTimeMillis() + ahead() - machine.frame.time.now
-        < 2 * machine.program.clockPeriod().toMillis() + 1000;
+    return clock() - machine.frame.time.now < LAG_MILLIS_MAX;
   }
 
-  /** The report to send now; null if none is due. */
-  AgreedTime.@Nullable Report next(ProcessSet members) {
-    AgreedTime agreed = machine.frame.time;
-    long clock = platform.currentTimeMillis() + ahead();
-    long elapsed = TimeUnit.NANOSECONDS.toMillis(platform.nanoTime()) + ahead();
+  /**
+   * Whether the agreed time has stood still for too long. A wrong clock here has no effect on that.
+   */
+  boolean hasStalled() {
+    return estimate() - machine.frame.time.now >= LAG_MILLIS_MAX;
+  }
+
+  /** Measures {@link #hasStalled} from now on. */
+  void acceptLag() {
+    offset = NEVER;
+  }
+
+  private long estimate() {
+    long now = machine.frame.time.now;
+    long elapsed = elapsed();
     // One millisecond less, or rounding could push the time ahead at each report.
-    offset = agreed.now > 0 ? Math.max(offset, agreed.now - elapsed - 1) : offset;
-    // A program without a context reports for members that have been upgraded to one.
-    boolean isWanted = machine.program.usesTime() || !agreed.seed.equals(seed);
-    seed = agreed.seed;
+    offset = now > 0 ? Math.max(offset, now - elapsed - 1) : offset;
+    return Math.min(clock(), offset + elapsed);
+  }
+
+  /**
+   * The report to send now; null if none is due.
+   *
+   * @param isAwaited whether commands wait for a recent time
+   */
+  AgreedTime.@Nullable Report next(ProcessSet members, boolean isAwaited) {
+    AgreedTime agreed = machine.frame.time;
+    long clock = clock();
+    long elapsed = elapsed();
     long period =
-        Math.min(
-            machine.program.clockPeriod().toMillis(),
-            machine.hasReadTime ? BUSY_MILLIS : agreed.now == 0 ? 1000 : Long.MAX_VALUE);
+        machine.program.usesTime() ? machine.program.clockPeriod().toMillis() : Long.MAX_VALUE;
+    // A program without a context also answers the reports of members that have been upgraded to
+    // one.
+    if (machine.hasReadTime || isAwaited || !agreed.seed.equals(seed)) {
+      period = Math.min(period, machine.hasReadTime ? BUSY_MILLIS : WANTED_MILLIS);
+    }
+    seed = agreed.seed;
     long due = machine.mayFire() ? machine.frame.timers.firstDue() : Long.MAX_VALUE;
     if (machine.watcher != null && machine.watcher.test.wanted > agreed.now) {
       due = Math.min(due, machine.watcher.test.wanted);
     }
     boolean fires =
-        due <= agreed.now || (due <= clock && (reported < due || elapsed - reportedAt >= 1000));
-    if (!fires && !(isWanted && clock - agreed.now >= period && elapsed - reportedAt >= period)) {
+        due <= agreed.now
+            || (due <= clock && (reported < due || elapsed - reportedAt >= WANTED_MILLIS));
+    if (!fires && Math.min(clock - agreed.now, elapsed - reportedAt) < period) {
       return null;
     }
     reported = clock;
-    firstReportAt = Math.min(firstReportAt, elapsed);
     reportedAt = elapsed;
+    firstReportAt = Math.min(firstReportAt, elapsed);
     machine.hasReadTime = false;
-    return new AgreedTime.Report(
-        clock,
-        agreed.now == 0 && elapsed - firstReportAt >= ALONE_MILLIS
-            ? clock
-            : Math.min(clock, offset + elapsed),
-        random.nextLong(),
-        members);
+    boolean isAlone = agreed.now == 0 && elapsed - firstReportAt >= ALONE_MILLIS;
+    return new AgreedTime.Report(clock, isAlone ? clock : estimate(), random.nextLong(), members);
+  }
+
+  private long clock() {
+    return platform.currentTimeMillis() + ahead();
+  }
+
+  private long elapsed() {
+    return TimeUnit.NANOSECONDS.toMillis(platform.nanoTime()) + ahead();
   }
 
   private long ahead() {

@@ -31,6 +31,9 @@ final class Control {
   /** Has a report for {@link AgreedTime}. */
   static final int CLOCK = 4;
 
+  /** Asks a Byzantine log for a checkpoint, which a slow log would not reach for a long time. */
+  static final int COMPARE = 5;
+
   static final int HASH_BYTES = 32;
 
   /** No command has more bytes, besides its set of replicas or its part's content. */
@@ -43,7 +46,7 @@ final class Control {
         && command.byteAt(1) == MARK.byteAt(1)
         && command.byteAt(0) == MARK.byteAt(0)
         && command.byteAt(2) >= BEGIN
-        && command.byteAt(2) <= CLOCK;
+        && command.byteAt(2) <= COMPARE;
   }
 
   static ValueWriter of(int kind, int replica) {

@@ -1,5 +1,6 @@
 package org.remora.group.service;
 
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.ValueWriter;
@@ -31,6 +32,11 @@ final class Frame {
 
   /** That of the last command. */
   long position;
+
+  /** The position at the last {@link Control#COMPARE}, and the replicas that ask for the next. */
+  long compared;
+
+  ProcessSet comparing = ProcessSet.none();
 
   Timers timers = new Timers();
   final AgreedTime time = new AgreedTime();
@@ -76,6 +82,7 @@ final class Frame {
             .putValue(timers.encode());
     time.put(out);
     ballot.put(out);
+    Control.put(out.putLong(compared), comparing);
     return new ValueWriter().putBytes(HEADER).putValue(out.toValue()).toValue();
   }
 
@@ -103,6 +110,8 @@ final class Frame {
       frame.timers = Timers.decode(in.takeValue());
       frame.time.take(in);
       frame.ballot.take(in);
+      frame.compared = in.takeLong();
+      frame.comparing = Control.takeReplicas(in);
       in.end();
     }
     return frame;

@@ -49,6 +49,14 @@ final class Gate {
     return send.get();
   }
 
+  synchronized void shut() {
+    isOpen = false;
+  }
+
+  synchronized boolean holdsAny() {
+    return !held.isEmpty();
+  }
+
   void open() {
     for (Held next = poll(); next != null; next = poll()) {
       CompletableFuture<Value> answer = next.answer;

@@ -24,9 +24,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A member's own part in its service. It sends the member's votes and the reports of its clock, and
- * holds typed requests until the group can take them. It sends nothing while the group runs this
- * program, unless that uses the time. The public methods are thread-safe; the others run on the
- * event loop.
+ * holds typed requests until the group can take them. It sends nothing while an idle group runs
+ * this program, unless that uses the time. The public methods are thread-safe; the others run on
+ * the event loop.
  */
 public final class ServiceKeeper implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Service.class);
@@ -34,6 +34,11 @@ public final class ServiceKeeper implements AutoCloseable {
 
   /** How long a member waits for others that may be starting at the same time. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** The time from a command to a checkpoint. It grows with the state, to bound the disk's work. */
+  private static final long COMPARE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+  private static final long COMPARE_NANOS_PER_BYTE = 10_000;
 
   /** The limits of both logs for commands, and for reads and commands that wait for room. */
   private static final int COMMANDS_MAX = 1024;
@@ -57,6 +62,11 @@ public final class ServiceKeeper implements AutoCloseable {
   /** Holds newer requests while an upgrade may be about to end. */
   private final Gate settled;
 
+  /** Holds commands while the agreed time lags, and since when it has held any. */
+  private final Gate timely;
+
+  private long heldSince;
+
   private final CompletableFuture<@Nullable Void> upgraded;
   private ProcessSet members;
   private volatile String waitsFor = "it has not caught up yet";
@@ -67,6 +77,8 @@ public final class ServiceKeeper implements AutoCloseable {
   private boolean isVoting;
   private boolean isReporting;
   private boolean checksSoon;
+  private boolean isComparing;
+  private long comparedAt;
   private boolean wasUnfounded;
 
   /** Whether the agreed time has been recent in this run, so that a migration can use it. */
@@ -104,6 +116,8 @@ public final class ServiceKeeper implements AutoCloseable {
     members = ProcessSet.all(node.processes());
     ready = new Gate(node);
     settled = new Gate(node);
+    timely = new Gate(node);
+    timely.open();
     upgraded = new LoopFuture<>(node);
   }
 
@@ -144,6 +158,7 @@ public final class ServiceKeeper implements AutoCloseable {
     ClosedReplicaException closed = new ClosedReplicaException(why);
     ready.fail(closed);
     settled.fail(closed);
+    timely.fail(closed);
     upgraded.completeExceptionally(closed);
   }
 
@@ -182,13 +197,14 @@ public final class ServiceKeeper implements AutoCloseable {
 
   /** Appends a command; {@code waitNanosMax} is the longest wait for room, or 0 for none. */
   public CompletableFuture<Value> submit(Value command, long waitNanosMax) {
-    if (ready.isOpen() && machine.agreed.isOwn()) {
+    if (timely.isOpen() && ready.isOpen() && machine.agreed.isOwn()) {
       return append(command, waitNanosMax);
     }
     Arguments.checkCommand(command, log.commandBytes());
+    int heldMax = waitNanosMax > 0 ? WAITING_MAX : COMMANDS_MAX;
     return ready.pass(
-        waitNanosMax > 0 ? WAITING_MAX : COMMANDS_MAX,
-        () -> ifKnown(command, known -> append(known, waitNanosMax)));
+        heldMax,
+        () -> timely.pass(heldMax, () -> ifKnown(command, known -> append(known, waitNanosMax))));
   }
 
   private CompletableFuture<Value> append(Value command, long waitNanosMax) {
@@ -245,6 +261,7 @@ public final class ServiceKeeper implements AutoCloseable {
           hasSucceeded -> {
             isReading = false;
             hasCaughtUp = hasSucceeded;
+            comparedAt = node.clock().now();
             activeAt = node.clock().now();
             machine.failedSwitch = ""; // This program may be the corrected one.
           });
@@ -315,6 +332,7 @@ public final class ServiceKeeper implements AutoCloseable {
     }
     hasTime |=
         !machine.program.usesTime()
+            || voter == null
             || clock.isFresh()
             || (machine.frame.time.now > 0 && isGraceOver());
     if (log.commandBytes() < 2 * Control.OVERHEAD_BYTES) {
@@ -326,11 +344,13 @@ public final class ServiceKeeper implements AutoCloseable {
       }
     } else if (voter != null && members.contains(log.process()) && mayGoOn(voter)) {
       send(voter);
+      compareLater();
     }
     report();
     if (isStopped) {
       return;
     }
+    holdWhileTimeLags();
     if (!ready.isOpen()) {
       waitsFor = obstacle();
       if (waitsFor.isEmpty()) {
@@ -344,6 +364,18 @@ public final class ServiceKeeper implements AutoCloseable {
       upgraded.complete(null);
     } else if (!machine.failedSwitch.isEmpty()) {
       upgraded.completeExceptionally(new IllegalStateException(machine.failedSwitch));
+    }
+  }
+
+  private void holdWhileTimeLags() {
+    heldSince = timely.holdsAny() ? heldSince : node.clock().now();
+    if (node.clock().now() - heldSince >= GRACE_NANOS) {
+      clock.acceptLag(); // Most clocks may have been set back.
+    }
+    if (voter != null && machine.program.usesTime() && clock.hasStalled()) {
+      timely.shut();
+    } else {
+      timely.open();
     }
   }
 
@@ -377,7 +409,10 @@ public final class ServiceKeeper implements AutoCloseable {
 
   private void send(Voter own) {
     long waitNanos = TimeUnit.MILLISECONDS.toNanos(PERIOD_MILLIS);
-    AgreedTime.Report report = isReporting || !machine.frame.begun ? null : clock.next(members);
+    AgreedTime.Report report =
+        isReporting || !machine.frame.begun
+            ? null
+            : clock.next(members, !hasTime || timely.holdsAny());
     if (report != null) {
       isReporting = true;
       after(
@@ -392,6 +427,28 @@ public final class ServiceKeeper implements AutoCloseable {
           any -> {
             isVoting = false;
             activeAt = node.clock().now();
+          });
+    }
+  }
+
+  /** The crash log chooses such entries itself. */
+  private void compareLater() {
+    Frame frame = machine.frame;
+    long now = node.clock().now();
+    if (!log.toleratesLies()
+        || !frame.founded
+        || frame.position == frame.compared
+        || frame.comparing.contains(log.process())
+        || isComparing
+        || !machine.trouble().isEmpty()) {
+      comparedAt = now;
+    } else if (now - comparedAt >= COMPARE_NANOS + COMPARE_NANOS_PER_BYTE * machine.stateBytes) {
+      isComparing = true;
+      after(
+          log.append(Control.of(Control.COMPARE, log.process()).toValue()),
+          any -> {
+            isComparing = false;
+            comparedAt = node.clock().now();
           });
     }
   }

@@ -21,6 +21,7 @@ import org.remora.group.codec.Shape;
 import org.remora.log.Origin;
 import org.remora.log.internal.Thrown;
 import org.remora.memory.MalformedValueException;
+import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
 import org.remora.memory.disk.StateFile;
@@ -82,7 +83,7 @@ public final class ServiceMachine implements CheckedMachine {
   private volatile String unencodable = "";
 
   /** The size of the newest snapshot. */
-  private int stateBytes;
+  int stateBytes;
 
   /** A machine in the initial state. */
   public ServiceMachine(Program program) {
@@ -292,6 +293,7 @@ public final class ServiceMachine implements CheckedMachine {
           frame.begun = true;
         }
         case Control.VOTE -> vote(from, in.isAtEnd() ? null : Ballot.Vote.take(in));
+        case Control.COMPARE -> compare(from);
         case Control.PART -> result = switchTo(frame.ballot.add(in.takeValue(), replicas));
         default -> {
           frame.time.add(from, AgreedTime.Report.take(in), replicas);
@@ -303,6 +305,18 @@ public final class ServiceMachine implements CheckedMachine {
     }
     listener.run();
     return result;
+  }
+
+  private void compare(int from) {
+    if (from <= replicas && frame.position != frame.compared) {
+      frame.comparing = frame.comparing.union(ProcessSet.of(from));
+      // Liars alone must not cause a snapshot after each command.
+      if (frame.comparing.size() > (replicas - 1) / 2) {
+        frame.comparing = ProcessSet.none();
+        frame.compared = frame.position;
+        wantsSnapshot = true;
+      }
+    }
   }
 
   private void vote(int from, Ballot.@Nullable Vote vote) {

@@ -127,6 +127,16 @@ class LyingVoterTest {
   }
 
   @Test
+  void itCausesNoSnapshotAlone() {
+    machine.frame.position++;
+    send(LIAR, Control.of(Control.COMPARE, 3));
+    send(LIAR, Control.of(Control.COMPARE, 3));
+    assertThat(machine.takeSnapshotRequest()).isFalse();
+    send(Origin.replica(1), Control.of(Control.COMPARE, 1));
+    assertThat(machine.takeSnapshotRequest()).isTrue();
+  }
+
+  @Test
   void itInheritsNothingFromTheLiarOfAnEarlierLog() {
     vote(1, ProcessSet.none());
     report(1, Long.MAX_VALUE);
