@@ -10,19 +10,20 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.remora.group.Tills.One;
 
 /** One member of a crash log restores a backup, also when an operator errs. */
 class RestoreTest {
-  private final Site site = new Site(1);
+  private Site site;
+  @TempDir private Path directory;
   private final Map<Integer, Replicated<One>> members = new TreeMap<>();
   private Path backup;
 
-  @BeforeEach
-  void backUp(@TempDir Path directory) throws Exception {
+  /** Called by each test, because a simulation belongs to one thread. */
+  private void backUp() throws Exception {
+    site = new Site(1);
     backup = directory.resolve("backup");
     try (var group = TestGroup.of(1, One.SERVICE).seed(1).start()) {
       group.any().submit(new One.Add(1000)).get();
@@ -47,6 +48,7 @@ class RestoreTest {
 
   @Test
   void laterStartsWithOrWithoutTheFileChangeNothing() throws Exception {
+    backUp();
     start(1, null);
     start(2, null);
     assertThat(start(3, backup).submit(new One.Add(1)).get().sum()).isEqualTo(1001);
@@ -59,6 +61,7 @@ class RestoreTest {
 
   @Test
   void aGroupWithDataKeepsIt() throws Exception {
+    backUp();
     start(1, null);
     start(2, null);
     start(3, null).submit(new One.Add(1)).get();
@@ -69,6 +72,7 @@ class RestoreTest {
 
   @Test
   void aDamagedFileStartsNothing() throws Exception {
+    backUp();
     Files.write(backup, Arrays.copyOf(Files.readAllBytes(backup), 100));
     assertThatThrownBy(() -> start(1, backup)).isInstanceOf(IOException.class);
     assertThat(site.path(1, "data")).doesNotExist();

@@ -270,6 +270,16 @@ class VersionsTest {
   }
 
   @Test
+  void aMemberMayLackAQuery() throws Exception {
+    try (var group = start(One.SERVICE)) {
+      Replicated<One> writer = group.upgrade(1, Service.of(One::new, One.Add.class));
+      assertThatThrownBy(group.member(2).log().append(One.SERVICE.encode(new One.Show()))::get)
+          .hasCauseInstanceOf(CommandFailedException.class);
+      assertThat(writer.submit(new One.Add(1)).get().sum()).isOne();
+    }
+  }
+
+  @Test
   void aGroupWithoutAContextIsQuiet() throws Exception {
     try (var group = start(One.SERVICE)) {
       group.any().submit(new One.Add(1)).get();

@@ -5,17 +5,21 @@ import org.remora.group.*;
 
 /** Version 1 of the bank. It has a bug: a transfer can spend money that is on hold. */
 class Bank1 {
-  static final Service<Bank1> SERVICE = Service.of(Bank1::new, Request.class)
-      .withRefusal(NoFunds.class)
-      .withSenders((sender, command, bank) -> !(command instanceof Expire)) // against liars
-      .afterRestore(bank -> bank.ledger.forEach(bank::index));
+  static final Service<Bank1> SERVICE =
+      Service.of(Bank1::new, Request.class)
+          .withRefusal(NoFunds.class)
+          .withSenders((sender, command, bank) -> !(command instanceof Expire)) // against liars
+          .afterRestore(bank -> bank.ledger.forEach(bank::index));
 
   final Map<String, Account> accounts = new TreeMap<>();
   final Map<UUID, Entry> holds = new TreeMap<>();
   final List<Entry> ledger = new ArrayList<>();
   final transient Map<String, UUID> transfers = new HashMap<>(); // by reference
 
-  static class Account { long balance, held; }
+  static class Account {
+    long balance, held;
+  }
+
   sealed interface Request {}
 
   record Open(String name, int amount) implements Request, Command.InContext<Bank1, UUID> {
@@ -26,6 +30,7 @@ class Bank1 {
       return entry.id();
     }
   }
+
   /** A repeated reference gets its first answer, so a customer may retry after a crash. */
   record Transfer(String reference, String from, String to, int amount)
       implements Request, Command.InContext<Bank1, UUID> {
@@ -39,6 +44,7 @@ class Bank1 {
       return entry.id();
     }
   }
+
   record Hold(String reference, String name, int amount, int seconds)
       implements Request, Command.InContext<Bank1, UUID> {
     public UUID applyTo(Bank1 bank, Context c) {
@@ -51,22 +57,30 @@ class Bank1 {
       return hold.id();
     }
   }
+
   record Expire(Entry hold) implements Request, Command.InContext<Bank1, UUID> {
-    public UUID applyTo(Bank1 bank, Context c) { return bank.endHold(c, "expire", hold); }
+    public UUID applyTo(Bank1 bank, Context c) {
+      return bank.endHold(c, "expire", hold);
+    }
   }
+
   record Balance(String name) implements Request, Query<Bank1, String> {
     public String answer(Bank1 bank) {
       return bank.account(name).balance + ", held " + bank.account(name).held;
     }
   }
+
   record Ledger(int skip) implements Request, Query<Bank1, List<Entry>> {
-    public List<Entry> answer(Bank1 bank) { return bank.ledger.stream().skip(skip).toList(); }
+    public List<Entry> answer(Bank1 bank) {
+      return bank.ledger.stream().skip(skip).toList();
+    }
   }
 
   Account account(String name) {
     if (!accounts.containsKey(name)) throw new IllegalArgumentException("no account " + name);
     return accounts.get(name);
   }
+
   /** May refuse the amount, so commands call it before they change anything else. */
   Entry book(Context c, String kind, String reference, String name, int amount) {
     if (amount < 0) throw new IllegalArgumentException("negative amount");
@@ -75,11 +89,13 @@ class Bank1 {
     index(entry);
     return entry;
   }
+
   void index(Entry entry) {
     if (entry.kind().equals("transfer")) transfers.put(entry.reference(), entry.id());
   }
+
   UUID endHold(Context c, String kind, Entry hold) {
-    holds.remove(hold.id());
+    if (!holds.remove(hold.id(), hold)) throw new IllegalArgumentException("no hold " + hold.id());
     account(hold.account()).held -= hold.amount();
     return book(c, kind, hold.reference(), hold.account(), hold.amount()).id();
   }

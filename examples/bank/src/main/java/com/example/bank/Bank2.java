@@ -5,18 +5,22 @@ import org.remora.group.*;
 
 /** Version 2 of the bank: a copy of version 1, with the changes that are marked "new". */
 class Bank2 {
-  static final Service<Bank2> SERVICE = Service.of(Bank2::new, Request.class)
-      .version(2, bank -> bank.accounts.values().forEach(a -> a.overdraft += 100)) // new
-      .withRefusal(NoFunds.class)
-      .withSenders((sender, command, bank) -> !(command instanceof Expire)) // against liars
-      .afterRestore(bank -> bank.ledger.forEach(bank::index));
+  static final Service<Bank2> SERVICE =
+      Service.of(Bank2::new, Request.class)
+          .version(2, bank -> bank.accounts.values().forEach(a -> a.overdraft += 100)) // new
+          .withRefusal(NoFunds.class)
+          .withSenders((sender, command, bank) -> !(command instanceof Expire)) // against liars
+          .afterRestore(bank -> bank.ledger.forEach(bank::index));
 
   final Map<String, Account> accounts = new TreeMap<>();
   final Map<UUID, Entry> holds = new TreeMap<>();
   final List<Entry> ledger = new ArrayList<>();
   final transient Map<String, UUID> transfers = new HashMap<>(); // by reference
 
-  static class Account { long balance, held, overdraft; } // new: overdraft, 0 until the switch
+  static class Account {
+    long balance, held, overdraft;
+  } // new: overdraft, 0 until the switch
+
   sealed interface Request {}
 
   record Open(String name, int amount) implements Request, Command.InContext<Bank2, UUID> {
@@ -27,6 +31,7 @@ class Bank2 {
       return entry.id();
     }
   }
+
   /** A repeated reference gets its first answer, so a customer may retry after a crash. */
   record Transfer(String reference, String from, String to, int amount)
       implements Request, Command.InContext<Bank2, UUID> {
@@ -42,6 +47,7 @@ class Bank2 {
       return entry.id();
     }
   }
+
   record Hold(String reference, String name, int amount, int seconds)
       implements Request, Command.InContext<Bank2, UUID> {
     public UUID applyTo(Bank2 bank, Context c) {
@@ -54,9 +60,13 @@ class Bank2 {
       return hold.id();
     }
   }
+
   record Expire(Entry hold) implements Request, Command.InContext<Bank2, UUID> {
-    public UUID applyTo(Bank2 bank, Context c) { return bank.endHold(c, "expire", hold); }
+    public UUID applyTo(Bank2 bank, Context c) {
+      return bank.endHold(c, "expire", hold);
+    }
   }
+
   /** New: pays out a hold before it expires. */
   record Capture(UUID id, String to) implements Request, Command.InContext<Bank2, UUID> {
     public UUID applyTo(Bank2 bank, Context c) {
@@ -68,19 +78,24 @@ class Bank2 {
       return bank.endHold(c, "capture", hold);
     }
   }
+
   record Balance(String name) implements Request, Query<Bank2, String> {
     public String answer(Bank2 bank) {
       return bank.account(name).balance + ", held " + bank.account(name).held;
     }
   }
+
   record Ledger(int skip) implements Request, Query<Bank2, List<Entry>> {
-    public List<Entry> answer(Bank2 bank) { return bank.ledger.stream().skip(skip).toList(); }
+    public List<Entry> answer(Bank2 bank) {
+      return bank.ledger.stream().skip(skip).toList();
+    }
   }
 
   Account account(String name) {
     if (!accounts.containsKey(name)) throw new IllegalArgumentException("no account " + name);
     return accounts.get(name);
   }
+
   /** May refuse the amount, so commands call it before they change anything else. */
   Entry book(Context c, String kind, String reference, String name, int amount) {
     if (amount < 0) throw new IllegalArgumentException("negative amount");
@@ -89,11 +104,13 @@ class Bank2 {
     index(entry);
     return entry;
   }
+
   void index(Entry entry) {
     if (entry.kind().equals("transfer")) transfers.put(entry.reference(), entry.id());
   }
+
   UUID endHold(Context c, String kind, Entry hold) {
-    holds.remove(hold.id());
+    if (!holds.remove(hold.id(), hold)) throw new IllegalArgumentException("no hold " + hold.id());
     account(hold.account()).held -= hold.amount();
     return book(c, kind, hold.reference(), hold.account(), hold.amount()).id();
   }

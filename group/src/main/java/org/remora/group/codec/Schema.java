@@ -162,6 +162,11 @@ public final class Schema {
     }
   }
 
+  /** Whether a request is a query in a shape. */
+  public static boolean isQuery(Shape known, Value request) {
+    return known.has(ANSWER + nameOf(request));
+  }
+
   /** The part of a request that a shape lacks, as text for users; null if there is none. */
   public static @Nullable String unknownIn(Shape known, Value request) {
     String name = nameOf(request);

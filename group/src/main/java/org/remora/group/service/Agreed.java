@@ -41,7 +41,8 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
     Shape shape = new Shape(frame.shape);
     // Stopping now is harmless. Later, one command of a liar would stop all upgraded replicas at
     // once.
-    Optional<String> lacking = schema.lacks(shape, isEarlier || amongLiars, amongLiars);
+    Optional<String> lacking =
+        schema.lacks(shape, isEarlier || amongLiars, isEarlier && amongLiars);
     if (lacking.isPresent()) {
       throw new LinkageError(
           "this program lacks the group's "
@@ -51,6 +52,11 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
     Schema sending = schema.within(shape, false);
     return new Agreed(
         frame.version, shape, isEarlier ? schema.within(shape, true) : sending, sending, false);
+  }
+
+  /** Whether the members with the group's program take these bytes for a command. */
+  boolean hasCommand(Value request) {
+    return shape != null && !Schema.isQuery(shape, request);
   }
 
   /** A request of this program without its unused new fields. */

@@ -175,7 +175,7 @@ public final class ServiceMachine implements CheckedMachine {
     if (isRestoring()) {
       throw new IllegalStateException("the group is restoring a backup");
     }
-    Schema.Request request = decode(origin, command);
+    Schema.Request request = next(origin, command);
     if (!origin.equals(Origin.TRUSTED)
         && request.value() instanceof Command<?, ?> given
         && !program.senders().allow(origin, (Command<Object, ?>) given, state)) {
@@ -199,7 +199,12 @@ public final class ServiceMachine implements CheckedMachine {
     return chosen != null && chosen.kind() == Ballot.Kind.RESTORE;
   }
 
-  private Schema.Request decode(Origin origin, Value command) {
+  /**
+   * Decodes the next command. It gets its position first: programs may refuse it at different
+   * steps.
+   */
+  private Schema.Request next(Origin origin, Value command) {
+    frame.position += frame.hasShape() ? 1 : 0;
     boolean isTrusted = origin.equals(Origin.TRUSTED);
     // The codec accepts a few spellings that the shape does not. A liar could use one to make
     // replicas with different programs differ, so all of them check its commands.
@@ -211,7 +216,7 @@ public final class ServiceMachine implements CheckedMachine {
     } catch (IllegalArgumentException unreadable) {
       // Other replicas apply a command of the agreed shape, and before there is a shape, that of a
       // trusted sender. Refusing it here would leave this replica with another state.
-      if ((agreed.shape() == null ? isTrusted : !agreed.isOwn())
+      if ((agreed.shape() == null ? isTrusted : !agreed.isOwn() && agreed.hasCommand(command))
           && program.schema().isOfAnotherProgram(command)) {
         throw new LinkageError(
             "upgrade this member, it cannot read a command: " + unreadable.getMessage(),
@@ -223,7 +228,7 @@ public final class ServiceMachine implements CheckedMachine {
 
   @SuppressWarnings("unchecked") // As above.
   private Value execute(Origin origin, long index, Schema.Request request) {
-    frame.position += frame.hasShape() ? 1 : 0;
+
     Object result;
     if (request.value() instanceof Command.InContext<?, ?> command) {
       CommandContext context = new CommandContext(frame, agreed, origin, frame.version);
@@ -334,7 +339,7 @@ public final class ServiceMachine implements CheckedMachine {
     for (int i = 0; i < TIMERS_MAX && mayFire() && frame.timers.firstDue() <= frame.time.now; i++) {
       Timers.Timer timer = frame.timers.removeFirst();
       try {
-        execute(timer.origin(), index, decode(timer.origin(), timer.command())).addTo(outcomes);
+        execute(timer.origin(), index, next(timer.origin(), timer.command())).addTo(outcomes);
       } catch (Throwable thrown) {
         if (Thrown.isOfThisJvm(thrown)) {
           throw thrown;

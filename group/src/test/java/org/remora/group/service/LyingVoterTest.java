@@ -186,6 +186,6 @@ class LyingVoterTest {
                 .formatHex(
                     Control.hash(Frame.join(voteOf(1, ALL).toValue(), machine.snapshot()))
                         .toBytes()))
-        .isEqualTo("67367cea422dd7c3e1c3c1690ae0ac37803ad5fbb7cc0b2ec00fe5f9592cdd80");
+        .isEqualTo("f4e4003c8bb01583337510182ac3e841a033f5eb6da258486364caabfaa93f98");
   }
 }

@@ -22,6 +22,7 @@ import org.remora.tests.support.Nightly;
 import org.remora.tests.support.Processes;
 import org.remora.tests.support.Seeds;
 import org.remora.tests.upgrade.CoordinationUpgrade;
+import org.remora.tests.upgrade.TypedUpgrade;
 
 /**
  * A group of an earlier release is upgraded member by member while clients use it, as
@@ -98,6 +99,13 @@ class RollingUpgradeTest {
   @Test
   void fromCommit45a2114b(@TempDir Path built) throws Exception {
     upgrade(EarlierRelease.build("45a2114b", built), List.of(1, -1, 2, -2, 3, -3));
+  }
+
+  @Test
+  void aTypedServiceFromCommit45a2114b(@TempDir Path built) throws Exception {
+    Path classes = Path.of(EarlierRelease.build("45a2114b", built).split(File.pathSeparator, 2)[0]);
+    TypedUpgrade.run(Files.createDirectory(directory.resolve("crash")), classes, false);
+    TypedUpgrade.run(Files.createDirectory(directory.resolve("byzantine")), classes, true);
   }
 
   /** The log is named while its memories cannot record that yet. */
