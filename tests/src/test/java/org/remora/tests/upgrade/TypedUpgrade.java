@@ -31,6 +31,9 @@ public final class TypedUpgrade {
       Files.writeString(
           file,
           Files.readString(file).replaceFirst("(?m)^byzantine:.*", "$0\n  checkpoint-entries: 8"));
+      Files.writeString(
+          directory.resolve("simplelogger.properties"),
+          "org.slf4j.simpleLogger.defaultLogLevel=info");
       new TypedUpgrade(jvms).upgrade(earlier, directory);
     }
   }
