@@ -34,8 +34,8 @@ import org.remora.memory.Value;
  *       client. At most {@value ByzantineClient#REQUESTS_MAX} are unanswered.
  *   <li>{@link #read} and {@link #summary} order an empty question in the log. {@link
  *       StateMachine#query} gets it at every replica, and may throw.
- *   <li>A learner keeps nothing on disk, and never leads. It fetches the state when it starts, and
- *       when it is far behind.
+ *   <li>A learner keeps nothing on disk, and never leads. It fetches the state when it starts, when
+ *       it is far behind, and when a {@code CheckedMachine} differs from a stable checkpoint.
  *   <li>It stops with a {@link #failure} when the log ends, when its key is removed, and when
  *       another learner starts with its key.
  * </ul>
@@ -230,7 +230,7 @@ public final class ByzantineLearner implements Log, Backups {
     return calls.ask(
         answer -> {
           if (!failsAsStopped(answer)) {
-            learner().executor.query(question, answer);
+            learner().readStale(question, answer);
           }
         });
   }

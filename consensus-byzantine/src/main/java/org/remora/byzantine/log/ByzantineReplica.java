@@ -95,7 +95,7 @@ public final class ByzantineReplica {
   /** Queries this replica's current state, which may lag behind other replicas by any time. */
   public CompletableFuture<Value> readStale(Value question) {
     Objects.requireNonNull(question);
-    return calls.ask(answer -> core.executor.query(question, answer));
+    return calls.ask(answer -> core.lifecycle.readStale(question, answer));
   }
 
   /**

@@ -423,7 +423,8 @@ final class HealthMonitor {
     String silent = "replicas " + silent() + " do not answer";
     Successor successor = core.executor.successor();
     if (successor != null) {
-      return String.valueOf(new LogEndedException(successor).getMessage());
+      String stall = core.divergence.stall();
+      return (stall.isEmpty() ? "" : stall + "; ") + new LogEndedException(successor).getMessage();
     }
     // A liar can sign any state. That matters only if the correct replicas cannot go on alone.
     String stall = health.serves() && silent().isEmpty() ? "" : core.divergence.stall();

@@ -202,7 +202,12 @@ final class LogAdapter implements Log, FinalParts, SignedRequests, FaultStatus, 
   @Override
   public CompletableFuture<Value> readStale(Value question) {
     Objects.requireNonNull(question);
-    return calls.ask(answer -> query(question, answer));
+    return calls.ask(
+        answer -> {
+          if (!failsAsStopped(answer)) {
+            core.lifecycle.readStale(question, answer);
+          }
+        });
   }
 
   private void query(Value question, CompletableFuture<Value> answer) {

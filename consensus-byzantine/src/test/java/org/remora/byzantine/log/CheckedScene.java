@@ -9,6 +9,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.ObjIntConsumer;
+import org.remora.byzantine.log.format.Poll;
 import org.remora.byzantine.log.liars.MessageInterceptor;
 import org.remora.byzantine.log.rules.ByzantineLogRules;
 import org.remora.crash.log.CheckedMachine;
@@ -30,7 +31,10 @@ final class CheckedScene {
 
   static final ByzantineLog LOG = Scene.LOG.withClients(1).withCheckpoints(4, 8).withChunkBytes(64);
 
-  /** Counts its commands. "ask" answers with its quirk, and "keep" stores it. */
+  /**
+   * Counts its commands. "ask" answers with its quirk, and "keep" stores it. A negative one cannot
+   * be encoded.
+   */
   static final class Quirky implements CheckedMachine {
     long quirk;
     long count;
@@ -56,6 +60,9 @@ final class CheckedScene {
 
     @Override
     public Value snapshot() {
+      if (kept < 0) {
+        throw new IllegalArgumentException("unencodable");
+      }
       return new ValueWriter().putLong(count).putLong(kept).toValue();
     }
 
@@ -95,6 +102,9 @@ final class CheckedScene {
     }
   }
 
+  ByzantineLearner learner;
+  int polls;
+  boolean losesChunkPolls;
   final SimWorld world;
   final Map<Integer, ByzantineReplica> replicas = new TreeMap<>();
   final Map<Integer, Quirky> machines = new TreeMap<>();
@@ -112,13 +122,15 @@ final class CheckedScene {
     this(LOG, ByzantineLogRules.KEPT);
   }
 
-  CheckedScene(ByzantineLog log, ByzantineLogRules rules) {
+  /** The replicas {@code alone} also restart by themselves, shortly before the first run ends. */
+  CheckedScene(ByzantineLog log, ByzantineLogRules rules, int... alone) {
     this.log = log;
     this.rules = rules;
     List<Fault> kills = new ArrayList<>();
     for (int run = 1; run <= 8; run++) {
       kills.addAll(DiskScene.kill(run * RUN, 1, 2, 3));
     }
+    kills.addAll(DiskScene.kill(RUN - 3_000, alone));
     world = SimWorld.of(4, 3).faults(kills).build();
     world.defineEverywhere(log.region());
     for (int p = 1; p <= 3; p++) {
@@ -149,7 +161,16 @@ final class CheckedScene {
   Quirky learner() {
     Quirky machine = new Quirky();
     ProcessContext process = world.process(4);
-    var unused = new ByzantineLearner(log, 1, process, 1, new ClientLinks(process), machine, rules);
+    ClientLinks links = new ClientLinks(process);
+    ByzantineClient.Connections counted =
+        (replica, request, answer) -> {
+          polls++;
+          Poll poll = Poll.decode(request);
+          if (!losesChunkPolls || poll == null || poll.kind() != Poll.Kind.CHUNK) {
+            links.ask(replica, request, answer);
+          }
+        };
+    learner = new ByzantineLearner(log, 1, process, 1, counted, machine, rules);
     return machine;
   }
 
@@ -180,6 +201,18 @@ final class CheckedScene {
 
   String failure(int replica) {
     return replicas.get(replica).failure().map(Throwable::getMessage).orElse("");
+  }
+
+  void end() {
+    ProcessContext client = world.process(4);
+    var keys = world.process(1).signer().group();
+    new ByzantineClient(log, 1, client.signer(), 1, client.clock(), new ClientLinks(client))
+        .end(log.withPredecessor(log, keys), keys, Value.of("moved"));
+    pass(2_000);
+  }
+
+  void awaitLoneRestart() {
+    pass(RUN - 500 - world.now() / D);
   }
 
   void closeAll() {

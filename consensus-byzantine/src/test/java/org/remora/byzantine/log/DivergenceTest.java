@@ -25,6 +25,10 @@ class DivergenceTest {
     scene = new CheckedScene(CheckedScene.LOG, broken ? rule.rules() : ByzantineLogRules.KEPT);
   }
 
+  private void use(ByzantineLog log, int... restarted) {
+    scene = new CheckedScene(log, ByzantineLogRules.KEPT, restarted);
+  }
+
   private void allGoOnWith(long kept) {
     assertThat(List.of(1, 2, 3)).map(scene::failure).containsOnly("");
     assertThat(scene.append("add", 20)).isEqualTo(20);
@@ -77,6 +81,10 @@ class DivergenceTest {
     scene.closeAll();
     scene.restartAll();
     assertThat(scene.status(2).detail()).contains("waits for a stable state from entry 3");
+    var replica = scene.replicas.get(2);
+    var reads = List.of(replica.readStale(Value.EMPTY), replica.asLog().readStale(Value.EMPTY));
+    scene.pass(10);
+    assertThat(reads).allMatch(read -> read.isCompletedExceptionally());
     assertThat(scene.replicas.get(2).core.history.find(signed)).isNotNull();
     assertThat(scene.machines.get(2).applied).isZero();
   }
@@ -287,5 +295,184 @@ class DivergenceTest {
     assertThat(shared.applyTo(copy, null).entry()).isEqualTo(10);
     assertThat(copy.count).isEqualTo(10);
     assertThat(copy.replicas).isEqualTo(3);
+  }
+
+  @Test
+  void anOwnStateMayBeUnencodable() {
+    use(CheckedScene.LOG.withCheckpoints(64, 128));
+    scene.append("add", 1);
+    scene.program = (machine, replica) -> machine.quirk = -1;
+    scene.restartAll();
+    scene.append("keep", 1);
+    var closed = scene.replicas.get(1).asLog().close();
+    scene.pass(10);
+    assertThat(closed).isCompleted();
+    assertThat(scene.failure(1)).isEmpty();
+    scene.restartAll();
+    scene.machines.values().forEach(each -> each.quirk = 5);
+    scene.append("keep", 1);
+    allGoOnWith(5);
+    scene.machines.get(3).kept = -1;
+    scene.append("switch", 1);
+    assertThat(scene.failure(3)).as("at a checkpoint").contains("failed to make a snapshot");
+  }
+
+  @Test
+  void aReplicaThatCatchesUpIsCompared() {
+    use(CheckedScene.LOG.withCheckpoints(64, 128));
+    scene.append("add", 2);
+    scene.replicas.get(3).asLog().close();
+    scene.pass(200);
+    scene.append("ask", 1);
+    scene.closeAll();
+    scene.allDiffer();
+    scene.restartAll();
+    assertThat(scene.failure(3)).contains("outcome of 'ask'", "[1, 2] agree");
+    assertThat(scene.failure(1) + scene.failure(2)).isEmpty();
+  }
+
+  @Test
+  void outcomesAreComparedBeforeCheckpointsDiscardThem() {
+    use(CheckedScene.LOG.withCheckpoints(64, 128).withEntryBytes(1024).withCheckpointBytes(2048));
+    scene.append("add", 1);
+    scene.allDiffer();
+    scene.replicas.get(1).append(Value.of("ask"));
+    scene.append("x".repeat(700), 20);
+    scene.pass(500);
+    assertThat(List.of(1, 2, 3)).map(scene::failure).allMatch(why -> why.contains("'ask'"));
+  }
+
+  @Test
+  void aReplicaThatCannotSaveItsStateCanBeResolved() {
+    scene.append("add", 1);
+    scene.machines.get(3).quirk = 1;
+    scene.machines.get(3).kept = -1;
+    scene.append("ask", 1);
+    assertThat(scene.failure(3)).contains("'ask'", "unencodable", "Resolve it without this state");
+  }
+
+  @Test
+  void aReplicaFollowsInAnEndedLog() {
+    use(CheckedScene.LOG.withAdministrator(1));
+    scene.append("add", 5);
+    scene.machines.get(3).kept = 3;
+    scene.end();
+    assertThat(scene.failure(3)).contains("[1, 2] agree");
+    for (int run = 0; run < 2; run++) { // The second run has the final state in its store.
+      scene.disks.get(3).resolution = new Resolution.Follow();
+      scene.restartAll();
+      assertThat(scene.failure(3)).isEmpty();
+      assertThat(scene.machines.get(3).snapshot()).isEqualTo(scene.machines.get(1).snapshot());
+      assertThat(scene.disks.get(3).resolution).isNull();
+    }
+  }
+
+  @Test
+  void aLiarCannotEndTheWaitOfAFollower() {
+    scene.append("add", 5);
+    allTake(new Resolution.Follow());
+    scene.replicas.get(3).core.peers.broadcast(Note.ENDED.with(new ValueWriter().putLong(4)));
+    assertThat(scene.status(2).detail()).contains("from entry 6");
+  }
+
+  @Test
+  void oneAgainstOneAtTheEndIsExplained() {
+    use(CheckedScene.LOG.withAdministrator(1));
+    scene.append("add", 5);
+    scene.loss = (from, to, message) -> from == 3 || to == 3;
+    scene.machines.get(2).kept = 2;
+    scene.end();
+    assertThat(scene.status(1).detail()).contains("after entry 6 differs", "Resolve it");
+    allTake(scene.disks.get(2).saved);
+    assertThat(scene.replicas.get(1).core.checkpoints.finalPart(0).length()).isPositive();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void closingWaitsOnlyForAWorkingDisk(boolean hangs) {
+    scene.append("add", 2);
+    LateDisk disk = scene.disks.get(1);
+    disk.runsJobs = false;
+    var closed = scene.replicas.get(1).asLog().close();
+    scene.pass(500);
+    assertThat(closed).isNotDone();
+    disk.hang = hangs ? "it hangs" : "";
+    disk.trouble = hangs ? "" : "it is full";
+    scene.pass(101);
+    assertThat(closed).isCompleted();
+  }
+
+  @Test
+  void aLiarFillsTheLogEverMoreRarely() {
+    for (int i = 0; i < 64; i++) {
+      scene
+          .replicas
+          .get(3)
+          .core
+          .peers
+          .send(1, Note.NEEDS_STATE.with(new ValueWriter().putLong(999)));
+      scene.pass(100);
+    }
+    assertThat(scene.replicas.get(1).core.executor.lastApplied()).isBetween(8L, 48L);
+  }
+
+  @Test
+  void aResolvedReplicaIsNoLongerReported() {
+    use(CheckedScene.LOG, 2);
+    scene.machines.get(2).kept = 2;
+    scene.disks.get(3).runsJobs = false; // So the signature of replica 2 comes first.
+    scene.append("add", 4);
+    scene.disks.get(3).runsJobs = true;
+    scene.pass(500);
+    var peers = scene.replicas.get(1).core.peers;
+    assertThat(peers.findings()).map(Finding::process).containsExactly(2);
+    var others = scene.replicas.get(3).core.peers;
+    others.guilty(2, Finding.Guilt.FALSE_STEP);
+    scene.disks.get(2).resolution = new Resolution.Follow();
+    scene.awaitLoneRestart();
+    assertThat(peers.findings()).isEmpty();
+    assertThat(others.findings()).as("other guilt").hasSize(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"switch, 1", "add, 3", "add, 5", "add, 30"})
+  void aLearnerThatDiffersFetchesTheState(String command, int times) {
+    Quirky learner = scene.learner();
+    scene.append("add", 1);
+    int idle = idlePolls();
+    learner.kept = 7;
+    scene.append(command, times);
+    assertThat(learner.snapshot()).isEqualTo(scene.machines.get(1).snapshot());
+    assertThat(idlePolls()).isEqualTo(idle);
+    var repaired = scene.learner.summary();
+    scene.pass(100);
+    assertThat(repaired.getNow(null).detail().contains("differed")).isEqualTo(times < 30);
+    scene.append("switch", 1);
+    var agreeing = scene.learner.summary();
+    scene.pass(100);
+    assertThat(agreeing.getNow(null).health()).isEqualTo(Health.UP);
+  }
+
+  @Test
+  void aLearnerAnswersNothingFromAStateThatDiffers() {
+    Quirky learner = scene.learner();
+    learner.kept = 7;
+    scene.losesChunkPolls = true;
+    scene.append("add", 5);
+    var stale = scene.learner.readStale(Value.EMPTY);
+    var read = scene.learner.read(Value.EMPTY);
+    scene.append("add", 20); // The replicas discard the state that it fetches.
+    assertThat(stale).isCompletedExceptionally();
+    assertThat(read).isNotDone();
+    scene.losesChunkPolls = false;
+    scene.pass(5_000);
+    assertThat(read).isCompleted();
+    assertThat(learner.snapshot()).isEqualTo(scene.machines.get(1).snapshot());
+  }
+
+  private int idlePolls() {
+    scene.polls = 0;
+    scene.pass(1_000);
+    return scene.polls;
   }
 }

@@ -32,6 +32,8 @@ final class LateDisk implements Archive {
   /** Nothing is written while this is not empty. */
   String trouble = "";
 
+  String hang = "";
+
   /** Jobs wait while this is false. */
   boolean runsJobs = true;
 
@@ -198,6 +200,11 @@ final class LateDisk implements Archive {
   }
 
   @Override
+  public String hang() {
+    return hang;
+  }
+
+  @Override
   public String trouble() {
     return trouble;
   }
@@ -217,7 +224,11 @@ final class LateDisk implements Archive {
   @Override
   public String keepDiverged(long index, Iterator<Value> parts) {
     List<Value> all = new ArrayList<>();
-    parts.forEachRemaining(all::add);
+    try {
+      parts.forEachRemaining(all::add);
+    } catch (IllegalStateException unencodable) {
+      return "Resolve it without this state";
+    }
     saved = new Resolution.Take(index, all);
     return "Resolve it";
   }

@@ -264,9 +264,11 @@ public final class Checkpoints {
     forget();
   }
 
-  /** Whether the log cannot grow until another checkpoint is stable. */
+  /** Whether the log cannot grow, or complete its end, until another checkpoint is stable. */
   public boolean isAtLimit() {
-    return history.decided().index >= limit() || !hasRoomAfter(history.decided());
+    return history.decided().index >= limit()
+        || !hasRoomAfter(history.decided())
+        || executor.end() > index();
   }
 
   private void sized(Snapshot snapshot) {
@@ -302,6 +304,7 @@ public final class Checkpoints {
     if (!isDue || status.isStopped()) {
       return;
     }
+    divergence.sendOutcomes(); // before the checkpoint lets the others discard theirs
     appliedBytes = 0;
     if (node.index < index()) {
       // Nobody needs a state older than the stable one, nor the entries before it.
@@ -418,6 +421,9 @@ public final class Checkpoints {
 
   private void add(int from, Checkpoint checkpoint, Value signature) {
     if (checkpoint.index() <= index()) {
+      if (checkpoint.equals(stable)) {
+        divergence.judge(from, checkpoint, signature, true);
+      }
       return;
     }
     TreeMap<Long, Signed> known = signed.get(from);
@@ -509,10 +515,8 @@ public final class Checkpoints {
     }
     for (int p = 1; p < signed.size(); p++) {
       Signed other = signed.get(p).get(checkpoint.index());
-      if (other != null
-          && !other.checkpoint.equals(checkpoint)
-          && proofs.isSigned(p, other.checkpoint, other.signature)) {
-        peers.guilty(p, Finding.Guilt.FALSE_STEP); // Its state differs from that of the others.
+      if (other != null) {
+        divergence.judge(p, other.checkpoint, other.signature, other.checkpoint.equals(checkpoint));
       }
       signed.get(p).headMap(checkpoint.index(), true).clear();
     }
@@ -540,6 +544,8 @@ public final class Checkpoints {
     if (own != null && !own.checkpoint.equals(newest)) {
       divergence.outvoted(own.checkpoint, proof);
       return;
+    } else if (own != null && divergence.signsLate(newest)) {
+      send(new Signed(newest, proofs.sign(newest)));
     }
     discardOldStates(newest.index() - 1);
     forgetBefore(newest.index());

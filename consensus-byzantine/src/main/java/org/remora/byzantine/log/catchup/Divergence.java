@@ -3,13 +3,16 @@ package org.remora.byzantine.log.catchup;
 import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.byzantine.Certificate;
+import org.remora.byzantine.Finding;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Status;
 import org.remora.byzantine.log.disk.Disk;
@@ -35,6 +38,7 @@ import org.slf4j.LoggerFactory;
  *
  * <pre>
  * send the outcomes of applied entries to all, within a timeout
+ * answer an outcome that differs with the own one
  * when f + 1 others contradict an own outcome or checkpoint, or a stable checkpoint does:
  *   apply nothing more
  *   show the own side to all, until they have confirmed it or two timeouts have passed
@@ -69,6 +73,15 @@ public final class Divergence {
   private final Map<Long, Value> unsent = new TreeMap<>();
   private int unsentBytes;
   private boolean sendsLater;
+
+  /** By replica, the last entry for which it was sent a contradicting outcome. */
+  private final long[] contradicted;
+
+  /** By replica, the last stable checkpoint against which it has signed; 0 once it agrees. */
+  private final long[] differedAt;
+
+  private final boolean wasResolved;
+  private boolean watchesEnd;
 
   /** By kept state, the hashes of its fields; ⊥ while a job computes them. */
   private final Map<Long, Value> fields = new TreeMap<>();
@@ -140,6 +153,9 @@ public final class Divergence {
     outcomes = new Claims(config.processes(), context.self());
     states = new Claims(config.processes(), context.self());
     informed.set(context.self());
+    contradicted = new long[config.processes() + 1];
+    differedAt = new long[contradicted.length];
+    wasResolved = archive.resolution().isPresent();
   }
 
   /** An entry was just applied. */
@@ -155,7 +171,7 @@ public final class Divergence {
     }
     unsent.put(node.index, own);
     unsentBytes += Long.BYTES + ValueWriter.sizeOf(own);
-    if (unsentBytes >= UNSENT_BYTES_MAX || node.index % config.checkpointEvery() == 0) {
+    if (unsentBytes >= UNSENT_BYTES_MAX) {
       sendOutcomes();
     } else if (!sendsLater) {
       sendsLater = true;
@@ -188,6 +204,9 @@ public final class Divergence {
   public void compareWithStore(Node node, Value found) {
     if (node.outcomes.length() == 0) {
       node.outcomes = found;
+      if (disk.isRecovering()) {
+        outcomes.put(context.self(), node.index, found, history.root().index);
+      }
     } else if (!node.outcomes.equals(found)
         && replay.isEmpty()
         && context.rules().checksReplays()) {
@@ -213,6 +232,34 @@ public final class Divergence {
   /** A replica, perhaps this one, has signed a checkpoint. */
   void signed(int replica, Checkpoint checkpoint) {
     claim(replica, new Subject(true, checkpoint.index()), checkpoint.encode());
+    if (executor.end() > 0 && !watchesEnd && !states.differing(checkpoint.index()).isEmpty()) {
+      watchesEnd = true; // No request waits after the end, so no timeout reports the stall.
+      context.clock().after(2 * config.patienceNanos(), this::stall);
+    }
+  }
+
+  /** A replica has signed a state of the stable checkpoint's entry. The signature is unchecked. */
+  void judge(int replica, Checkpoint signed, Value signature, boolean agrees) {
+    if (agrees && (differedAt[replica] == 0 || differedAt[replica] >= signed.index())) {
+      return;
+    }
+    boolean isValid = context.proofs().isSigned(replica, signed, signature);
+    if (!isValid) {
+      context.peers().guilty(replica, Finding.Guilt.FALSE_STEP);
+    }
+    // Unlike other guilt this can end, because an operator can resolve a correct replica.
+    differedAt[replica] = isValid && !agrees ? signed.index() : 0;
+    context.peers().differs(replica, differedAt[replica] > 0);
+  }
+
+  /**
+   * Whether to sign a checkpoint that is stable already. The others would otherwise never see that
+   * a resolved replica agrees again, if it is always the slowest.
+   */
+  boolean signsLate(Checkpoint stable) {
+    return wasResolved
+        && !disk.isRecovering()
+        && states.of(context.self(), stable.index()).length() == 0;
   }
 
   /** The own state is not that of the stable checkpoint, which has this valid proof. */
@@ -223,7 +270,8 @@ public final class Divergence {
             "the state after entry "
                 + own.index()
                 + " differs in the replay from the stable checkpoint in the store: the program has"
-                + " changed, or is not deterministic. After a change, start the former program"
+                + " changed, or is not deterministic. After a change, start the former service with"
+                + " this release of Remora"
                 + (executor.checks.exist() ? ", stop it cleanly, and then upgrade" : "");
       }
       if (!disk.isRecovering()) {
@@ -262,7 +310,7 @@ public final class Divergence {
   public void received(int from, Note note, ValueReader body) {
     if (note == Note.OUTCOMES) {
       for (int i = 0; i < UNSENT_BYTES_MAX / Long.BYTES && !body.isAtEnd(); i++) {
-        claim(from, new Subject(false, body.takeLong()), body.takeValue());
+        outcome(from, body.takeLong(), body.takeValue());
       }
       return;
     }
@@ -281,6 +329,24 @@ public final class Divergence {
       informed.set(from);
     }
     proceed();
+  }
+
+  /**
+   * A replica that catches up has missed the outcomes of the others, so it gets those that differ.
+   */
+  private void outcome(int from, long index, Value claim) {
+    Value own = outcomes.of(context.self(), index);
+    if (own.length() > 0 && !own.equals(claim) && index > contradicted[from]) {
+      contradicted[from] = index;
+      limits.serve(
+          from,
+          () -> {
+            ValueWriter body = new ValueWriter().putLong(index).putValue(own);
+            context.peers().send(from, Note.OUTCOMES.with(body));
+            return own.length();
+          });
+    }
+    claim(from, new Subject(false, index), claim);
   }
 
   private void convict(Subject subject, Value own, Map<Value, List<Integer>> groups) {
@@ -440,7 +506,16 @@ public final class Divergence {
               executor.lastApplied(), SavedState.parts(history, checkpoints.get(), executor))
           : "";
     } catch (Throwable thrown) { // user code: the reason for the stop must not get lost
-      return "Its state could not be saved: " + thrown;
+      // A resolution lifts only the bar of a run that has called keepDiverged.
+      Iterator<Value> failing =
+          Stream.<Value>generate(
+                  () -> {
+                    throw new IllegalStateException(thrown);
+                  })
+              .iterator();
+      return DivergenceText.withSteps(
+          "Its state could not be saved: " + thrown,
+          archive.keepDiverged(executor.lastApplied(), failing));
     }
   }
 

@@ -68,9 +68,8 @@ public final class StateTransfer extends ChunkFetcher {
    */
   public void begin() {
     Checkpoint newest = stable.get();
-    if (newest != null
-        && newest.index() > history.decided().index
-        && newest.index() >= status.awaitedState()) {
+    long first = status.awaitedState() > 0 ? status.awaitedState() : history.decided().index + 1;
+    if (newest != null && newest.index() >= first) {
       start();
     }
   }

@@ -16,6 +16,8 @@ import org.remora.byzantine.log.state.History.Node;
 import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Makes and keeps the states of checkpoints. A replica with a disk only captures a state on the
@@ -23,6 +25,8 @@ import org.remora.memory.Value;
  * temporary file. A replica without a disk does all of this at once, on the heap.
  */
 final class States {
+  private static final Logger LOG = LoggerFactory.getLogger(States.class);
+
   private final Context context;
   private final Status status;
   private final RequestExecutor executor;
@@ -30,7 +34,11 @@ final class States {
   private final Consumer<Snapshot> listener;
 
   private record Capture(
-      long index, Value history, Iterator<Value> parts, Consumer<Snapshot> taker) {}
+      long index,
+      Value history,
+      Iterator<Value> parts,
+      Consumer<Snapshot> taker,
+      Consumer<Throwable> failure) {}
 
   /** The captured states that wait to be hashed, by index. */
   private final TreeMap<Long, Capture> waiting = new TreeMap<>();
@@ -59,14 +67,16 @@ final class States {
         state -> {
           keep(state);
           listener.accept(state);
-        });
+        },
+        this::failed);
   }
 
-  private void capture(Node node, Consumer<Snapshot> taker) {
+  private void capture(Node node, Consumer<Snapshot> taker, Consumer<Throwable> failure) {
     try {
-      waiting.put(node.index, new Capture(node.index, node.hash, executor.capture(), taker));
-    } catch (Throwable thrown) { // user code: without snapshots the log cannot continue
-      failed(thrown);
+      waiting.put(
+          node.index, new Capture(node.index, node.hash, executor.capture(), taker, failure));
+    } catch (Throwable thrown) { // user code
+      failure.accept(thrown);
     }
     hashNext();
   }
@@ -108,8 +118,28 @@ final class States {
           state -> {
             keepOwn(new OwnState(state, appliedBytes, interval));
             then.run();
-          });
+          },
+          disk.isResolving() ? this::failed : thrown -> skipOwn(node.index, thrown, then));
     }
+  }
+
+  /** An own state only spares a replay, and a later command may make the state encodable again. */
+  private void skipOwn(long index, Throwable thrown, Runnable then) {
+    LOG.warn(
+        "replica {} cannot store its state after entry {}, so its next start may replay commands",
+        context.self(),
+        index,
+        thrown);
+    disk.waive(index);
+    context
+        .process()
+        .execute(
+            () -> {
+              hashNext();
+              if (!status.isStopped()) {
+                then.run();
+              }
+            });
   }
 
   @Nullable OwnState own() {
@@ -137,7 +167,10 @@ final class States {
       return () -> hashed(state, capture.taker);
     } catch (Throwable thrown) { // user code, as above
       room.close();
-      return () -> failed(thrown);
+      return () -> {
+        hashing = 0;
+        capture.failure.accept(thrown);
+      };
     }
   }
 

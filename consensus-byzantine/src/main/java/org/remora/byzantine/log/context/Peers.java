@@ -2,6 +2,8 @@ package org.remora.byzantine.log.context;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.remora.byzantine.Finding;
 import org.remora.byzantine.Findings;
 import org.remora.byzantine.log.format.Config;
@@ -23,6 +25,9 @@ public final class Peers {
   private final long urgentNanos;
 
   private final Findings findings = new Findings();
+
+  /** By process whose state differs from a stable one, the epoch in which that was found. */
+  private final Map<Integer, Long> differing = new TreeMap<>();
 
   /** By process. */
   private final Outbox[] outboxes;
@@ -132,8 +137,20 @@ public final class Peers {
     findings.record(process, guilt, status.epoch());
   }
 
-  /** All that {@link #guilty} has recorded, at most once for each process and kind of guilt. */
+  /** Records or clears that a process has signed another state than the stable one. */
+  public void differs(int process, boolean differs) {
+    if (differs) {
+      differing.putIfAbsent(process, status.epoch());
+    } else {
+      differing.remove(process);
+    }
+  }
+
+  /** All that is recorded, at most once for each process and kind of guilt. */
   public List<Finding> findings() {
-    return findings.list();
+    Findings all = new Findings();
+    findings.list().forEach(each -> all.record(each.process(), each.guilt(), each.round()));
+    differing.forEach((process, epoch) -> all.record(process, Finding.Guilt.FALSE_STEP, epoch));
+    return all.list();
   }
 }

@@ -246,7 +246,7 @@ public final class Core {
             pace,
             requests::take);
     epoch = new Epoch(context, parts);
-    lifecycle = new Lifecycle(this, archive, rejoining, beginning);
+    lifecycle = new Lifecycle(this, archive, rejoining, answers, beginning);
   }
 
   private Checkpoints checkpoints() {
@@ -577,8 +577,9 @@ public final class Core {
     try {
       ValueReader body = new ValueReader(message.body());
       if (note == Note.NEEDS_STATE) {
-        checkpoints.show(from);
-        lifecycle.fillUntil(Math.min(body.takeLong(), history.decided().index + 1));
+        lifecycle.needsState(from, body.takeLong());
+      } else if (note == Note.ENDED) {
+        lifecycle.ended(from, body.takeLong());
       } else if (from != context.self()) {
         divergence.received(from, note, body);
       }

@@ -1,8 +1,10 @@
 package org.remora.byzantine.log.core;
 
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.remora.byzantine.log.catchup.AnswerLimits;
 import org.remora.byzantine.log.catchup.SavedState;
 import org.remora.byzantine.log.context.Context;
 import org.remora.byzantine.log.context.Status;
@@ -18,9 +20,14 @@ import org.remora.byzantine.log.state.RequestExecutor;
 import org.remora.memory.Archive;
 import org.remora.memory.Value;
 import org.remora.memory.ValueWriter;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Starts a replica from its disk, carries out an operator's resolution, and stops it cleanly. */
 public final class Lifecycle {
+  private static final Logger LOG = LoggerFactory.getLogger(Lifecycle.class);
+  private static final int DOUBLINGS_MAX = 12;
+
   private final Core core;
   private final Context context;
   private final Status status;
@@ -28,6 +35,15 @@ public final class Lifecycle {
   private final Disk disk;
   private final Archive archive;
   private final Rejoining rejoining;
+  private final AnswerLimits limits;
+
+  /** By replica, how often it has made this one fill the log, and when it last did. */
+  private final int[] fillings;
+
+  private final long[] filledAt;
+
+  /** By replica, the entry that it reports as the log's end; 0 for none. */
+  private final long[] ends;
 
   /** The state with which the log begins; null if there is none, and once it was restored. */
   private RequestExecutor.@Nullable Predecessor beginning;
@@ -47,6 +63,7 @@ public final class Lifecycle {
       Core core,
       Archive archive,
       Rejoining rejoining,
+      AnswerLimits limits,
       RequestExecutor.@Nullable Predecessor beginning) {
     this.core = core;
     context = core.context;
@@ -55,6 +72,10 @@ public final class Lifecycle {
     disk = core.disk;
     this.archive = archive;
     this.rejoining = rejoining;
+    this.limits = limits;
+    fillings = new int[context.config().processes() + 1];
+    filledAt = new long[fillings.length];
+    ends = new long[fillings.length];
     this.beginning = beginning;
   }
 
@@ -190,6 +211,53 @@ public final class Lifecycle {
     }
   }
 
+  /** A replica waits for a stable checkpoint from an entry on. It asks again in each timeout. */
+  void needsState(int from, long index) {
+    limits.serve(
+        from,
+        () -> {
+          core.checkpoints.show(from);
+          if (core.executor.end() > 0) {
+            core.peers.send(from, Note.ENDED.with(new ValueWriter().putLong(core.executor.end())));
+          }
+          return core.checkpoints.proof().length();
+        });
+    // One short message costs up to an interval of entries, so the pause for its sender doubles.
+    long wanted = Math.min(index, history.decided().index + 1);
+    long timeouts = (context.clock().now() - filledAt[from]) / context.config().patienceNanos();
+    if (wanted > Math.max(goal, core.checkpoints.index())
+        && (fillings[from] == 0 || timeouts >= 1L << fillings[from])) {
+      fillings[from] = Math.min(fillings[from] + 1, DOUBLINGS_MAX);
+      filledAt[from] = context.clock().now();
+      fillUntil(wanted);
+    }
+  }
+
+  /**
+   * A replica reports the log's end. One of f + 1 such replicas is correct. No later checkpoint may
+   * come then, and the final state is enough, because no command follows it.
+   */
+  void ended(int from, long index) {
+    ends[from] = index;
+    if (index > 0
+        && index < status.awaitedState()
+        && Arrays.stream(ends).filter(end -> end == index).count() > context.config().faults()) {
+      disk.waive(status.awaitedState());
+      disk.owe(index);
+      status.awaitState(index);
+    }
+  }
+
+  /** Queries the current state. A replica that follows the others has none yet. */
+  public void readStale(Value question, CompletableFuture<Value> answer) {
+    if (status.awaitedState() > 0) {
+      answer.completeExceptionally(
+          new IllegalStateException("the replica has no state: " + core.missingEntries()));
+    } else {
+      core.executor.query(question, answer);
+    }
+  }
+
   /** No earlier run of this process has signed anything in a higher epoch than this one. */
   private void found(long highest) {
     if (status.isStopped()) {
@@ -222,10 +290,9 @@ public final class Lifecycle {
 
   /**
    * Appends empty requests, one at a time, until a checkpoint from an entry on is stable. An idle
-   * log would never reach it. A liar gains nothing by asking for this: it can append requests
-   * itself.
+   * log would never reach it.
    */
-  void fillUntil(long index) {
+  private void fillUntil(long index) {
     goal = Math.max(goal, index);
     if (fills || goal <= core.checkpoints.index() || !status.applies() || core.executor.end() > 0) {
       return;
@@ -260,7 +327,23 @@ public final class Lifecycle {
       disk.oweLast();
       core.checkpoints.store();
       stored();
+      watchDisk(why);
     } else {
+      core.divergence.conclude();
+      status.stop(why);
+    }
+  }
+
+  /** A large state may take any time, but a disk that hangs or fails must not block the stop. */
+  private void watchDisk(Throwable why) {
+    if (status.isStopped()) {
+      return;
+    }
+    String trouble = archive.trouble().isEmpty() ? archive.hang() : archive.trouble();
+    if (trouble.isEmpty()) {
+      context.clock().after(context.config().patienceNanos(), () -> watchDisk(why));
+    } else {
+      LOG.warn("replica {} stops without storing its last state: {}", context.self(), trouble);
       core.divergence.conclude();
       status.stop(why);
     }

@@ -252,6 +252,16 @@ public final class Disk {
     owedIndex = exists() ? Math.max(owedIndex, index) : 0;
   }
 
+  /** Cancels {@link #owe}, unless it was for a later entry than this one. */
+  public void waive(long index) {
+    owedIndex = owedIndex > index ? owedIndex : 0;
+  }
+
+  /** Whether an operator's resolution still waits for its state. */
+  public boolean isResolving() {
+    return resolving;
+  }
+
   /** The entry of {@link #owe} until such a state was given to the archive; else 0. */
   public long owed() {
     return owedIndex > storedIndex ? owedIndex : 0;
@@ -505,9 +515,10 @@ public final class Disk {
       boolean needed = node.index <= decided.index || rules.keepsSignedTail();
       if (node.index > applied && node.record > 0 && needed) {
         records.add(Records.entry(node));
-        if (node.outcomes.length() > 0) {
-          records.add(Records.outcomes(node));
-        }
+      }
+      // Also before an own state, because a replica that catches up compares with these outcomes.
+      if (node.index > base.index && node.outcomes.length() > 0) {
+        records.add(Records.outcomes(node));
       }
     }
     if (decided.index > base.index) {

@@ -15,7 +15,9 @@ public enum Note {
   /** Confirms {@link #STOPPING}, and shows the sender's own side. */
   WITNESS(3),
   /** The sender waits for a stable checkpoint at an index or after it. */
-  NEEDS_STATE(4);
+  NEEDS_STATE(4),
+  /** Answers {@link #NEEDS_STATE} with the entry that has ended the log. */
+  ENDED(5);
 
   private final int code;
 

@@ -40,6 +40,8 @@ import org.remora.memory.Value;
  *   apply it, and answer the own requests in it                         (Submissions)
  * when the replicas have discarded the next entry:
  *   fetch and install the state of a stable checkpoint                  (StateFetcher)
+ * when the own state differs from a stable checkpoint:                  (StateCheck)
+ *   apply nothing until that state is fetched, and continue from it
  * when some but too few replicas report the next index for a timeout:
  *   send an empty request to all, which makes the others catch up
  * </pre>
@@ -67,6 +69,7 @@ public final class Learner {
   private final Reports reports;
   private final EntryFetcher entries;
   private final StateFetcher states;
+  private final StateCheck check;
   private final Runnable observer;
 
   /** By replica, the end of its reports. */
@@ -80,6 +83,11 @@ public final class Learner {
 
   /** False in a successor until a state is installed: its first entry continues another log. */
   private boolean hasState;
+
+  /** How often the learner has gone back to an earlier state, and the highest entry before that. */
+  private int rollbacks;
+
+  private long reached;
 
   /** The applied index at the last tick, and whether a replica had reported a later one by then. */
   private long ticked = -1;
@@ -125,6 +133,7 @@ public final class Learner {
     reports = new Reports(config, rules, sources, proofs.identity());
     entries = new EntryFetcher(config, clock, rules, sources, reports, this::received);
     states = new StateFetcher(config, clock, rules, proofs, sources, reports, this::install);
+    check = new StateCheck(config, clock, executor, states, this::askForProof);
     numbers = new SessionNumbers(config, clock, rules, carrier, this::rejected);
     reported = new long[config.processes() + 1];
   }
@@ -209,7 +218,7 @@ public final class Learner {
   }
 
   private void pollAgain(int replica) {
-    if (ready.get(replica)) {
+    if (ready.get(replica) && !states.replaces()) {
       // There is no room for a report. This poll gets none, and shows that the replica answers.
       sources.ask(replica, Poll.Kind.DECISIONS, Long.MAX_VALUE, 0, (answer, from) -> {});
     } else {
@@ -231,14 +240,18 @@ public final class Learner {
   private void poll(int replica) {
 
     // No replica has the entries after −1, so it answers with its stable checkpoint.
-    long after = hasState ? Math.max(reported[replica], reports.index()) : -1;
+    long after = hasState && !states.replaces() ? Math.max(reported[replica], reports.index()) : -1;
     ready.clear(replica);
+    int before = rollbacks;
     sources.ask(
         replica,
         Poll.Kind.DECISIONS,
         after,
         0,
         (answer, from) -> {
+          if (before != rollbacks) {
+            return; // This report would leave a gap after the earlier state.
+          }
           int count = received(replica, after, answer);
           // A replica without news is asked again at the next tick, so a liar causes no busy loop.
           if (count > 0 && after + count > reported[replica]) {
@@ -246,6 +259,18 @@ public final class Learner {
             ready.set(replica);
             pollReady();
           }
+        });
+  }
+
+  private void askForProof(int replica) {
+    sources.ask(
+        replica,
+        Poll.Kind.DECISIONS,
+        -1,
+        0,
+        (answer, from) -> {
+          received(replica, -1, answer);
+          pollAgain(replica); // The replica keeps only one poll for decisions.
         });
   }
 
@@ -266,7 +291,10 @@ public final class Learner {
     }
     if (report.stable().length() > 0) {
       states.shown(replica, report.stable());
-      discarded.set(replica);
+      check.compare();
+      if (after >= 0) {
+        discarded.set(replica);
+      }
       // With fewer, the entries may still come. A liar could otherwise force needless transfers.
       if (discarded.cardinality() > config.faults() || !hasState) {
         states.begin();
@@ -285,12 +313,15 @@ public final class Learner {
     for (Value entry = take(); entry != null; entry = take()) {
       discarded.clear();
       executor.apply(reports.index(), entry);
+      if (failure == null) {
+        check.applied(reports.index(), reports.history());
+      }
     }
     Successor successor = executor.successor();
     if (successor != null) {
       ended(successor);
     }
-    if (failure == null) {
+    if (failure == null && !states.replaces()) {
       entries.fetch();
       pollReady();
       observer.run();
@@ -298,7 +329,7 @@ public final class Learner {
   }
 
   private @Nullable Value take() {
-    return failure == null ? reports.take() : null;
+    return failure == null && !states.replaces() ? reports.take() : null;
   }
 
   private void install(Snapshot snapshot) {
@@ -309,11 +340,26 @@ public final class Learner {
       return;
     }
     hasState = true;
+    check.clear();
+    if (snapshot.checkpoint.index() < reports.index()) {
+      rollbacks++;
+      reached = Math.max(reached, reports.index());
+    }
     discarded.clear();
     reports.moveTo(snapshot.checkpoint.index(), snapshot.checkpoint.history());
     submissions.restored(number -> executor.answer(new RequestId(self, session, number)));
     advance();
     pollAll();
+  }
+
+  /** Queries the current state, unless it is wrong or older than one that has answered before. */
+  public void readStale(Value question, CompletableFuture<Value> answer) {
+    if (states.replaces() || reports.index() < reached) {
+      answer.completeExceptionally(
+          new IllegalStateException("the learner's state has differed, and is being replaced"));
+    } else {
+      executor.query(question, answer);
+    }
   }
 
   /** At least one correct replica has given this answer. */
@@ -351,6 +397,7 @@ public final class Learner {
     }
     entries.close();
     states.end();
+    check.clear();
     submissions.stop();
     abandon(why);
   }
@@ -398,12 +445,15 @@ public final class Learner {
     if (!executor.checks.trouble().isEmpty()) {
       faults.add(executor.checks.trouble());
     }
+    if (!check.difference().isEmpty()) {
+      faults.add(check.difference());
+    }
     Health health;
     if (passed) {
       health = faults.isEmpty() ? Health.UP : Health.DEGRADED;
     } else if (config.processes() - silent.size() <= config.faults()) {
       health = Health.CUT_OFF;
-    } else if (!hasState || states.isAhead() || reports.decided() != null) {
+    } else if (!hasState || states.isAhead() || states.replaces() || reports.decided() != null) {
       health = Health.BEHIND;
       faults.add(0, "it fetches the state or the entries after " + reports.index());
     } else {

@@ -66,6 +66,11 @@ final class Reports {
     return index;
   }
 
+  /** The hash of the history up to {@link #index}. */
+  Value history() {
+    return history;
+  }
+
   /** Keeps a replica's report on the entries after an index. It replaces earlier ones. */
   void add(int replica, long after, Report report) {
     Said own = said.get(replica);
@@ -149,7 +154,7 @@ final class Reports {
     return null;
   }
 
-  /** Continues after a longer history. */
+  /** Continues after another decided history. */
   void moveTo(long last, Value hash) {
     index = last;
     history = hash;

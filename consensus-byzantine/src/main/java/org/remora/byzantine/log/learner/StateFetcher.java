@@ -31,6 +31,9 @@ final class StateFetcher extends ChunkFetcher {
   /** The newest checkpoint that a replica has proven; null if there is none. */
   private @Nullable Checkpoint stable;
 
+  /** Whether the learner's state is wrong, so that it needs even a state that is not ahead. */
+  private boolean replaces;
+
   StateFetcher(
       Config config,
       Clock clock,
@@ -74,9 +77,24 @@ final class StateFetcher extends ChunkFetcher {
 
   /** Starts a transfer, unless one is under way or would not help. */
   void begin() {
-    if (isAhead()) {
+    if (isAhead() || replaces) {
       start();
     }
+  }
+
+  /** Fetches the stable state, although the learner has passed it. */
+  void replace() {
+    replaces = true;
+    end(); // A transfer of an older state may be under way.
+    begin();
+  }
+
+  boolean replaces() {
+    return replaces;
+  }
+
+  @Nullable Checkpoint stable() {
+    return stable;
   }
 
   @Override
@@ -86,7 +104,7 @@ final class StateFetcher extends ChunkFetcher {
 
   @Override
   protected void ask(int replica, Checkpoint wanted, int chunk) {
-    if (wanted.index() <= reports.index()) {
+    if (wanted.index() <= reports.index() && !replaces) {
       end(); // The entries have arrived after all.
       return;
     }
@@ -115,7 +133,8 @@ final class StateFetcher extends ChunkFetcher {
       @Override
       public void complete() {
         end();
-        if (checkpoint.index() > reports.index()) {
+        if (checkpoint.index() > reports.index() || replaces) {
+          replaces = false;
           installer.accept(Snapshot.of(checkpoint, chunks));
         }
       }
