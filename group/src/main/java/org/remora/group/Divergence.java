@@ -65,4 +65,15 @@ public final class Divergence {
   public static String take(Path store, Path file) throws IOException {
     return new DivergedFiles(store).resolve(Objects.requireNonNull(file));
   }
+
+  /**
+   * Takes back a decision that the replica has not carried out, and puts back the bar that it
+   * lifted.
+   *
+   * @return whether the store is barred now
+   * @throws IOException if no decision is pending, or the store is in use or cannot be written
+   */
+  public static boolean cancel(Path store) throws IOException {
+    return new DivergedFiles(store).cancel();
+  }
 }

@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -95,6 +96,9 @@ class DivergenceTest {
     save(5, "live");
     save(5, "replayed");
     save(4, "replayed");
+    try (FileArchive archive = FileArchive.open(directory, false)) {
+      archive.keepReplayed(5, state("replayed"));
+    }
     Divergence.take(directory, saved);
     assertTakes(directory, 5, "live");
     save(5, "after the decision");
@@ -129,6 +133,19 @@ class DivergenceTest {
       }
       assertThat(snapshot(directory)).contains(state);
       assertThat(StoreReport.of(directory).problems()).isEmpty();
+    }
+  }
+
+  @Test
+  void aFailedSaveIsNoTroubleForAReplicaThatGoesOn() throws Exception {
+    try (FileArchive archive = FileArchive.open(directory, false)) {
+      archive.keepDiverged(
+          1, Stream.of("no number").map(text -> Value.ofWord(Long.parseLong(text))).iterator());
+      CompletableFuture<String> trouble = new CompletableFuture<>();
+      archive.offload(() -> trouble.complete(archive.trouble()));
+      assertThat(trouble.get()).isEmpty();
+      archive.bar("it differs");
+      assertThat(archive.trouble()).contains("could not be captured");
     }
   }
 }

@@ -205,6 +205,20 @@ public interface Archive extends AutoCloseable {
     return "";
   }
 
+  /** As {@link #keepDiverged}, for the result of a failed replay. Any later call replaces it. */
+  default String keepReplayed(long index, Iterator<Value> parts) {
+    return keepDiverged(index, parts);
+  }
+
+  /**
+   * Takes back this run's {@link #keepDiverged} and {@link #bar}, because the process was right.
+   *
+   * @return the reason for a failure, as text for users; otherwise empty
+   */
+  default String liftBar() {
+    return "";
+  }
+
   /** An operator's decision about a state that differed. */
   sealed interface Resolution {
     /** The process must fetch the state of the others, and must not compute it from its records. */

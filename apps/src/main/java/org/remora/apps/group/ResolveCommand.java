@@ -24,7 +24,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     description = "Chooses the state from which a stopped replica that differs continues.",
-    customSynopsis = "remora resolve [-hV] [--json] STORE (--follow | --take=FILE)",
+    customSynopsis = "remora resolve [-hV] [--json] STORE (--follow | --take=FILE | --cancel)",
     usageHelpWidth = 100,
     footer = {
       "",
@@ -53,6 +53,11 @@ public final class ResolveCommand implements Callable<Integer> {
           "If no majority agreed: continues from the file 'diverged' of one replica's store. Give the same file to every member.")
   private @Nullable Path take;
 
+  @Option(
+      names = "--cancel",
+      description = "Takes back a pending choice, and puts back the bar that it lifted.")
+  private boolean cancel;
+
   @Option(names = "--json", description = "Prints one JSON object.")
   private boolean json;
 
@@ -60,38 +65,48 @@ public final class ResolveCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (follow == (take != null)) {
+    if (Stream.of(follow, take != null, cancel).filter(given -> given).count() != 1) {
       throw new BadInputException(
-          "give either --follow (a majority went on) or --take FILE (no majority agreed)");
+          "give either --follow (a majority went on), --take FILE (no majority agreed) or --cancel");
     }
     try {
       Path store = Divergence.storeIn(path);
-      print(store, take == null ? Divergence.follow(store) : Divergence.take(store, take));
+      if (cancel) {
+        print(
+            store,
+            null,
+            Divergence.cancel(store) ? "is barred again" : "uses the store's own contents");
+      } else if (take == null) {
+        print(store, Divergence.follow(store), "fetches the state of the other replicas");
+      } else {
+        print(
+            store,
+            Divergence.take(store, take),
+            "continues from " + take + ". Give every member the same file before you start any");
+      }
     } catch (IOException e) {
       throw new BadInputException(IoErrors.reason(e));
     }
     return ExitCode.HOLDS;
   }
 
-  private void print(Path store, String copy) {
+  private void print(Path store, @Nullable String copy, String step) {
     PrintWriter out = spec.commandLine().getOut();
     if (json) {
       out.print(
           JsonText.line(
               object -> {
                 object.writeStringField("store", store.toString());
-                object.writeStringField("resolution", follow ? "follow" : "take");
+                object.writeStringField(
+                    "resolution", cancel ? "cancel" : follow ? "follow" : "take");
                 object.writeStringField("file", take == null ? null : take.toString());
                 object.writeStringField("copy", copy);
               }));
       return;
     }
-    String step =
-        follow
-            ? "fetches the state of the other replicas"
-            : "continues from " + take + ". Give every member the same file before you start any";
     // Names of files may contain line breaks and a terminal's commands.
     Stream.of(store + ": the next start " + step + ".", "The former contents are kept as " + copy)
+        .limit(copy == null ? 1 : 2)
         .forEach(line -> out.println(line.replaceAll("\\p{Cc}", "?")));
   }
 }

@@ -85,6 +85,8 @@ class ResolveCommandTest {
       assertRefused("@a --take @b/replica/diverged", "in use");
     }
     assertThat(run("inspect @a").out()).contains("next start follows");
+    assertThat(run("resolve @a --cancel").out()).contains("barred again").hasLineCount(1);
+    assertThat(run("inspect @a").out()).contains("BARRED", "it differs").doesNotContain("pending");
   }
 
   @Test
@@ -99,6 +101,8 @@ class ResolveCommandTest {
     Files.createDirectory(folder.resolve("empty"));
     Map<Path, Value> before = files();
     assertRefused("@a", "either --follow");
+    assertRefused("@a --follow --cancel", "either --follow");
+    assertRefused("@a --cancel", "no pending resolution");
     assertRefused("@a --follow --take @a/replica/diverged", "either --follow");
     assertRefused("@missing --follow", "does not exist");
     assertRefused("@empty --follow", "no store");

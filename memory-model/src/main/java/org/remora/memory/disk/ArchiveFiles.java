@@ -56,7 +56,7 @@ import org.remora.memory.files.UninterruptibleFile;
  *   skipped.uncompared-N.*  see {@link UncomparedFiles}
  *   barred            text; if it exists, the archive does not open, for that reason
  *   identity          a line of text that names the log; see {@link IdentityFile}
- *   diverged*, resolution, skipped.diverged-N, skipped.resolved-N.*  see {@link DivergedFiles}
+ *   diverged*, resolution*, skipped.diverged-N, skipped.resolved-N.*  see {@link DivergedFiles}
  *   lock              empty
  *   .forced           see {@link ForcedNote}
  *   damaged-N.*       see {@link DamagedFiles}
@@ -108,7 +108,7 @@ final class ArchiveFiles {
   private static final Pattern OURS =
       Pattern.compile(
           "(records|snapshot)-\\p{Nd}{19}(\\.part)?|identity(\\.part)?|closed|forgotten|barred|lock"
-              + "|(diverged|resolution|barred)(\\.part)?|diverged\\.resolved"
+              + "|(diverged|resolution(\\.barred)?|barred)(\\.part)?|diverged\\.(resolved|replayed)"
               + "|(damaged-\\d+|forgotten|skipped)\\..+");
 
   /** The kind of a file. */

@@ -30,8 +30,10 @@ import org.remora.memory.files.LockFile;
  * <pre>
  *   diverged              its saved state: the layout of a backup, and the kind 'd'
  *   diverged.resolved     empty; an operator has decided since that state was saved
+ *   diverged.replayed     empty; that state is from a failed replay, and has given no answers
  *   skipped.diverged-N    an earlier saved state
  *   resolution            the decision: the line "follow", or a copy of a saved state
+ *   resolution.barred     the bar that the decision has lifted
  *   skipped.resolved-N.*  the snapshots and records at the time of a decision
  * </pre>
  *
@@ -52,6 +54,8 @@ public final class DivergedFiles {
   private final Path decided;
   private final Path resolution;
   private final Path bar;
+  private final Path lifted;
+  private final Path ofReplay;
 
   /** The files in the directory of a {@link FileArchive}. */
   public DivergedFiles(Path directory) {
@@ -60,6 +64,8 @@ public final class DivergedFiles {
     decided = directory.resolve("diverged.resolved");
     resolution = directory.resolve(RESOLUTION);
     bar = directory.resolve(ArchiveFiles.BARRED);
+    lifted = directory.resolve("resolution.barred");
+    ofReplay = directory.resolve("diverged.replayed");
   }
 
   /** The file that {@link Archive#keepDiverged} writes. It may not exist. */
@@ -67,7 +73,11 @@ public final class DivergedFiles {
     return saved;
   }
 
-  String nextSteps() {
+  String nextSteps(boolean isAlone) {
+    if (isAlone) {
+      return "To accept the state that this program has computed, run 'remora resolve %s --take %s'"
+          .formatted(directory, saved);
+    }
     return ("Mend the program first. If a majority went on, run 'remora resolve %s --follow'."
             + " Otherwise choose one replica's saved state (here: %s), and run"
             + " 'remora resolve STORE --take FILE' with it at every member")
@@ -81,7 +91,7 @@ public final class DivergedFiles {
         + directory
         + " is barred until you run 'remora resolve' ('remora inspect' has the details): "
         + why
-        + (why.contains(nextSteps()) ? "" : ". " + nextSteps());
+        + (why.contains(nextSteps(false)) ? "" : ". " + nextSteps(false));
   }
 
   /** Bars the store in one step: a torn note would look like a bar of another cause. */
@@ -89,14 +99,29 @@ public final class DivergedFiles {
     replace(bar, out -> out.write((BAR + why).getBytes(UTF_8)));
   }
 
-  void save(long index, Iterator<Value> parts) throws IOException {
+  void liftBar() throws IOException {
+    delete(bar);
+  }
+
+  void setAside() throws IOException {
     if (Files.exists(saved)) {
-      if (!Files.exists(decided) && reaches(index)) {
-        return; // A restart has only replayed. The first state is the one that gave answers.
-      }
       Files.move(saved, directory.resolve(EARLIER + (highest(EARLIER) + 1)), ATOMIC_MOVE);
     }
     Files.deleteIfExists(decided);
+    Files.deleteIfExists(ofReplay);
+  }
+
+  void save(long index, Iterator<Value> parts, boolean replayed) throws IOException {
+    if (Files.exists(saved)
+        && !Files.exists(decided)
+        && !Files.exists(ofReplay)
+        && reaches(index)) {
+      return; // A restart has only replayed. The first state is the one that gave answers.
+    }
+    setAside();
+    if (replayed) {
+      Files.write(ofReplay, new byte[0]);
+    }
     String log = IdentityFile.read(directory).orElse("");
     replace(
         saved, out -> ArchiveFiles.writeState(out, Kind.DIVERGED, log, index, parts, () -> false));
@@ -121,14 +146,15 @@ public final class DivergedFiles {
    */
   public String resolve(@Nullable Path take) throws IOException {
     try {
-      if (!Files.isDirectory(directory) || !ArchiveFiles.hasOurs(directory)) {
-        throw new IOException(directory + " is not a replica's store");
-      }
-      ArchiveFiles.checkOurs(directory);
-      LockFile lock = FileArchive.lock(directory);
+      LockFile lock = lock();
       try (lock) {
         checkDecision(take);
         String copy = copyContents();
+        if (Files.exists(bar)) {
+          replace(lifted, out -> Files.copy(bar, out));
+        } else if (!Files.exists(resolution)) {
+          Files.deleteIfExists(lifted); // A crash has left it from an earlier decision.
+        }
         if (take == null) {
           replace(resolution, out -> out.write(FOLLOW.getBytes(UTF_8)));
         } else {
@@ -136,13 +162,47 @@ public final class DivergedFiles {
         }
         Files.write(decided, new byte[0]);
         // Last: without both bar and resolution, a start would use the state that differed.
-        Files.deleteIfExists(bar);
-        DirectorySync.force(directory);
+        liftBar();
         return copy;
       }
     } catch (FileSystemException e) {
       throw new IOException("cannot resolve " + directory + ": " + IoErrors.reason(e), e);
     }
+  }
+
+  /**
+   * Takes back a decision that no run has carried out, and puts back the bar that it has lifted.
+   *
+   * @return whether the store is barred now
+   * @throws IOException with a message for users
+   */
+  public boolean cancel() throws IOException {
+    try {
+      LockFile lock = lock();
+      try (lock) {
+        if (!Files.exists(resolution)) {
+          throw new IOException(
+              directory
+                  + " has no pending resolution: none was made, or a start has carried it out");
+        }
+        if (Files.exists(lifted) && !Files.exists(bar)) {
+          Files.deleteIfExists(decided);
+          replace(bar, out -> Files.copy(lifted, out)); // First, for the same reason as in resolve.
+        }
+        endResolution();
+        return Files.exists(bar);
+      }
+    } catch (FileSystemException e) {
+      throw new IOException("cannot change " + directory + ": " + IoErrors.reason(e), e);
+    }
+  }
+
+  private LockFile lock() throws IOException {
+    if (!Files.isDirectory(directory) || !ArchiveFiles.hasOurs(directory)) {
+      throw new IOException(directory + " is not a replica's store");
+    }
+    ArchiveFiles.checkOurs(directory);
+    return FileArchive.lock(directory);
   }
 
   private void checkDecision(@Nullable Path take) throws IOException {
@@ -280,8 +340,13 @@ public final class DivergedFiles {
   }
 
   void endResolution() throws IOException {
-    Files.deleteIfExists(resolution);
-    DirectorySync.force(directory); // or a later start would go back to the chosen state
+    delete(resolution); // durably, or a later start would go back to the chosen state
+    Files.deleteIfExists(lifted);
+  }
+
+  private void delete(Path file) throws IOException {
+    Files.deleteIfExists(file);
+    DirectorySync.force(directory);
   }
 
   private static Iterator<Value> parts(StateFile state) {

@@ -68,6 +68,7 @@ public final class FileArchive implements Archive {
   private volatile boolean closed;
 
   private final DivergedFiles diverged;
+  private final boolean isOnlyCopy;
   private volatile Optional<Resolution> resolution;
   private volatile boolean hasDiverged;
   private volatile String divergedTrouble = "";
@@ -93,14 +94,14 @@ public final class FileArchive implements Archive {
       throws IOException {
     this.directory = directory;
     this.lock = lock;
+    this.isOnlyCopy = isOnlyCopy;
     diverged = new DivergedFiles(directory);
     resolution = diverged.resolution();
     if (isOnlyCopy && resolution.orElse(null) instanceof Resolution.Follow) {
       throw new IOException(
           "the replica of "
               + directory
-              + " is to follow the others, but there are none. Run 'remora resolve' with --take, or delete "
-              + directory.resolve(DivergedFiles.RESOLUTION));
+              + " is to follow the others, but there are none. Run 'remora resolve' with --take or --cancel");
     }
     ArchiveFiles.useAsciiDigits(directory);
     check = new StoreCheck(directory);
@@ -409,26 +410,56 @@ public final class FileArchive implements Archive {
   }
 
   @Override
+  public synchronized String liftBar() {
+    if (closed || !hasDiverged) {
+      return "";
+    }
+    hasDiverged = false;
+    barredFor = "";
+    jobs.add(() -> changeSaved(diverged::setAside));
+    try {
+      diverged.liftBar();
+      return "";
+    } catch (IOException e) {
+      return "cannot write to " + directory + ": " + IoErrors.reason(e);
+    }
+  }
+
+  @Override
+  public String keepReplayed(long index, Iterator<Value> parts) {
+    return keep(index, parts, true);
+  }
+
+  @Override
   public String keepDiverged(long index, Iterator<Value> parts) {
+    return keep(index, parts, false);
+  }
+
+  private String keep(long index, Iterator<Value> parts, boolean replayed) {
     if (closed) {
       return ""; // The directory may belong to the next run by now.
     }
     hasDiverged = true;
-    if (!barredFor.isEmpty()) {
-      divergedTrouble = bar(barredFor); // now as a bar that a resolution lifts
-    }
-    jobs.add(() -> FinalWrites.run(() -> saveDiverged(index, parts)));
-    return diverged.nextSteps();
+    // An earlier bar becomes one that a resolution lifts.
+    divergedTrouble = barredFor.isEmpty() ? "" : bar(barredFor);
+    jobs.add(() -> FinalWrites.run(() -> changeSaved(() -> diverged.save(index, parts, replayed))));
+    return diverged.nextSteps(isOnlyCopy);
   }
 
-  private void saveDiverged(long index, Iterator<Value> parts) {
+  private interface Change {
+    void run() throws IOException;
+  }
+
+  private void changeSaved(Change change) {
     try {
-      diverged.save(index, parts);
+      change.run();
+      return;
     } catch (IOException e) {
       divergedTrouble = "saving the state in " + directory + " failed: " + IoErrors.reason(e);
     } catch (RuntimeException e) { // The parts come from the application.
       divergedTrouble = "the state for " + directory + " could not be captured: " + e;
     }
+    System.getLogger(FileArchive.class.getName()).log(System.Logger.Level.WARNING, divergedTrouble);
   }
 
   @Override
@@ -446,7 +477,8 @@ public final class FileArchive implements Archive {
 
   @Override
   public String trouble() {
-    if (!divergedTrouble.isEmpty()) {
+    // A replica that goes on does not need the saved state.
+    if (!divergedTrouble.isEmpty() && (closed || !barredFor.isEmpty())) {
       return divergedTrouble;
     }
     String ofRecords = records.trouble();

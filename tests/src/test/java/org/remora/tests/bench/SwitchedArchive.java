@@ -76,6 +76,16 @@ final class SwitchedArchive implements Archive {
   }
 
   @Override
+  public String keepReplayed(long index, Iterator<Value> parts) {
+    return real.keepReplayed(index, parts);
+  }
+
+  @Override
+  public String liftBar() {
+    return real.liftBar();
+  }
+
+  @Override
   public void resolved() {
     real.resolved();
   }
