@@ -264,6 +264,9 @@ class CrashDivergenceTest {
     assertThat(wrong).isCompletedExceptionally();
     assertThat(Site.get(read).word()).isEqualTo(100);
     assertThat(Site.get(booked).word()).isEqualTo(100);
+    members[2].abort();
+    start(2, 0);
+    assertThat(balance(2)).as("the winner has lifted its bar").isEqualTo(100);
   }
 
   @Test
@@ -356,7 +359,9 @@ class CrashDivergenceTest {
     send("10");
     members[1].abort();
     start(1, 7);
-    assertThat(failure(1)).contains("the replay of Throw", "the former program", "--take");
+    assertThat(failure(1))
+        .contains("the replay of Throw", "the former service", "--take")
+        .doesNotContain("--follow");
     members[1].close();
     if (takes) {
       Divergence.take(store(1), Divergence.savedState(store(1)));
@@ -402,5 +407,128 @@ class CrashDivergenceTest {
     send("-87");
     assertThat(status(1).health()).isEqualTo(LogStatus.Health.DEGRADED);
     assertThat(status(1).detail()).isEqualTo("bad luck");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  void aCleanStopSavesAllAnsweredCommands(int first) throws Exception {
+    found(5, 5, 5);
+    members[3].close();
+    Site.get(members[1].log().append(Value.of("Keep")));
+    members[first].close();
+    members[3 - first].close();
+    start(1, 9);
+    start(2, 9);
+    assertThat(balance(2)).isEqualTo(105);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  void aChangedEffectDoesNotReachComparedCommands(int count) throws Exception {
+    found(new long[count]);
+    send("Keep");
+    run(2_000);
+    for (int n = 1; n <= size; n++) {
+      members[n].abort();
+      start(n, 9);
+    }
+    assertAllHave(100);
+  }
+
+  @Test
+  void aChoiceThatIsTooOldIsReportedAndCanBeCancelled() throws Exception {
+    found(0, 0, 7);
+    send("Keep");
+    failure(3);
+    for (int i = 0; i < 2_250; i++) {
+      Site.get(members[1].log().append(Value.of("1")));
+    }
+    closeAll();
+    takeEverywhere(3);
+    run(2_000);
+    assertThat(status(1).detail()).contains("lacks the entries", "--cancel");
+    closeAll();
+    for (int n = 1; n <= 2; n++) {
+      assertThat(Divergence.cancel(store(n))).isFalse();
+      start(n, 0);
+    }
+    Divergence.follow(store(3));
+    start(3, 0);
+    assertAllHave(2_350);
+  }
+
+  private void closeAll() {
+    for (int n = 1; n <= size; n++) {
+      members[n].close();
+    }
+  }
+
+  @Test
+  void membersThatAllFollowNameTheWayOn() throws Exception {
+    found(0, 0);
+    closeAll();
+    for (int n = 1; n <= size; n++) {
+      Divergence.follow(store(n));
+      start(n, 0);
+    }
+    run(1_000);
+    assertThat(status(1).detail()).contains("--follow", "--take");
+  }
+
+  @Test
+  void aKillDoesNotEndADispute() throws Exception {
+    disputeWithoutTheThird("Keep");
+    Divergence.follow(store(3));
+    start(3, 0);
+    run(2_000);
+    assertThat(status(2).detail()).contains("[3] cannot vote");
+    members[1].abort();
+    members[2].abort();
+    members[3].close();
+    assertBarred(1);
+    takeEverywhere(2);
+    assertAllHave(100);
+  }
+
+  @Test
+  void theLoserRelaysTheVoteOfAnAbsentWinner() throws Exception {
+    disputeWithoutTheThird("Keep");
+    members[2].close();
+    start(3, 0);
+    assertThat(failure(1)).contains("replicas [2, 3] agree");
+    members[1].close();
+    for (int n = 1; n <= 2; n++) {
+      Divergence.follow(store(n));
+      start(n, 0);
+    }
+    assertAllHave(100);
+  }
+
+  @Test
+  void theLastFailedReplayIsTheSavedOne() throws Exception {
+    found(0);
+    send("Tell");
+    send("Keep");
+    members[1].abort();
+    for (int quirk : List.of(1_000, 1)) {
+      start(1, quirk);
+      failure(1);
+      members[1].close();
+    }
+    takeEverywhere(1);
+    assertAllHave(101);
+    assertThat(Files.exists(store(1).resolve("skipped.diverged-1"))).isTrue();
+  }
+
+  @Test
+  void anAbstainerCannotDecideBetweenEqualStates() throws Exception {
+    found(0, 0, 7);
+    members[3].close();
+    send("Tell");
+    members[2].close();
+    start(3, 7);
+    run(3_000);
+    start(2, 0);
+    assertThat(List.of(failure(1), failure(3))).allMatch(why -> why.contains("no majority"));
   }
 }

@@ -48,7 +48,7 @@ public final class DivergenceText {
         + index
         + " gives another outcome than its store has recorded: the program has changed, or the"
         + " command is not deterministic. The store is unchanged. After a change, start the former"
-        + " program, stop it cleanly, and then upgrade";
+        + " service with this release of Remora, stop it cleanly, and then upgrade";
   }
 
   /** Adds the result of {@link org.remora.memory.Archive#keepDiverged} to a reason. */

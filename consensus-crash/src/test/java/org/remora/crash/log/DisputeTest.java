@@ -157,9 +157,9 @@ class DisputeTest {
     SlowArchive disk = disk(null);
     join(1, 1, disk);
     append();
-    append();
-    replicas[1].stored();
-    run();
+    // The crash comes before the next comparison, which would store a snapshot.
+    var stored = replicas[1].append(Value.EMPTY).thenCompose(result -> replicas[1].stored());
+    world.run(stored::isDone, 1_000_000);
     SlowArchive copy = disk.afterCrash(bound -> 0);
     replicas[1].close();
     run();
@@ -256,6 +256,7 @@ class DisputeTest {
     var read = replicas[1].read(Value.EMPTY);
     run();
     assertThat(ended).containsOnlyKeys(2);
+    assertThat(ended.get(2)).contains("no store, so its state is lost");
     assertThat(read).isCompletedWithValue(Value.ofWord(1));
   }
 }

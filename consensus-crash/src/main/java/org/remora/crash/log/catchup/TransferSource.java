@@ -182,6 +182,7 @@ final class TransferSource {
   private boolean refusesInDispute(int to) {
     if (core.isDisputed()) {
       senders.remove(to);
+      state.divergence().refusedSnapshot(to);
       core.send(to, new LogMessage.Refused("its state differs from that of another replica"));
     }
     return core.isDisputed();

@@ -206,6 +206,9 @@ public final class HealthCheck {
         trouble.isEmpty() || !status.health().serves()
             ? status
             : with(status, Health.NO_LEADER, trouble);
+    if (!found.health().serves() && !keeper.pendingResolution().isEmpty()) {
+      return with(status, found.health(), keeper.pendingResolution());
+    }
     String fault = found.health().serves() ? machine.trouble() : "";
     if (!fault.isEmpty()) {
       return with(

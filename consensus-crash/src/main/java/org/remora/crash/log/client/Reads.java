@@ -99,6 +99,15 @@ public final class Reads {
     read(answer, () -> answer.complete(core.decided()));
   }
 
+  /** Adds a read without a caller, which {@link #isWaiting} counts for at most this time. */
+  void barrier(long nanos) {
+    long id = last + 1;
+    confirm(new CompletableFuture<>());
+    if (last == id) {
+      core.after(nanos, () -> reads.remove(id));
+    }
+  }
+
   /** Copies the state once everything that was answered before this call is applied. */
   public void capture(CompletableFuture<CapturedState> answer) {
     read(

@@ -37,6 +37,9 @@ public final class Requests implements Appends.Owner, Reads.Owner {
   /** The shortest time between two reports of refused commands. */
   private static final long REFUSALS_TOLD_NANOS = 1_000_000_000L;
 
+  /** The longest wait for decided entries at a stop. The last member of a group gets no answer. */
+  private static final long BARRIER_NANOS = 300_000_000L;
+
   private final LogContext core;
   private final Owner owner;
   private final ReplicatedState state;
@@ -237,6 +240,10 @@ public final class Requests implements Appends.Owner, Reads.Owner {
 
   /** Refuses all further requests. */
   public void drain() {
+    if (state.divergence().savesAtClose() && !leadership.isLeading()) {
+      // The last snapshot must have all answered commands: the next run may have another program.
+      reads.barrier(BARRIER_NANOS);
+    }
     drains = true;
   }
 

@@ -170,7 +170,7 @@ public sealed interface LogMessage {
    * The sender's hash at one position of the log; see {@code Ballots}. Earlier releases ignore it.
    *
    * @param voters the replicas that are known to have this hash; none if the sender has passed the
-   *     position and has no hash
+   *     position and has no hash. A list without the sender relays the votes of others
    * @param fields the hashes of a state's fields; otherwise empty
    */
   record Vote(Subject subject, long position, Role role, long hash, List<Long> voters, Value fields)

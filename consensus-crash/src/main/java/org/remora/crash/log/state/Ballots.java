@@ -11,12 +11,15 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.remora.crash.log.Replica;
 import org.remora.crash.log.context.LogContext;
 import org.remora.crash.log.format.LogMessage.Vote;
 import org.remora.log.internal.DivergenceText;
 import org.remora.log.internal.FieldHashes;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Decides by majority which replicas are right when they differ. There is one ballot for each hash
@@ -34,7 +37,8 @@ import org.remora.memory.Value;
  * depend on the state machine, and a missing member needs them in order to vote.
  *
  * <p>A member abstains if it has passed the position and has no hash, for example after a restart.
- * It then has the states compared, and counts for the side whose state it has.
+ * It then has the states compared, and counts for the side whose state it has. If the sides have
+ * equal states, it counts for none.
  */
 final class Ballots {
   /** The part that owns this one. */
@@ -57,6 +61,11 @@ final class Ballots {
     /** {@link Ballots#dispute} has changed. */
     void disputeChanged();
 
+    /** Saves the state, and bars the store until the dispute ends. A restart would forget it. */
+    void disputeLasts();
+
+    boolean hasStore();
+
     /** Stops this replica, saves its state and bars its store. */
     void stop(String why);
   }
@@ -75,7 +84,12 @@ final class Ballots {
     }
   }
 
+  private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
+
   private static final int KEPT_MAX = 64;
+
+  /** An ordinary vote ends sooner, so a crash during it needs no operator. */
+  private static final int PERIODS_TO_BAR = 4;
 
   /** The longest wait for the voters' answers before a stop. A voter may have crashed. */
   private static final int PERIODS_TO_ANSWER = 20;
@@ -92,6 +106,10 @@ final class Ballots {
   /** The replicas that have just lost a vote against this one, and are about to stop. */
   private final Set<Integer> stopping = new TreeSet<>();
 
+  /** The replicas that have asked for a snapshot during this dispute. */
+  final Set<Integer> lagging = new TreeSet<>();
+
+  private long periodsInDispute;
   private int periodsSinceLost;
   private boolean timerSet;
 
@@ -103,6 +121,9 @@ final class Ballots {
     final Map<Integer, Long> votes = new TreeMap<>();
     final Map<Integer, Value> fields = new TreeMap<>();
     final Set<Integer> abstainers = new TreeSet<>();
+
+    /** The abstainers whose state is that of all sides. */
+    final Set<Integer> neutral = new TreeSet<>();
 
     /** The replicas that wait for this one's vote. */
     final Set<Integer> requesters = new TreeSet<>();
@@ -145,7 +166,10 @@ final class Ballots {
     }
 
     List<Integer> missing() {
-      return members().stream().filter(p -> !votes.containsKey(p)).boxed().toList();
+      return members().stream()
+          .filter(p -> !votes.containsKey(p) && !neutral.contains(p))
+          .boxed()
+          .toList();
     }
 
     boolean isWon() {
@@ -172,13 +196,17 @@ final class Ballots {
     }
 
     Vote vote(Vote.Role role) {
+      return vote(role, self, voters(true));
+    }
+
+    Vote vote(Vote.Role role, int voter, List<Integer> side) {
       return new Vote(
           topic.subject,
           topic.position,
           role,
-          votes.getOrDefault(self, 0L),
-          voters(true).stream().map(Integer::longValue).toList(),
-          fields.getOrDefault(self, Value.EMPTY));
+          votes.getOrDefault(voter, 0L),
+          side.stream().map(Integer::longValue).toList(),
+          fields.getOrDefault(voter, Value.EMPTY));
     }
   }
 
@@ -252,8 +280,12 @@ final class Ballots {
     if (vote.voters().isEmpty()) {
       ballot.abstainers.add(from);
     } else {
-      ballot.votes.put(from, vote.hash());
-      ballot.fields.put(from, vote.fields());
+      if (vote.voters().contains((long) from)) {
+        ballot.votes.put(from, vote.hash());
+        ballot.fields.put(from, vote.fields());
+      } else if (vote.fields().length() > 0) {
+        ballot.fields.putIfAbsent(vote.voters().get(0).intValue(), vote.fields());
+      }
       members().stream()
           .filter(p -> p != self && vote.voters().contains((long) p))
           .forEach(p -> ballot.votes.putIfAbsent(p, vote.hash()));
@@ -330,6 +362,12 @@ final class Ballots {
         owner.dismiss(loser, ballot.topic.position);
       }
       if (stopping.add(loser)) {
+        LOG.warn(
+            "replica {} has outvoted replica {}: {}. If that replica runs an earlier release and goes on, stop it,"
+                + " upgrade it, and run 'remora resolve STORE --follow' there",
+            self,
+            loser,
+            ballot.difference());
         core.after(
             2 * PERIODS_TO_ANSWER * core.settings().timing().silenceNanos(),
             () -> stopping.remove(loser));
@@ -338,6 +376,13 @@ final class Ballots {
   }
 
   private void request(Ballot ballot) {
+    // An opponent may be gone when a late member votes. The relay precedes the request, so a member
+    // has it before its answer lets this replica stop.
+    for (List<Integer> side : ballot.sides()) {
+      if (ballot.voters(false).containsAll(side)) {
+        core.broadcast(ballot.vote(Vote.Role.REPORT, side.get(0), side));
+      }
+    }
     Vote vote = ballot.vote(Vote.Role.REQUEST);
     core.broadcast(vote);
     ballot.voters(false).stream()
@@ -353,11 +398,16 @@ final class Ballots {
   }
 
   private void countAbstainers(Ballot ballot) {
+    List<Integer> opponents = ballot.voters(false).stream().filter(members()::contains).toList();
     for (Ballot later : ballots.tailMap(ballot.topic, false).values()) {
       if (later.topic.subject == Vote.Subject.STATE) {
-        later.voters(true).stream()
-            .filter(ballot.abstainers::contains)
-            .forEach(p -> ballot.votes.putIfAbsent(p, ballot.votes.get(self)));
+        List<Integer> alike =
+            later.voters(true).stream().filter(ballot.abstainers::contains).toList();
+        if (later.voters(false).containsAll(opponents)) {
+          alike.forEach(p -> ballot.votes.putIfAbsent(p, ballot.votes.get(self)));
+        } else if (later.voters(true).containsAll(opponents)) {
+          ballot.neutral.addAll(alike);
+        }
       }
     }
   }
@@ -367,6 +417,10 @@ final class Ballots {
     if (lost == null) {
       disputed().forEach(this::countAbstainers);
       dispute = verdict();
+    }
+    if (dispute.isEmpty()) {
+      periodsInDispute = 0;
+      lagging.clear();
     }
     if (!dispute.equals(before)) {
       owner.disputeChanged();
@@ -396,17 +450,27 @@ final class Ballots {
         return DivergenceText.noMajority(ballot.difference(), ballot.sides());
       }
     }
-    return open.isEmpty()
-        ? ""
-        : DivergenceText.noMajority(open.get(0).difference(), open.get(0).sides())
-            + ". Replicas "
-            + open.get(0).missing()
-            + " have not voted: start them, or stop all members to choose a state";
+    if (open.isEmpty()) {
+      return "";
+    }
+    List<Integer> missing = open.get(0).missing();
+    return DivergenceText.noMajority(open.get(0).difference(), open.get(0).sides())
+        + ". Replicas "
+        + missing
+        + (lagging.containsAll(missing)
+            ? " cannot vote, because they need a snapshot"
+            : " have not voted: start them")
+        + (owner.hasStore()
+            ? ". To choose a state instead, stop all members"
+            : ". This replica has no store, so a stop loses its state");
   }
 
   private void tick() {
     timerSet = false;
     periodsSinceLost += lost == null ? 0 : 1;
+    if (!dispute.isEmpty() && ++periodsInDispute == PERIODS_TO_BAR) {
+      owner.disputeLasts();
+    }
     disputed().forEach(this::request);
     judge();
   }

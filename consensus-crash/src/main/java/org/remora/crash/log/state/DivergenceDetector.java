@@ -46,6 +46,9 @@ public final class DivergenceDetector implements Ballots.Owner {
   /** The first difference between the replay and the store; empty if there is none. */
   private String replayDiffers = "";
 
+  /** Whether the store is barred for a dispute that this replica may still win. */
+  private boolean barred;
+
   /** The parts for a checked machine. */
   private record Checks(
       CheckedMachine machine, Outcomes outcomes, StateChecks states, EntryCache entries) {}
@@ -153,7 +156,7 @@ public final class DivergenceDetector implements Ballots.Owner {
     if (replayDiffers.isEmpty()) {
       advanced();
     } else {
-      String steps = state.keeper().keepDiverged();
+      String steps = state.keeper().keepDiverged(true);
       owner.refuse(
           replayDiffers + (steps.isEmpty() ? "" : ". If that is not possible: " + steps),
           "It has answered nothing");
@@ -179,6 +182,16 @@ public final class DivergenceDetector implements Ballots.Owner {
     }
     failures.applied(core.decided());
     ballots.applied(core.decided());
+  }
+
+  /** Whether {@link #closing} may store a snapshot. */
+  public boolean savesAtClose() {
+    return checks != null && hasStore();
+  }
+
+  /** A replica needs a snapshot, and gets none because of the dispute. */
+  public void refusedSnapshot(int replica) {
+    ballots.lagging.add(replica);
   }
 
   /** The replica is about to stop in good order. */
@@ -253,14 +266,32 @@ public final class DivergenceDetector implements Ballots.Owner {
   public void disputeChanged() {
     core.listener().disputed(dispute());
     if (dispute().isEmpty()) {
+      if (barred) {
+        barred = false;
+        state.keeper().liftBar();
+      }
       core.after(0, owner::disputeEnded);
     }
   }
 
   @Override
+  public void disputeLasts() {
+    barred = true;
+    var unused = state.keeper().keepDiverged(false);
+    state.keeper().bar(ballots.dispute());
+  }
+
+  @Override
+  public boolean hasStore() {
+    return state.keeper().hasStore();
+  }
+
+  @Override
   public void stop(String why) {
-    String steps = state.keeper().keepDiverged();
+    String steps = state.keeper().keepDiverged(false);
     state.keeper().bar(why);
-    owner.refuse(DivergenceText.withSteps(why, steps), "Nothing was deleted");
+    owner.refuse(
+        DivergenceText.withSteps(why, steps),
+        hasStore() ? "Nothing was deleted" : "Nothing was saved");
   }
 }

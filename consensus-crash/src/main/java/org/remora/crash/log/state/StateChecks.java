@@ -20,6 +20,9 @@ import org.slf4j.LoggerFactory;
  * passed. So an idle log stays quiet, and a replica that has lagged or restarted gets a comparison
  * of its own. The pause grows with the state. A large state also waits for commands that cost many
  * times as much as its hash.
+ *
+ * <p>The store gets a snapshot after each hash, also in a group of one. A replay checks only
+ * outcomes, and would miss a command whose effect has changed.
  */
 final class StateChecks {
   private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
@@ -105,7 +108,7 @@ final class StateChecks {
 
   /** Sets the timer for the next comparison, if one is needed. */
   void plan() {
-    if (timer == null && (work > 0 || urgent) && !isAlone()) {
+    if (timer == null && (work > 0 || urgent)) {
       // The replicas wait for different times, so that usually one of them appends the command.
       timer =
           core.after(
@@ -115,7 +118,11 @@ final class StateChecks {
                 if (urgent
                     || ++pauses >= PAUSES_MAX
                     || work >= WORK_PER_BYTE * (bytes - SMALL_BYTES)) {
-                  appendCompare.run();
+                  if (isAlone()) {
+                    compare(core.decided(), true);
+                  } else {
+                    appendCompare.run();
+                  }
                 }
                 plan();
               });
@@ -128,7 +135,7 @@ final class StateChecks {
     long now = core.process().clock().now();
     // A replica that catches up passes many such entries in a short time.
     boolean rested = hashing == 0 && now - hashedAt >= pause() / 2;
-    if (isAlone() || !(rested || requested || urgent || !ballots.dispute().isEmpty())) {
+    if (!(rested || requested || urgent || !ballots.dispute().isEmpty())) {
       return;
     }
     hashedAt = now;
@@ -170,10 +177,13 @@ final class StateChecks {
         bytes = parts.bytes();
         cancelTimer(); // It was set for the former size.
         plan();
-        ballots.cast(
-            new Ballots.Topic(Vote.Subject.STATE, DivergenceDetector.after(index)),
-            parts.hash(),
-            fields);
+        state.keeper().cover(index);
+        if (!isAlone()) {
+          ballots.cast(
+              new Ballots.Topic(Vote.Subject.STATE, DivergenceDetector.after(index)),
+              parts.hash(),
+              fields);
+        }
       };
     } catch (Throwable thrown) { // the user's code
       return () -> warn(thrown);

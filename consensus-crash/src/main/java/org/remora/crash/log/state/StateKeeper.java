@@ -139,6 +139,15 @@ public final class StateKeeper {
     if (!core.isClosed()) {
       owner.endReplay();
     }
+    if (resolution != null) {
+      core.after(
+          10 * LOOK_NANOS,
+          () -> {
+            if (!pendingResolution().isEmpty()) {
+              LOG.warn("replica {} cannot serve: {}", core.process().self(), pendingResolution());
+            }
+          });
+    }
     if (core.isClosed() || core.decided() == 0) {
       return;
     }
@@ -156,6 +165,23 @@ public final class StateKeeper {
     return archive.isWhole() && resolution == null;
   }
 
+  /** Why the operator's decision is not carried out yet, and the way on; otherwise empty. */
+  public String pendingResolution() {
+    if (needsState()) {
+      return "after 'remora resolve --follow' it waits for the state of another replica. If no"
+          + " majority went on, stop all members, and run 'remora resolve STORE --take FILE' at each";
+    }
+    return core.decided() >= replacedUpTo
+        ? ""
+        : ("after 'remora resolve' it lacks the entries %s to %s. If all members run, the chosen state is too old:"
+                + " stop them, and take a later one, or run 'remora resolve STORE --cancel'")
+            .formatted(core.decided() + 1, replacedUpTo);
+  }
+
+  boolean hasStore() {
+    return archive != Archive.NONE;
+  }
+
   boolean isResolving() {
     return resolution != null;
   }
@@ -170,6 +196,13 @@ public final class StateKeeper {
   /** Asks for a snapshot after the present entry, or after the replay. */
   void requestSnapshot() {
     snapshotRequested = true;
+  }
+
+  /** Stores the present state, unless a snapshot includes this entry. */
+  void cover(long index) {
+    if (snapshotAt < index) {
+      snapshot(core.decided());
+    }
   }
 
   /** Stores the present state, because the next run may have a program with other commands. */
@@ -343,6 +376,13 @@ public final class StateKeeper {
     }
   }
 
+  void liftBar() {
+    String failure = archive.liftBar();
+    if (!failure.isEmpty()) {
+      LOG.warn("replica {} cannot lift the bar of its store: {}", core.process().self(), failure);
+    }
+  }
+
   /** As {@link Archive#offload}. */
   public void offload(Runnable job) {
     archive.offload(job);
@@ -368,12 +408,10 @@ public final class StateKeeper {
     return core.rules().mayReuseRing(next, kept, reach);
   }
 
-  /**
-   * Saves the present state for the operator, and returns the next steps; empty without a store.
-   */
-  String keepDiverged() {
-    if (archive == Archive.NONE) {
-      return "";
+  /** Saves the present state for the operator, and returns the next steps. */
+  String keepDiverged(boolean replayed) {
+    if (!hasStore()) {
+      return "It has no store, so its state is lost. If a majority went on, mend the program and restart this replica";
     }
     Iterator<Value> parts;
     try {
@@ -382,7 +420,9 @@ public final class StateKeeper {
       LOG.warn("replica {} cannot save its state", core.process().self(), thrown);
       parts = new NoState(Thrown.text(thrown));
     }
-    return archive.keepDiverged(core.decided(), parts);
+    return replayed
+        ? archive.keepReplayed(core.decided(), parts)
+        : archive.keepDiverged(core.decided(), parts);
   }
 
   /** Whether another replica should lead, because nothing can be written here. */
