@@ -493,18 +493,21 @@ public final class Divergence {
   }
 
   private void stop(String reason, boolean bars) {
-    String text = DivergenceText.withSteps(reason, save());
+    String text = DivergenceText.withSteps(reason, save(!bars));
     status.stop(
         new IllegalStateException(DivergenceText.withSteps(text, bars ? archive.bar(reason) : "")));
   }
 
-  /** Saves the live state, and returns the operator's steps. */
-  private String save() {
+  /** Saves the present state, and returns the operator's steps. */
+  private String save(boolean ofReplay) {
     try {
-      return disk.exists()
-          ? archive.keepDiverged(
-              executor.lastApplied(), SavedState.parts(history, checkpoints.get(), executor))
-          : "";
+      if (!disk.exists()) {
+        return "";
+      }
+      var parts = SavedState.parts(history, checkpoints.get(), executor);
+      return ofReplay
+          ? archive.keepReplayed(executor.lastApplied(), parts)
+          : archive.keepDiverged(executor.lastApplied(), parts);
     } catch (Throwable thrown) { // user code: the reason for the stop must not get lost
       // A resolution lifts only the bar of a run that has called keepDiverged.
       Iterator<Value> failing =
@@ -541,7 +544,7 @@ public final class Divergence {
             + " deterministic. First start all absent replicas";
     if (stalledAt == 0) { // once in a run, or a liar could fill the disk
       stalledAt = index;
-      stallSteps = save();
+      stallSteps = save(false);
       LOG.warn("replica {}: {}", context.self(), DivergenceText.withSteps(text, stallSteps));
     }
     return DivergenceText.withSteps(
