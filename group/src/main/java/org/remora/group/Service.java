@@ -170,7 +170,8 @@ public final class Service<S> {
 
   /**
    * This service with a hook that rebuilds the transient fields. It runs on the initial state,
-   * after each restore and after each migration, and must change no other field.
+   * after each restore and after each migration, and must change no other field. A service with a
+   * transient field needs one if it has versions, a context or typed refusals.
    */
   @SuppressWarnings("unchecked") // It gets only states.
   public Service<S> afterRestore(Consumer<? super S> hook) {

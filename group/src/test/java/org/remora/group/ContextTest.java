@@ -172,6 +172,18 @@ class ContextTest {
   }
 
   @Test
+  void theTicksOfAnIdleGroupCauseNoSnapshot() throws Exception {
+    try (var group = Tills.seeded(TestGroup.of(3, ALARMS), byzantine).productionSizes().start()) {
+      group.any().submit(new Draw()).get();
+      group.simulation().runFor(Duration.ofSeconds(6));
+      List<String> files = new ArrayList<>();
+      group.simulation().machine(1).onDisk((operation, path) -> files.add(path.toString()));
+      group.simulation().runFor(Duration.ofSeconds(10));
+      assertThat(files).isNotEmpty().noneMatch(file -> file.contains("snapshot"));
+    }
+  }
+
+  @Test
   void aTestAdvancesFromTimerToTimer() throws Exception {
     try (var group = start(ALARMS.withClockPeriod(Duration.ofHours(1)))) {
       group.any().submit(new Arm("daily", 86_400, 100)).get();

@@ -82,6 +82,23 @@ class ServiceAmongLiarsTest {
     }
   }
 
+  @Test
+  void aLearnerFollowsTheSwitchAndOneThatStartsLaterHasItsState() throws Exception {
+    try (var group = TestGroup.of(3, Tills.One.SERVICE).byzantine().productionSizes().start()) {
+      LearnerStarter starter = group.any().group().learner(1);
+      try (var learner = starter.start(Tills.Two.SERVICE)) {
+        assertThat(learner.submit(new Tills.Two.Add(-1)).get().sum()).isEqualTo(-1);
+        group.upgradeAll(Tills.Two.SERVICE);
+        assertThat(learner.submit(new Tills.Two.Bonus()).get()).isEqualTo(999);
+        assertThatThrownBy(learner.submit(new Tills.Two.Add(-1))::get)
+            .hasCauseInstanceOf(Tills.Two.Negative.class);
+      }
+      try (var learner = starter.start(Tills.Two.SERVICE)) {
+        assertThat(learner.read(new Tills.Two.Adds()).get()).isOne();
+      }
+    }
+  }
+
   private Map<Path, String> contents() throws IOException {
     Map<Path, String> found = new TreeMap<>();
     try (Stream<Path> files = Files.walk(directory.resolve("old"))) {

@@ -71,6 +71,8 @@ class SlipsTest {
 
   @Test
   void aHookRebuildsTheIndex() throws Exception {
+    assertThatThrownBy(SHOP.version(2)::machine)
+        .hasMessageContainingAll("Shop.index", "afterRestore");
     try (var group =
         TestGroup.of(3, SHOP.afterRestore(shop -> shop.index.addAll(shop.orders)))
             .seed(1)

@@ -67,6 +67,14 @@ public interface CheckedMachine extends StateMachine {
   }
 
   /**
+   * Whether the last command did anything worth a comparison of the states. One that only keeps an
+   * idle service running, such as a tick of its clock, does not.
+   */
+  default boolean hasWorked() {
+    return true;
+  }
+
+  /**
    * A fault that an operator should mend, for the replica's health; empty if there is none. The
    * replica goes on serving.
    */

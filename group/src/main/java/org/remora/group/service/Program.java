@@ -3,6 +3,7 @@ package org.remora.group.service;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.remora.group.Context;
@@ -32,6 +33,20 @@ public record Program(
   /** Whether the service works as written only after the group has agreed on it. */
   boolean needsAgreement() {
     return version() > 1 || usesTime || hasRefusals;
+  }
+
+  /** Names a transient field that nothing rebuilds, if there is one. */
+  Optional<String> lostField() {
+    return schema
+        .shape()
+        .transientField()
+        .filter(field -> afterRestore.isEmpty())
+        .map(
+            field ->
+                field.getDeclaringClass().getSimpleName()
+                    + "."
+                    + field.getName()
+                    + " is transient, so a restart loses its value. Rebuild it with Service.afterRestore");
   }
 
   Object restore(Value bytes) {

@@ -123,19 +123,7 @@ public final class ServiceKeeper implements AutoCloseable {
 
   /** Begins the work, which ends with the node. */
   public void start() {
-    if (machine.program.afterRestore().isEmpty()) {
-      machine
-          .program
-          .schema()
-          .shape()
-          .transientField()
-          .ifPresent(
-              field ->
-                  LOG.warn(
-                      "{}.{} is transient, so a restart loses its value. Rebuild it with Service.afterRestore",
-                      field.getDeclaringClass().getSimpleName(),
-                      field.getName()));
-    }
+    machine.program.lostField().ifPresent(LOG::warn);
     node.onEnd(why -> close());
     node.execute(
         () -> {

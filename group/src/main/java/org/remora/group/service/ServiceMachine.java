@@ -80,6 +80,7 @@ public final class ServiceMachine implements CheckedMachine {
   private boolean hasJoined;
 
   private boolean wantsSnapshot;
+  private boolean hasWorked;
   private volatile String unencodable = "";
 
   /** The size of the newest snapshot. */
@@ -87,6 +88,10 @@ public final class ServiceMachine implements CheckedMachine {
 
   /** A machine in the initial state. */
   public ServiceMachine(Program program) {
+    // A program of commit 45a2114b may have a harmless cache, so it only gets a warning.
+    if (program.needsAgreement() && program.lostField().isPresent()) {
+      throw new IllegalArgumentException(program.lostField().orElseThrow());
+    }
     this.program = program;
     agreed = Agreed.of(program, frame, false);
     // A new replica begins as a restored one does, and shares no object with another one.
@@ -158,6 +163,7 @@ public final class ServiceMachine implements CheckedMachine {
   @Override
   public Value apply(Origin origin, long index, Value command) {
     Value result = Value.BOTTOM;
+    hasWorked = false;
     try {
       result =
           Control.is(command) ? control(origin, index, command) : request(origin, index, command);
@@ -205,6 +211,7 @@ public final class ServiceMachine implements CheckedMachine {
    */
   private Schema.Request next(Origin origin, Value command) {
     frame.position += frame.hasShape() ? 1 : 0;
+    hasWorked = true;
     boolean isTrusted = origin.equals(Origin.TRUSTED);
     // The codec accepts a few spellings that the shape does not. A liar could use one to make
     // replicas with different programs differ, so all of them check its commands.
@@ -587,5 +594,10 @@ public final class ServiceMachine implements CheckedMachine {
   @Override
   public String trouble() {
     return failedSwitch.isEmpty() ? unencodable : failedSwitch;
+  }
+
+  @Override
+  public boolean hasWorked() {
+    return hasWorked;
   }
 }

@@ -79,7 +79,7 @@ class LogExplorationTest {
   /** Safe in 2x1 if a process restarts at any step, without its state. No timer expires. */
   @Search
   @ParameterizedTest(name = "ring {0}, window {1}, process {2} restarts")
-  @CsvSource({"4, 2, 1, 11105", "4, 2, 2, 6793", "1, 1, 1, 17215", "1, 1, 2, 13269"})
+  @CsvSource({"4, 2, 1, 10088", "4, 2, 2, 6299", "1, 1, 1, 16289", "1, 1, 2, 12672"})
   void isSafeWithARestartAtAnyStep(int ring, int window, int restarting, long states) {
     exhausts(
         LogRivals.of(1, ring, window, LogRivals.opens(1, 1))
@@ -114,7 +114,7 @@ class LogExplorationTest {
    */
   @Search
   @ParameterizedTest(name = "process {0} restarts")
-  @CsvSource({"1, 80397", "2, 62988"})
+  @CsvSource({"1, 72286", "2, 57659"})
   void aSessionFromBeforeARestartIsKnownAfterIt(int restarting, long states) {
     exhausts(
         LogRivals.of(1, 4, 2, LogRivals.opens(2 - restarting, restarting - 1))

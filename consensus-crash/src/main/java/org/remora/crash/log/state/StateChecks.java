@@ -33,6 +33,9 @@ final class StateChecks {
   /** About 50 times the time to encode and hash a byte. */
   private static final long PAUSE_NANOS_PER_BYTE = 1_000;
 
+  /** Limits these snapshots to 100 kB a second, however few commands cause them. */
+  private static final long SNAPSHOT_NANOS_PER_BYTE = 10_000;
+
   /** Each byte of the state beyond this size waits for {@link #WORK_PER_BYTE} bytes of commands. */
   private static final long SMALL_BYTES = 2 << 20;
 
@@ -61,6 +64,10 @@ final class StateChecks {
 
   private long hashedAt = Long.MIN_VALUE / 2;
   private int hashing;
+
+  /** The last hashed entry, while its snapshot is still to come; else 0. */
+  private long uncovered;
+
   private int pauses;
   private boolean warned;
   private Clock.@Nullable Timer timer;
@@ -79,7 +86,7 @@ final class StateChecks {
   }
 
   void applied(Value command) {
-    work += WORK_PER_COMMAND + command.length();
+    work += machine.hasWorked() ? WORK_PER_COMMAND + command.length() : 0;
   }
 
   void restored(long stateBytes) {
@@ -177,7 +184,7 @@ final class StateChecks {
         bytes = parts.bytes();
         cancelTimer(); // It was set for the former size.
         plan();
-        state.keeper().cover(index);
+        coverLater(index);
         if (!isAlone()) {
           ballots.cast(
               new Ballots.Topic(Vote.Subject.STATE, DivergenceDetector.after(index)),
@@ -188,6 +195,18 @@ final class StateChecks {
     } catch (Throwable thrown) { // the user's code
       return () -> warn(thrown);
     }
+  }
+
+  private void coverLater(long index) {
+    if (uncovered == 0) {
+      core.after(
+          SNAPSHOT_NANOS_PER_BYTE * bytes,
+          () -> {
+            state.keeper().cover(uncovered);
+            uncovered = 0;
+          });
+    }
+    uncovered = index;
   }
 
   private void cancelTimer() {
