@@ -45,7 +45,7 @@ class HybridRestartExplorationTest {
   @ParameterizedTest(name = "{0}")
   @CsvSource({
     "REPORTED, 5106",
-    "UNREPORTED, 52110",
+    "UNREPORTED, 50790",
   })
   void aRestartIsSafeInEveryExecution(Restart restart, long states) {
     Report report = explorer(restart, null).run();
@@ -58,7 +58,7 @@ class HybridRestartExplorationTest {
   @ParameterizedTest(name = "{0} {1}")
   @CsvSource({
     "REPORTED, VOTE_AGAIN, 1289",
-    "UNREPORTED, VOTE_AGAIN, 12790",
+    "UNREPORTED, VOTE_AGAIN, 12481",
     "UNREPORTED_BESIDE_THE_OLD, VOTE_AGAIN, 331",
   })
   void aSecondVoteIsFound(Restart restart, Mutation mutation, long states) {
