@@ -258,8 +258,7 @@ public final class MemberStarter {
     if (!(machine instanceof ServiceMachine typed)) {
       throw new GroupException("restoreFrom needs a Service; use forRestore for a state machine");
     }
-    // A liar can give a command before the backup has passed the log. It then applies to the
-    // backup.
+    // A liar's command may overtake the backup in the log, and must then be applied to the backup.
     ServiceMachine restored = group.toleratesLies() ? typed : typed.sibling();
     restored.restore(backup);
     restored.join();

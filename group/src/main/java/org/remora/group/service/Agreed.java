@@ -39,8 +39,7 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
       return new Agreed(frame.version, schema.shape(), schema, schema, !isEarlier);
     }
     Shape shape = new Shape(frame.shape);
-    // Stopping now is harmless. Later, one command of a liar would stop all upgraded replicas at
-    // once.
+    // Stop at the start. Otherwise one command of a liar would stop all upgraded replicas at once.
     Optional<String> lacking =
         schema.lacks(shape, isEarlier || amongLiars, isEarlier && amongLiars);
     if (lacking.isPresent()) {

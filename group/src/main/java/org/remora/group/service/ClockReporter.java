@@ -81,8 +81,7 @@ final class ClockReporter {
     long elapsed = elapsed();
     long period =
         machine.program.usesTime() ? machine.program.clockPeriod().toMillis() : Long.MAX_VALUE;
-    // A program without a context also answers the reports of members that have been upgraded to
-    // one.
+    // A program without a context answers reports too, because upgraded members need a majority.
     if (machine.hasReadTime || isAwaited || !agreed.seed.equals(seed)) {
       period = Math.min(period, machine.hasReadTime ? BUSY_MILLIS : WANTED_MILLIS);
     }

@@ -408,8 +408,7 @@ public final class ServiceMachine implements CheckedMachine {
       next.continuing(Frame.of(chosen.snapshot())).backup = chosen.backup();
     }
     int from = next.version;
-    // The sender of BEGIN may have missed a command. Only a founding state proves that there was
-    // none.
+    // A command may have preceded BEGIN. Only a founding state proves that none did.
     next.blank &= replaces || next.founded;
     next.founded = true;
     next.version = chosen.version();

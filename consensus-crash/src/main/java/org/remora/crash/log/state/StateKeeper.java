@@ -126,8 +126,7 @@ public final class StateKeeper {
                 if (resolution == null) {
                   owner.replay(number, stored.batch(), stored.hashes());
                 } else if (!needsState() && number == core.decided() + 1) {
-                  // The memories may no longer have this entry. Its outcomes are of the rejected
-                  // state.
+                  // The memories may lack this entry. Its outcomes are of the rejected state.
                   owner.replay(number, stored.batch(), Value.EMPTY);
                 }
               }
