@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -340,6 +341,58 @@ class VersionsTest {
       command.fee = 1;
       assertThatThrownBy(first.submit(command)::get)
           .hasMessageContaining("Add with fee is not available yet");
+    }
+  }
+
+  @EncodedAs("Add")
+  record Tagged(long amount, Map<String, One.Way> ways, List<String> tags)
+      implements Command<One, One.Receipt> {
+    Tagged {
+      tags = List.copyOf(tags);
+    }
+
+    @Override
+    public One.Receipt applyTo(One till) {
+      return new One.Add(amount).applyTo(till);
+    }
+  }
+
+  @Test
+  void aNewComponentThatRefusesNullIsEmptyInOldCommands() throws Exception {
+    try (var group = start(One.SERVICE)) {
+      Replicated<One> first =
+          group.upgrade(1, Service.of(One::new, Tagged.class, One.Show.class).version(2));
+      group.member(2).submit(new One.Add(1)).get();
+      assertThat(first.submit(new Tagged(1, null, List.of())).get().sum()).isEqualTo(2);
+      assertThatThrownBy(first.submit(new Tagged(1, null, List.of("a")))::get)
+          .hasCauseInstanceOf(UpgradePendingException.class);
+    }
+  }
+
+  static final class Viewed {
+    long sum;
+    final List<One.Receipt> receipts = new ArrayList<>();
+    final List<One.Receipt> view = Collections.unmodifiableList(receipts);
+  }
+
+  @EncodedAs("Show")
+  record View() implements Query<Viewed, String> {
+    @Override
+    public String answer(Viewed till) {
+      return till.view.toString();
+    }
+  }
+
+  @Test
+  void aNewViewOfAnOldFieldIsRefused() throws Exception {
+    try (var group = start(Service.of(One::new, One.Show.class))) {
+      assertThatThrownBy(
+              () ->
+                  group
+                      .upgrade(1, Service.of(Viewed::new, View.class).version(2))
+                      .awaitReady(Site.LIMIT))
+          .hasMessageContaining("a new field of Viewed refers to an old field");
+      group.kill(1);
     }
   }
 }

@@ -70,6 +70,7 @@ final class Forms extends com.fasterxml.jackson.databind.Module {
   public void setupModule(SetupContext context) {
     context.addSerializers(new Writers());
     context.addDeserializers(new Readers());
+    context.addDeserializationProblemHandler(new AbsentComponents());
     context.addBeanSerializerModifier(new Sharing.Writers());
     if (state) {
       context.addBeanDeserializerModifier(new Sharing.Readers());

@@ -40,7 +40,9 @@ final class RefusalCodec {
   private final Map<String, Part> parts = new LinkedHashMap<>();
 
   private final Codec text;
-  private final Constructor<?> constructor;
+
+  /** The one without the message comes first. */
+  private final List<Constructor<?>> constructors;
 
   /** Checks the class, and adds its roots. */
   RefusalCodec(
@@ -56,21 +58,20 @@ final class RefusalCodec {
     List<Class<?>> fields =
         parts.values().stream().<Class<?>>map(part -> part.field.getType()).toList();
     List<Class<?>> withMessage = Stream.concat(Stream.of(String.class), fields.stream()).toList();
-    constructor =
-        Stream.of(withMessage, fields)
+    constructors =
+        Stream.of(fields, withMessage)
             .flatMap(
                 wanted ->
                     Stream.of(type.getDeclaredConstructors())
                         .filter(each -> List.of(each.getParameterTypes()).equals(wanted)))
-            .findFirst()
-            .filter(found -> !Modifier.isAbstract(type.getModifiers()))
-            .orElseThrow(
-                () ->
-                    new IllegalArgumentException(
-                        "the "
-                            + name
-                            + " must be a static class with a constructor that takes its fields in order, or its message and then its fields"));
-    open(constructor);
+            .toList();
+    if (constructors.isEmpty() || Modifier.isAbstract(type.getModifiers())) {
+      throw new IllegalArgumentException(
+          "the "
+              + name
+              + " must be a static class with a constructor that takes its fields in order, or its message and then its fields");
+    }
+    constructors.forEach(this::open);
   }
 
   private void addFields(Class<?> of, Codec.Factory codecs) {
@@ -148,6 +149,15 @@ final class RefusalCodec {
             values.put(
                 part.field,
                 part.codec.decode(given.getOrDefault(root, text.encode(Value.EMPTY, null)))));
+    RuntimeException refusal = create(constructors.get(0), message, values);
+    return constructors.size() == 1 || Objects.equals(message, refusal.getMessage())
+        ? refusal
+        : create(constructors.get(1), message, values);
+  }
+
+  private RuntimeException create(
+      Constructor<?> constructor, @Nullable Object message, Map<Field, @Nullable Object> values)
+      throws ReflectiveOperationException {
     List<@Nullable Object> arguments = new ArrayList<>(values.values());
     if (constructor.getParameterCount() > parts.size()) {
       arguments.add(0, message);

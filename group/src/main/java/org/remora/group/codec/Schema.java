@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Comparator;
@@ -14,9 +15,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Command;
@@ -115,8 +118,9 @@ public final class Schema {
     refusals =
         program.refusals.stream().map(type -> new RefusalCodec(type, codecs, roots)).toList();
     shape = new Shape(roots, program.comparators.keySet(), program.conversions);
-    initial = tested(encodeState(first));
-    if (!initial.equals(encodeState(program.states.get()))) {
+    // Without its added fields, the initial state need not be valid. Nobody uses it then.
+    initial = modules.isEmpty() ? tested(encodeState(first)) : Value.EMPTY;
+    if (modules.isEmpty() && !initial.equals(encodeState(program.states.get()))) {
       throw new IllegalArgumentException(
           "two initial states differ; a clock or a random number must come in a command");
     }
@@ -150,6 +154,40 @@ public final class Schema {
                 || (other.has(ANSWER + root.substring(root.indexOf(' ') + 1))
                     ? queries
                     : commands));
+  }
+
+  /**
+   * A class whose constructor lets an added field refer to the value of an older one. A restore
+   * replaces that value, so the added field would keep a discarded one.
+   */
+  public Optional<String> aliasing(Shape earlier) {
+    Map<Class<?>, Set<String>> added = shape.fieldsAddedTo(earlier);
+    return added.keySet().stream()
+        .filter(type -> !type.isRecord() && type.getTypeParameters().length == 0)
+        .filter(type -> losesAlias(type, added.getOrDefault(type, Set.of())))
+        .map(Class::getSimpleName)
+        .sorted()
+        .findFirst();
+  }
+
+  private boolean losesAlias(Class<?> type, Set<String> added) {
+    if (added.isEmpty()) {
+      return false;
+    }
+    SimpleModule without =
+        new SimpleModule()
+            .setSerializerModifier(new AddedFields(Map.of(type, added), true, codecs));
+    Codec earlier =
+        new Codec.Factory(program.comparators, program.conversions, List.of(without))
+            .state(Types.of(type));
+    Codec whole = codecs.state(Types.of(type));
+    try {
+      Object fresh = ClassUtil.createInstance(type, true);
+      Object restored = whole.decode(earlier.encode(Value.EMPTY, fresh));
+      return !whole.encode(Value.EMPTY, fresh).equals(whole.encode(Value.EMPTY, restored));
+    } catch (IllegalArgumentException incomplete) {
+      return false; // A constructor that only serves decoding need not make a valid object.
+    }
   }
 
   /** Whether a request is whole, and has a name that this program does not know. */
@@ -304,10 +342,12 @@ public final class Schema {
 
   /** Restores a snapshot once. The log drops the commands before it, so it must be readable. */
   public Value tested(Value bytes) {
-    if (!bytes.equals(encodeState(restore(bytes)))) {
+    Value again = encodeState(restore(bytes));
+    if (!bytes.equals(again)) {
       throw new IllegalArgumentException(
-          "the state changes when it is restored; a record's constructor changes or copies a"
-              + " value, or a key was changed while it was in a set or map");
+          "the state changes when it is restored, in "
+              + difference(bytes, again)
+              + "; a record's constructor changes or copies a value, or a key was changed while it was in a set, map or priority queue");
     }
     return bytes;
   }
@@ -347,6 +387,16 @@ public final class Schema {
     } catch (IOException e) {
       throw new IllegalArgumentException("the state is malformed", e);
     }
+  }
+
+  /** A field in which two encoded states differ. */
+  public String difference(Value one, Value other) {
+    Map<String, Long> first = fieldHashes(one);
+    Map<String, Long> second = fieldHashes(other);
+    return Stream.concat(first.keySet().stream(), second.keySet().stream())
+        .filter(name -> !Objects.equals(first.get(name), second.get(name)))
+        .findFirst()
+        .orElse(stateName);
   }
 
   private static long hash(byte[] bytes, long from, long to) {

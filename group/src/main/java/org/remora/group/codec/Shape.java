@@ -144,6 +144,9 @@ public final class Shape {
         parts.put(COMPARATOR, nodes.size());
         addConstants(Stream.concat(Stream.of(""), comparators.stream()));
       }
+      // A set refuses the repeated elements that a list takes.
+      parts.put(
+          type.isMapLikeType() ? "map" : type.isTypeOrSubTypeOf(Set.class) ? "set" : "list", PLAIN);
       if (type.isMapLikeType()) {
         parts.put(KEY, visit(type.getKeyType()));
       }

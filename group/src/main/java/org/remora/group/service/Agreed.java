@@ -11,7 +11,7 @@ import org.remora.memory.Value;
  *
  * @param shape null before the group has agreed on one
  * @param schema writes only what that shape has
- * @param sending also writes other fields, unless they have their initial values
+ * @param sending never writes another field
  * @param isOwn whether the group runs this member's program
  */
 record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending, boolean isOwn) {
@@ -48,9 +48,16 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
               + lacking.get()
               + ": upgrade this member, or undo the removal. After a rename, give the former name with @EncodedAs");
     }
-    Schema sending = schema.within(shape, false);
+    Optional<String> aliasing = schema.aliasing(shape);
+    if (aliasing.isPresent()) {
+      throw new LinkageError(
+          "the initial value of a new field of "
+              + aliasing.get()
+              + " refers to an old field, or varies. Set it in a migration instead");
+    }
+    Schema sending = schema.within(shape, true);
     return new Agreed(
-        frame.version, shape, isEarlier ? schema.within(shape, true) : sending, sending, false);
+        frame.version, shape, isEarlier ? sending : schema.within(shape, false), sending, false);
   }
 
   /** Whether the members with the group's program take these bytes for a command. */
@@ -58,11 +65,17 @@ record Agreed(int version, @Nullable Shape shape, Schema schema, Schema sending,
     return shape != null && !Schema.isQuery(shape, request);
   }
 
-  /** A request of this program without its unused new fields. */
-  Value narrow(Value request) {
-    return isOwn || unknownIn(request) == null
-        ? request
-        : sending.encode(sending.decode(request).value());
+  /** A request of this program without its new fields, if decoding gives them the same values. */
+  Value narrow(Value request, Schema own) {
+    if (isOwn || unknownIn(request) == null) {
+      return request;
+    }
+    try {
+      Value narrow = sending.encode(own.decode(request).value());
+      return own.encode(own.decode(narrow).value()).equals(request) ? narrow : request;
+    } catch (IllegalArgumentException needsItsNewFields) {
+      return request;
+    }
   }
 
   /** The part of a request that the group does not know; null if there is none. */

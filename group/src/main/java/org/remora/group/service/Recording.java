@@ -2,9 +2,6 @@ package org.remora.group.service;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.log.Origin;
 import org.remora.log.internal.Thrown;
@@ -115,11 +112,9 @@ final class Recording {
 
   /** A field in which another snapshot differs from the last one. */
   String difference(Value other) {
-    Map<String, Long> own = machine.fieldHashes(List.of(end()).iterator());
-    Map<String, Long> theirs = machine.fieldHashes(List.of(other).iterator());
-    return Stream.concat(own.keySet().stream(), theirs.keySet().stream())
-        .filter(name -> !Objects.equals(own.get(name), theirs.get(name)))
-        .findFirst()
-        .orElse("the state");
+    Value own = Frame.stateOf(end());
+    return own.equals(Frame.stateOf(other))
+        ? "a timer"
+        : machine.program.schema().difference(own, Frame.stateOf(other));
   }
 }

@@ -212,7 +212,7 @@ public final class ServiceKeeper implements AutoCloseable {
    */
   private CompletableFuture<Value> ifKnown(
       Value request, Function<Value, CompletableFuture<Value>> send) {
-    Value narrow = machine.agreed.narrow(request);
+    Value narrow = machine.agreed.narrow(request, machine.program.schema());
     return machine.agreed.unknownIn(narrow) == null
         ? send.apply(narrow)
         : settled
@@ -222,7 +222,7 @@ public final class ServiceKeeper implements AutoCloseable {
 
   private CompletableFuture<Value> sendOrRefuse(
       Value request, Function<Value, CompletableFuture<Value>> send) {
-    Value narrow = machine.agreed.narrow(request);
+    Value narrow = machine.agreed.narrow(request, machine.program.schema());
     String unknown = machine.agreed.unknownIn(narrow);
     return unknown == null
         ? send.apply(narrow)

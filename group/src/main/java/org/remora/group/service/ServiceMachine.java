@@ -414,6 +414,7 @@ public final class ServiceMachine implements CheckedMachine {
     next.version = chosen.version();
     next.shape = chosen.shape();
     Agreed then = Agreed.of(program, next, replicas > 0);
+    next.timers.commands().forEach(program.schema()::decode); // as in restore
     Object changed = replaces ? program.restore(Frame.stateOf(chosen.snapshot())) : state;
     if (from != next.version) {
       // This also resets the new fields, whose values depend on when each replica was upgraded.
@@ -525,11 +526,16 @@ public final class ServiceMachine implements CheckedMachine {
       throw new IllegalArgumentException(newer.getMessage(), newer);
     }
     Object restored = program.restore(bytes);
-    if (next.hasShape()
-        && next.version < program.version()
-        && !bytes.equals(then.schema().encodeState(restored))) {
-      throw new IllegalArgumentException(
-          "this program would change the state before its migration. Keep the types of the fields, and finish the previous upgrade first");
+    if (next.hasShape() && !then.isOwn()) {
+      // A timer that this program cannot read would fail at upgraded members only, and be lost.
+      next.timers.commands().forEach(program.schema()::decode);
+      Value again = next.version < program.version() ? then.schema().encodeState(restored) : bytes;
+      if (!again.equals(bytes)) {
+        throw new IllegalArgumentException(
+            "this program would change "
+                + then.schema().difference(bytes, again)
+                + " before its migration. Keep the types, the order of enum constants and the names of comparators, and finish the previous upgrade first");
+      }
     }
     if (watcher != null && hasJoined) {
       watcher.restores(snapshot, next);

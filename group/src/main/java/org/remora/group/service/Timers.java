@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.remora.log.Origin;
 import org.remora.memory.Value;
@@ -32,6 +33,10 @@ final class Timers {
       inOrder.add(timer);
     }
     return former;
+  }
+
+  Stream<Value> commands() {
+    return inOrder.stream().map(Timer::command);
   }
 
   long firstDue() {
