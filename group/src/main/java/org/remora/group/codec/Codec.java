@@ -20,11 +20,14 @@ import com.fasterxml.jackson.dataformat.cbor.CBORParser;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.remora.memory.Value;
@@ -127,31 +130,73 @@ public final class Codec {
    * @throws IllegalArgumentException if the value cannot be encoded; names the field
    */
   public Value encode(Value header, @Nullable Object value) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream(header.length() + 64);
+    encode(
+        header,
+        value,
+        () -> {
+          bytes.reset();
+          return bytes;
+        });
+    return Value.of(bytes.toByteArray());
+  }
+
+  /**
+   * As {@link #encode(Value, Object)}, into a stream, which is then closed.
+   *
+   * @param target opens a stream for each attempt. Only the bytes of the last one count
+   */
+  public void encode(Value header, @Nullable Object value, Supplier<OutputStream> target) {
     try {
-      return nesting.run(factory -> encode(factory, header, value));
+      encode(header, value, target, Long.MAX_VALUE);
     } catch (IOException | IllegalArgumentException e) {
       throw problem(e);
     }
   }
 
-  private Value encode(JsonFactory factory, Value header, @Nullable Object value)
-      throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream(header.length() + 64);
-    bytes.writeBytes(header.toBytes());
+  /**
+   * As {@link #encode(Value, Object)}, with bounded work.
+   *
+   * @return null if the value has more bytes, or if its collections have more elements together
+   */
+  public @Nullable Value encodeIfSmall(Value header, Object value, int bytesMax, long itemsMax) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try {
-      write(value, new Output(factory, bytes, state));
-    } catch (IOException e) {
-      if (!Survey.Needed.caused(e)) {
-        throw e;
+      encode(header, value, () -> TooLarge.beyond(bytesMax, bytes), itemsMax);
+      return Value.of(bytes.toByteArray());
+    } catch (IOException | IllegalArgumentException e) {
+      if (TooLarge.caused(e)) {
+        return null;
       }
-      Survey survey = new Survey();
-      Output surveyed = new Output(factory, survey, true);
-      write(value, surveyed);
-      bytes.reset();
-      bytes.writeBytes(header.toBytes());
-      write(value, new Output(surveyed, survey, bytes));
+      throw problem(e);
     }
-    return Value.of(bytes.toByteArray());
+  }
+
+  private void encode(
+      Value header, @Nullable Object value, Supplier<OutputStream> target, long itemsMax)
+      throws IOException {
+    nesting.run(
+        factory -> {
+          try {
+            write(value, new Output(factory, begin(header, target), state, itemsMax));
+          } catch (IOException e) {
+            if (!Survey.Needed.caused(e)) {
+              throw e;
+            }
+            Survey survey = new Survey();
+            Output surveyed = new Output(factory, survey, true, itemsMax);
+            write(value, surveyed);
+            write(value, new Output(surveyed, survey, begin(header, target)));
+          }
+          return true;
+        });
+  }
+
+  private static OutputStream begin(Value header, Supplier<OutputStream> target)
+      throws IOException {
+    OutputStream bytes = target.get();
+    bytes.write(header.toBytes());
+    return bytes;
   }
 
   private void write(@Nullable Object value, Output out) throws IOException {
@@ -168,31 +213,49 @@ public final class Codec {
    * @throws IllegalArgumentException if the bytes are no value of the type; names the field
    */
   public @Nullable Object decode(Value bytes) {
+    return decode(factory -> factory.createParser(bytes.toBytes()), false);
+  }
+
+  /** As {@link #decode(Value)}. A state that is deep or has cycles opens its source repeatedly. */
+  public @Nullable Object decode(Supplier<InputStream> source) {
+    return decode(factory -> factory.createParser(source.get()), false);
+  }
+
+  private @Nullable Object decode(Nesting.Job<JsonParser> open, boolean discards) {
     try {
       return nesting
           .run(
               factory ->
                   Optional.ofNullable(
-                      state ? readState(factory, bytes) : read(reader, factory, bytes)))
+                      state ? readState(factory, open, discards) : read(reader, open.run(factory))))
           .orElse(null);
     } catch (IOException | RuntimeException e) {
       throw problem(e);
     }
   }
 
-  private @Nullable Object readState(JsonFactory factory, Value bytes) throws IOException {
+  /**
+   * Decodes a state in little memory, only to find failures; see {@link Reading}.
+   *
+   * @throws IllegalArgumentException only if {@link #decode(Value)} would
+   */
+  public void decodeAndDiscard(Supplier<InputStream> source) {
+    var unused = decode(factory -> factory.createParser(source.get()), true);
+  }
+
+  private @Nullable Object readState(
+      JsonFactory factory, Nesting.Job<JsonParser> open, boolean discards) throws IOException {
+    Reading.Pass pass = each -> read(reader.withAttribute(Reading.class, each), open.run(factory));
     try {
-      return Reading.complete(
-          pass -> read(reader.withAttribute(Reading.class, pass), factory, bytes));
+      return discards ? pass.run(Reading.discarding()) : Reading.complete(pass);
     } catch (StackOverflowError e) {
       // Nesting bounds the codec's own recursion, but not that of a key that contains itself.
       throw new IllegalArgumentException("hashing or comparing a key overflows the stack", e);
     }
   }
 
-  private static @Nullable Object read(ObjectReader reader, JsonFactory factory, Value bytes)
-      throws IOException {
-    try (JsonParser in = new WithoutTags(factory.createParser(bytes.toBytes()))) {
+  private static @Nullable Object read(ObjectReader reader, JsonParser parser) throws IOException {
+    try (JsonParser in = new WithoutTags(parser)) {
       return reader.readValue(in);
     }
   }

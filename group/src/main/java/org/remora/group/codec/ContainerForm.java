@@ -68,6 +68,7 @@ final class ContainerForm implements Form {
 
   @Override
   public void write(Object value, Output out, SerializerProvider provider) throws IOException {
+    out.countItems(sizeOf(value));
     View view = fixed == null ? View.of(value) : null;
     if (view != null) {
       out.writeStartArray(value, 2);
@@ -114,6 +115,10 @@ final class ContainerForm implements Form {
         survey.end(out);
       }
     }
+  }
+
+  private static int sizeOf(Object container) {
+    return container instanceof Map<?, ?> map ? map.size() : ((Collection<?>) container).size();
   }
 
   private Slot backing(View view) {
@@ -286,24 +291,43 @@ final class ContainerForm implements Form {
     }
     // The declared length of the array is not trusted: the list grows with the elements read.
     List<@Nullable Object> items = new ArrayList<>();
+    boolean discards = reading != null && reading.discards();
+    long batchAt = discards ? in.currentLocation().getByteOffset() : 0;
     while (in.nextToken() != JsonToken.END_ARRAY) {
+      if (discards
+          && !items.isEmpty()
+          && in.currentLocation().getByteOffset() - batchAt > Reading.BATCH_BYTES) {
+        var unused = build(container, null, comparator, capacity, items, context);
+        Reading.of(context).discardBatch();
+        items = new ArrayList<>();
+        batchAt = in.currentLocation().getByteOffset();
+      }
       items.add(keys.read(in, context));
       if (values != null) {
         in.nextToken();
         items.add(values.read(in, context));
       }
     }
+    return build(container, target, comparator, capacity, items, context);
+  }
+
+  private @Nullable Object build(
+      Container container,
+      @Nullable Object target,
+      @Nullable Comparator<?> comparator,
+      int capacity,
+      List<@Nullable Object> items,
+      DeserializationContext context) {
     if (target == null) {
       target = container.create(keys.type.getRawClass(), comparator, capacity, items.size());
     }
     try {
       Object built = container.build(target, items);
-      int size = built instanceof Map<?, ?> map ? 2 * map.size() : ((Collection<?>) built).size();
-      if (size != items.size()) {
+      if (sizeOf(built) * (values == null ? 1 : 2) != items.size()) {
         throw new IllegalArgumentException("a key occurs twice");
       }
-      if (reading != null && !(built instanceof List)) {
-        reading.require(() -> isIntact(container, built, items));
+      if (fixed == null && !(built instanceof List)) {
+        Reading.of(context).require(() -> isIntact(container, built, items));
       }
       return built;
     } catch (RuntimeException e) {

@@ -36,9 +36,11 @@ record ConvertedForm(Class<?> type, Conversion conversion, Slot encoded) impleme
   }
 
   @Override
-  public Object read(JsonParser in, DeserializationContext context) throws IOException {
+  public @Nullable Object read(JsonParser in, DeserializationContext context) throws IOException {
     Object value = encoded.read(in, context);
-    if (value == null) {
+    if (Reading.hasGap(context)) {
+      return null; // The value may lack a batch, which the decoder would refuse.
+    } else if (value == null) {
       throw new IllegalArgumentException("a value is missing");
     }
     return convert(conversion.decode(), value, "decoder");

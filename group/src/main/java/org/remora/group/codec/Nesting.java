@@ -40,7 +40,7 @@ final class Nesting {
     shallow = factory(state ? STATE_DEPTH : MESSAGE_DEPTH_MAX);
   }
 
-  private static CBORFactory factory(int depth) {
+  static CBORFactory factory(int depth) {
     return CBORFactory.builder()
         // With the shared table of names, an earlier input could make a later one fail.
         .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)

@@ -55,8 +55,12 @@ final class Output extends JsonGeneratorDelegate {
 
   private final JsonFactory factory;
 
-  Output(JsonFactory factory, OutputStream bytes, boolean state) throws IOException {
+  /** How many more elements of collections may be written. */
+  private long itemsLeft = Long.MAX_VALUE;
+
+  Output(JsonFactory factory, OutputStream bytes, boolean state, long itemsMax) throws IOException {
     this(factory, bytes, state, null, null);
+    itemsLeft = itemsMax;
   }
 
   /** An output for the encoding that follows a survey. */
@@ -100,6 +104,14 @@ final class Output extends JsonGeneratorDelegate {
     // The new generator counts from 0, but runs on the same stack.
     depth = outer.depth + outer.getOutputContext().getNestingDepth() + 1;
     factory.streamWriteConstraints().validateNestingDepth(depth);
+  }
+
+  /** Counts the elements of a collection, before any work on them. Sorting writes no bytes. */
+  void countItems(int items) throws TooLarge {
+    itemsLeft -= items;
+    if (itemsLeft < 0) {
+      throw new TooLarge();
+    }
   }
 
   /** The cache for the current mode. The outputs of keys inherit it, so call this before them. */

@@ -2,7 +2,9 @@ package org.remora.group.codec;
 
 import com.fasterxml.jackson.databind.DeserializationContext;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +16,14 @@ import org.jspecify.annotations.Nullable;
  * So a state with a cycle is read again into the same mutable objects, which now have their fields.
  * That refills the collections, and builds the immutable values anew. A failure counts only if the
  * last pass still has it.
+ *
+ * <p>A {@linkplain #discarding discarding} pass tests a state that does not fit into the heap
+ * twice. It builds each collection in batches, keeps only the last batch, and reads each reference
+ * as null. It finds the failures of all values that have no such gap in them.
  */
 final class Reading {
+  static final int BATCH_BYTES = 64 * 1024;
+
   private static final int PASSES_MAX = 8;
 
   /** The objects in the order in which they begin. All passes share this list. */
@@ -27,20 +35,49 @@ final class Reading {
   private boolean cyclic;
   private @Nullable Exception failure;
 
+  /** In a discarding pass: the number of gaps when each open object or batch began. */
+  private final @Nullable Deque<Long> gapsBefore;
+
+  private long gaps;
+
   /** Decodes all bytes once. */
   interface Pass {
     @Nullable Object run(Reading reading) throws IOException;
   }
 
-  private Reading(List<@Nullable Object> begun) {
+  private Reading(List<@Nullable Object> begun, boolean discards) {
     this.begun = begun;
+    gapsBefore = discards ? new ArrayDeque<>(List.of(0L)) : null;
+  }
+
+  static Reading discarding() {
+    return new Reading(List.of(), true);
+  }
+
+  boolean discards() {
+    return gapsBefore != null;
+  }
+
+  /** The open collection has dropped its elements so far. That is no gap in its next batch. */
+  void discardBatch() {
+    if (gapsBefore != null) {
+      gapsBefore.pop();
+      gapsBefore.push(++gaps);
+    }
+  }
+
+  /** Whether a discarding pass has left a gap in the open object, which may make that fail. */
+  static boolean hasGap(DeserializationContext context) {
+    return context.getAttribute(Reading.class) instanceof Reading reading
+        && reading.gapsBefore != null
+        && reading.gaps > reading.gapsBefore.element();
   }
 
   /** Runs as many passes as the state needs. */
   static @Nullable Object complete(Pass pass) throws IOException {
     List<@Nullable Object> begun = new ArrayList<>();
     for (int passes = 1; ; passes++) {
-      Reading reading = new Reading(begun);
+      Reading reading = new Reading(begun, false);
       Object state = pass.run(reading);
       Exception failure = reading.failure;
       if (!reading.cyclic
@@ -62,10 +99,10 @@ final class Reading {
     return (Reading) context.getAttribute(Reading.class);
   }
 
-  /** Puts off a failure until the next pass. Returns false if no cycle can be its cause. */
+  /** Puts off a failure until the next pass. Returns false if no cycle or gap can be its cause. */
   static boolean postpone(Exception failure, DeserializationContext context) {
     if (!(context.getAttribute(Reading.class) instanceof Reading reading) || !reading.cyclic) {
-      return false;
+      return hasGap(context);
     }
     if (reading.failure == null) {
       reading.failure = failure;
@@ -82,7 +119,9 @@ final class Reading {
 
   /** Begins an object, and returns its place. */
   int begin() {
-    if (count == begun.size()) {
+    if (gapsBefore != null) {
+      gapsBefore.push(gaps);
+    } else if (count == begun.size()) {
       begun.add(null);
     }
     return count++;
@@ -90,21 +129,30 @@ final class Reading {
 
   /** The object that has just begun, as the previous pass left it; null in the first pass. */
   @Nullable Object previous() {
-    return begun.get(count - 1);
+    return discards() ? null : begun.get(count - 1);
   }
 
   void created(int place, @Nullable Object value) {
-    begun.set(place, value);
+    if (!discards()) {
+      begun.set(place, value);
+    }
   }
 
   void end(int place, @Nullable Object value) {
-    created(place, value);
-    ended.add(value);
+    if (gapsBefore != null) {
+      gapsBefore.pop();
+    } else {
+      created(place, value);
+      ended.add(value);
+    }
   }
 
   /** The object of a reference; null for an array or container that the first pass is reading. */
   @Nullable Object resolve(int number, Class<?> type) {
-    if (number >= ended.size() || ~number >= count) {
+    if (discards()) {
+      gaps++;
+      return null;
+    } else if (number >= ended.size() || ~number >= count) {
       throw new IllegalArgumentException("a reference leads to no object");
     }
     cyclic |= number < 0;

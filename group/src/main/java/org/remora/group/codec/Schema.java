@@ -2,13 +2,19 @@ package org.remora.group.codec;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.util.ClassUtil;
+import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -21,6 +27,7 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 import org.remora.group.Command;
 import org.remora.group.Query;
@@ -340,6 +347,23 @@ public final class Schema {
     return state.encode(STATE_HEADER, value);
   }
 
+  /**
+   * As {@link #encodeState(Object)}, in the way of {@link Codec#encode(Value, Object, Supplier)}.
+   */
+  public void encodeState(Object value, Supplier<OutputStream> target) {
+    state.encode(STATE_HEADER, value, target);
+  }
+
+  /** As {@link #encodeState(Object)}, in the way of {@link Codec#encodeIfSmall}. */
+  public @Nullable Value encodeSmallState(Object value, int bytesMax, long itemsMax) {
+    return state.encodeIfSmall(STATE_HEADER, value, bytesMax, itemsMax);
+  }
+
+  /** Tests a large snapshot without a second state. It finds less than {@link #tested} does. */
+  public void test(Supplier<InputStream> source) {
+    state.decodeAndDiscard(() -> afterHeader(source.get()));
+  }
+
   /** Restores a snapshot once. The log drops the commands before it, so it must be readable. */
   public Value tested(Value bytes) {
     Value again = encodeState(restore(bytes));
@@ -347,43 +371,50 @@ public final class Schema {
       throw new IllegalArgumentException(
           "the state changes when it is restored, in "
               + difference(bytes, again)
-              + "; a record's constructor changes or copies a value, or a key was changed while it was in a set, map or priority queue");
+              + "; a record's constructor changes or copies a value, or a key was changed while it"
+              + " was in a set, map or priority queue");
     }
     return bytes;
   }
 
   /** Decodes a state. */
   public Object restore(Value bytes) {
-    if (bytes.length() < 3 || bytes.byteAt(0) != ARRAY_OF_TWO) {
-      throw new IllegalArgumentException("the snapshot is not that of a Service");
+    return restore(() -> new ByteArrayInputStream(bytes.toBytes()));
+  }
+
+  /** Decodes a state from a source, which may be opened several times. */
+  public Object restore(Supplier<InputStream> source) {
+    return Objects.requireNonNull(state.decode(() -> afterHeader(source.get())), "no state");
+  }
+
+  private static InputStream afterHeader(InputStream in) {
+    try {
+      Value header = Value.of(in.readNBytes(STATE_HEADER.length()));
+      if (header.length() < STATE_HEADER.length() || header.byteAt(0) != ARRAY_OF_TWO) {
+        throw new IllegalArgumentException("the snapshot is not that of a Service");
+      }
+      checkVersion(header);
+      return in;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    checkVersion(bytes);
-    return Objects.requireNonNull(state.decode(bytes.slice(2, bytes.length() - 2)), "no state");
   }
 
   /** A hash for each field of an encoded state, or for the whole if it has no fields. */
-  public SortedMap<String, Long> fieldHashes(Value encoded) {
-    byte[] bytes = encoded.slice(2, encoded.length() - 2).toBytes();
-    try {
-      return new Nesting(true)
-          .run(
-              factory -> {
-                SortedMap<String, Long> hashes = new TreeMap<>();
-                try (JsonParser in = factory.createParser(bytes)) {
-                  if (in.nextToken() != JsonToken.START_OBJECT) {
-                    hashes.put(stateName, hash(bytes, 0, bytes.length));
-                    return hashes;
-                  }
-                  while (in.nextToken() == JsonToken.FIELD_NAME) {
-                    String name = stateName + "." + in.currentName();
-                    long from = in.currentLocation().getByteOffset();
-                    in.nextToken();
-                    in.skipChildren().finishToken();
-                    hashes.put(name, hash(bytes, from, in.currentLocation().getByteOffset()));
-                  }
-                }
-                return hashes;
-              });
+  public SortedMap<String, Long> fieldHashes(InputStream encoded) {
+    JsonFactory factory = Nesting.factory(Integer.MAX_VALUE); // Copying needs no stack.
+    SortedMap<String, Long> hashes = new TreeMap<>();
+    try (JsonParser in = factory.createParser(afterHeader(encoded))) {
+      if (in.nextToken() != JsonToken.START_OBJECT) {
+        hashes.put(stateName, hash(in, factory));
+        return hashes;
+      }
+      while (in.nextToken() == JsonToken.FIELD_NAME) {
+        String name = stateName + "." + in.currentName();
+        in.nextToken();
+        hashes.put(name, hash(in, factory));
+      }
+      return hashes;
     } catch (IOException e) {
       throw new IllegalArgumentException("the state is malformed", e);
     }
@@ -391,17 +422,20 @@ public final class Schema {
 
   /** A field in which two encoded states differ. */
   public String difference(Value one, Value other) {
-    Map<String, Long> first = fieldHashes(one);
-    Map<String, Long> second = fieldHashes(other);
+    Map<String, Long> first = fieldHashes(new ByteArrayInputStream(one.toBytes()));
+    Map<String, Long> second = fieldHashes(new ByteArrayInputStream(other.toBytes()));
     return Stream.concat(first.keySet().stream(), second.keySet().stream())
         .filter(name -> !Objects.equals(first.get(name), second.get(name)))
         .findFirst()
         .orElse(stateName);
   }
 
-  private static long hash(byte[] bytes, long from, long to) {
+  private static long hash(JsonParser in, JsonFactory factory) throws IOException {
     CRC32C crc = new CRC32C();
-    crc.update(bytes, (int) from, (int) (to - from));
+    try (JsonGenerator out =
+        factory.createGenerator(new CheckedOutputStream(OutputStream.nullOutputStream(), crc))) {
+      out.copyCurrentStructure(in);
+    }
     return crc.getValue();
   }
 }

@@ -13,6 +13,9 @@ import org.remora.memory.ValueWriter;
 final class Frame {
   private static final Value HEADER = Value.of(new byte[] {(byte) 0x82, 2, (byte) 0x82, 0x5a});
 
+  /** So many bytes of a snapshot are enough for {@link #prefixBytes}. */
+  static final int SIZE_BYTES = HEADER.length() + Integer.BYTES;
+
   /** Whether the log has had a {@link Control#BEGIN}. */
   boolean begun;
 
@@ -121,6 +124,13 @@ final class Frame {
   static Value stateOf(Value snapshot) {
     int from = isFramed(snapshot) ? HEADER.length() + ValueWriter.sizeOf(bytesOf(snapshot)) : 0;
     return snapshot.slice(from, snapshot.length() - from);
+  }
+
+  /** The size of the {@link #prefix} of a snapshot that begins with these bytes. */
+  static long prefixBytes(Value start) {
+    return isFramed(start) && start.length() >= SIZE_BYTES
+        ? (long) SIZE_BYTES + new ValueReader(start.slice(HEADER.length(), Integer.BYTES)).takeInt()
+        : 0;
   }
 
   private static boolean isFramed(Value snapshot) {

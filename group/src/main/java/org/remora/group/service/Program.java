@@ -1,11 +1,13 @@
 package org.remora.group.service;
 
+import java.io.InputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.remora.group.Context;
 import org.remora.group.Service;
 import org.remora.group.codec.Schema;
@@ -46,11 +48,19 @@ public record Program(
                 field.getDeclaringClass().getSimpleName()
                     + "."
                     + field.getName()
-                    + " is transient, so a restart loses its value. Rebuild it with Service.afterRestore");
+                    + " is transient, so a restart loses its value. Rebuild it with"
+                    + " Service.afterRestore");
   }
 
   Object restore(Value bytes) {
-    Object state = schema.restore(bytes);
+    return rebuilt(schema.restore(bytes));
+  }
+
+  Object restore(Supplier<InputStream> source) {
+    return rebuilt(schema.restore(source));
+  }
+
+  private Object rebuilt(Object state) {
     afterRestore.forEach(hook -> hook.accept(state));
     return state;
   }

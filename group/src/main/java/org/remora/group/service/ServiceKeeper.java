@@ -383,7 +383,8 @@ public final class ServiceKeeper implements AutoCloseable {
       fail(machine.failedSwitch);
     } else if (mustRestore && !founds && !hasBackup) {
       fail(
-          "the backup was not restored, because the group has other data. Start this member without the backup, or restore it into a new group");
+          "the backup was not restored, because the group has other data. Start this member without"
+              + " the backup, or restore it into a new group");
     }
     return !isStopped;
   }
@@ -430,7 +431,8 @@ public final class ServiceKeeper implements AutoCloseable {
         || isComparing
         || !machine.trouble().isEmpty()) {
       comparedAt = now;
-    } else if (now - comparedAt >= COMPARE_NANOS + COMPARE_NANOS_PER_BYTE * machine.stateBytes) {
+    } else if (now - comparedAt
+        >= COMPARE_NANOS + COMPARE_NANOS_PER_BYTE * machine.snapshots.bytes) {
       isComparing = true;
       after(
           log.append(Control.of(Control.COMPARE, log.process()).toValue()),
@@ -451,7 +453,8 @@ public final class ServiceKeeper implements AutoCloseable {
     Ballot.Kind wanted = voter == null ? null : voter.wanted();
     boolean needsFounding = !frame.founded && machine.program.needsAgreement();
     if (machine.isRestoring()) {
-      return "the group is restoring a backup. If the member that has it is down, start it or remove it";
+      return "the group is restoring a backup. If the member that has it is down, start it or"
+                 + " remove it";
     }
     if (wanted == Ballot.Kind.RESTORE) {
       return "too few replicas have the same backup and program";

@@ -1,14 +1,12 @@
 package org.remora.group.service;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.function.Supplier;
-import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import org.remora.crash.log.CheckedMachine;
@@ -19,12 +17,13 @@ import org.remora.group.codec.Codec;
 import org.remora.group.codec.Schema;
 import org.remora.group.codec.Shape;
 import org.remora.log.Origin;
+import org.remora.log.internal.PausingMachine;
 import org.remora.log.internal.Thrown;
+import org.remora.memory.Archive;
 import org.remora.memory.MalformedValueException;
 import org.remora.memory.ProcessSet;
 import org.remora.memory.Value;
 import org.remora.memory.ValueReader;
-import org.remora.memory.disk.StateFile;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,7 +31,7 @@ import org.slf4j.LoggerFactory;
  * The state machine of a service. It stops its replica by a {@link LinkageError}, which both logs
  * take as a fault of this program, and not as the result of a command.
  */
-public final class ServiceMachine implements CheckedMachine {
+public final class ServiceMachine implements CheckedMachine, PausingMachine {
   private static final Logger LOG = LoggerFactory.getLogger(Service.class);
 
   /** How many of the first commands of each class are followed by a test of the state. */
@@ -49,9 +48,11 @@ public final class ServiceMachine implements CheckedMachine {
   final Program program;
   Frame frame = new Frame();
   volatile Agreed agreed;
-  private Object state;
+  private final StateHolder state;
 
   // The other fields are not replicated.
+
+  final Snapshots snapshots;
 
   /** The number of replicas of a Byzantine log; otherwise 0. */
   int replicas;
@@ -77,14 +78,10 @@ public final class ServiceMachine implements CheckedMachine {
   Rehearsal.@Nullable Run watcher;
 
   private final Map<String, Integer> uses = new HashMap<>();
-  private boolean hasJoined;
+  boolean hasJoined;
 
   private boolean wantsSnapshot;
   private boolean hasWorked;
-  private volatile String unencodable = "";
-
-  /** The size of the newest snapshot. */
-  int stateBytes;
 
   /** A machine in the initial state. */
   public ServiceMachine(Program program) {
@@ -95,8 +92,8 @@ public final class ServiceMachine implements CheckedMachine {
     this.program = program;
     agreed = Agreed.of(program, frame, false);
     // A new replica begins as a restored one does, and shares no object with another one.
-    state = program.restore(program.schema().initial());
-    stateBytes = program.schema().initial().length();
+    state = new StateHolder(program.restore(program.schema().initial()));
+    snapshots = new Snapshots(this, state);
   }
 
   /**
@@ -109,7 +106,7 @@ public final class ServiceMachine implements CheckedMachine {
 
       isUsed = false;
       frame = new Frame().continuing(frame);
-      start = Frame.join(frame.prefix(), agreed.schema().encodeState(state));
+      start = Frame.join(frame.prefix(), agreed.schema().encodeState(state.get()));
       if (watcher != null) {
         watcher.restores(start, frame);
       }
@@ -184,7 +181,7 @@ public final class ServiceMachine implements CheckedMachine {
     Schema.Request request = next(origin, command);
     if (!origin.equals(Origin.TRUSTED)
         && request.value() instanceof Command<?, ?> given
-        && !program.senders().allow(origin, (Command<Object, ?>) given, state)) {
+        && !program.senders().allow(origin, (Command<Object, ?>) given, state.get())) {
       throw new SecurityException(
           "this service does not take this " + request.kind().name() + " from " + origin);
     }
@@ -241,16 +238,16 @@ public final class ServiceMachine implements CheckedMachine {
       CommandContext context = new CommandContext(frame, agreed, origin, frame.version);
       boolean hasSucceeded = false;
       try {
-        result = ((Command.InContext<Object, ?>) command).applyTo(state, context);
+        result = ((Command.InContext<Object, ?>) command).applyTo(state.get(), context);
         hasSucceeded = true;
       } finally {
         context.end(hasSucceeded);
         hasReadTime |= context.hasReadTime;
       }
     } else if (request.value() instanceof Command.WithOrigin<?, ?> command) {
-      result = ((Command.WithOrigin<Object, ?>) command).applyTo(state, origin, index);
+      result = ((Command.WithOrigin<Object, ?>) command).applyTo(state.get(), origin, index);
     } else if (request.value() instanceof Command<?, ?> command) {
-      result = ((Command<Object, ?>) command).applyTo(state);
+      result = ((Command<Object, ?>) command).applyTo(state.get());
     } else {
       throw new IllegalArgumentException(request.kind().name() + " is a query, not a command");
     }
@@ -271,16 +268,16 @@ public final class ServiceMachine implements CheckedMachine {
    */
   private void testState(String name) {
     int used = uses.getOrDefault(name, 0);
-    if (used < TESTS_MAX && stateBytes <= TESTED_BYTES_MAX) {
+    if (used < TESTS_MAX) {
       uses.put(name, used + 1);
       try {
-        var unused = snapshot();
+        snapshots.testIfAtMost(TESTED_BYTES_MAX);
       } catch (IllegalArgumentException lossy) {
         if (!hasJoined || watcher != null) {
           throw new LinkageError("no snapshot after " + name + ": " + lossy.getMessage(), lossy);
         }
         uses.put(name, TESTS_MAX);
-        LOG.error("{}. This was found after a {}", unencodable, name);
+        LOG.error("{}. This was found after a {}", snapshots.trouble, name);
       }
     }
   }
@@ -415,10 +412,10 @@ public final class ServiceMachine implements CheckedMachine {
     next.shape = chosen.shape();
     Agreed then = Agreed.of(program, next, replicas > 0);
     next.timers.commands().forEach(program.schema()::decode); // as in restore
-    Object changed = replaces ? program.restore(Frame.stateOf(chosen.snapshot())) : state;
+    Object changed = replaces ? program.restore(Frame.stateOf(chosen.snapshot())) : state.get();
     if (from != next.version) {
       // This also resets the new fields, whose values depend on when each replica was upgraded.
-      changed = replaces ? changed : program.restore(agreed.schema().encodeState(state));
+      changed = replaces ? changed : program.restore(agreed.schema().encodeState(state.get()));
       for (var step : program.migrations().subMap(from, false, next.version, true).entrySet()) {
         next.position++;
         CommandContext context = new CommandContext(next, then, Origin.TRUSTED, step.getKey());
@@ -429,17 +426,18 @@ public final class ServiceMachine implements CheckedMachine {
     }
     Object migrated = changed;
     return () -> {
-      state = migrated;
+      state.set(migrated);
       frame = next;
       agreed = then;
-      stateBytes = Math.max(stateBytes, chosen.snapshot().length());
+      snapshots.bytes = Math.max(snapshots.bytes, chosen.snapshot().length());
     };
   }
 
   /** Whether the state and the timers are those of {@link #start}. */
   boolean isAsAtStart() {
     try {
-      return encodeState().equals(Frame.stateOf(start))
+      Value first = Frame.stateOf(start);
+      return first.equals(snapshots.small(first.length(), first.length()))
           && frame.timers.encode().equals(Frame.of(start).timers.encode());
     } catch (IllegalArgumentException reportedAsTrouble) {
       return false;
@@ -467,7 +465,9 @@ public final class ServiceMachine implements CheckedMachine {
     Schema.Request request = agreed.schema().decode(question);
     if (request.value() instanceof Query<?, ?> query) {
       return result(
-          request, ((Query<Object, ?>) query).answer(state), ": its answer cannot be encoded: ");
+          request,
+          ((Query<Object, ?>) query).answer(state.get()),
+          ": its answer cannot be encoded: ");
     }
     throw new IllegalArgumentException(request.kind().name() + " is a command, not a query");
   }
@@ -482,73 +482,28 @@ public final class ServiceMachine implements CheckedMachine {
 
   @Override
   public Value snapshot() {
-    return capture().next();
+    return snapshots.whole();
   }
 
-  /** Encodes the state now. The thread that takes the part tests it, not the event loop. */
   @Override
   public Iterator<Value> capture() {
-    Value prefix = frame.prefix();
-    Value bytes = encodeState();
-    Schema schema = agreed.schema();
-    stateBytes = prefix.length() + bytes.length();
-    return Stream.of(bytes)
-        .map(all -> Frame.join(prefix, noting(() -> schema.tested(all))))
-        .iterator();
-  }
-
-  private Value encodeState() {
-    return noting(() -> agreed.schema().encodeState(state));
-  }
-
-  private Value noting(Supplier<Value> encoding) {
-    try {
-      Value bytes = encoding.get();
-      unencodable = "";
-      return bytes;
-    } catch (IllegalArgumentException lossy) {
-      unencodable = "the state cannot be saved: " + lossy.getMessage();
-      throw lossy;
-    }
+    return snapshots.capture();
   }
 
   @Override
   public void restore(Value snapshot) {
-    Frame next = Frame.of(snapshot);
-    Value bytes = Frame.stateOf(snapshot);
-    Agreed then;
-    try {
-      then =
-          next.version == frame.version && next.shape.equals(frame.shape)
-              ? agreed
-              : Agreed.of(program, next, replicas > 0);
-    } catch (LinkageError newer) {
-      throw new IllegalArgumentException(newer.getMessage(), newer);
-    }
-    Object restored = program.restore(bytes);
-    if (next.hasShape() && !then.isOwn()) {
-      // A timer that this program cannot read would fail at upgraded members only, and be lost.
-      next.timers.commands().forEach(program.schema()::decode);
-      Value again = next.version < program.version() ? then.schema().encodeState(restored) : bytes;
-      if (!again.equals(bytes)) {
-        throw new IllegalArgumentException(
-            "this program would change "
-                + then.schema().difference(bytes, again)
-                + " before its migration. Keep the types, the order of enum constants and the names of comparators, and finish the previous upgrade first");
-      }
-    }
-    if (watcher != null && hasJoined) {
-      watcher.restores(snapshot, next);
-    }
-    state = restored;
-    frame = next;
-    agreed = then;
-    stateBytes = snapshot.length();
-    isUsed = true;
-    if (!hasJoined) {
-      backup = Control.hash(snapshot);
-    }
-    listener.run();
+    restore(List.of(snapshot).iterator());
+  }
+
+  @Override
+  public void restore(Iterator<Value> parts) {
+    restoreSoon(parts);
+    awaitPause();
+  }
+
+  @Override
+  public void restoreSoon(Iterator<Value> parts) {
+    snapshots.restore(parts);
   }
 
   /**
@@ -557,15 +512,39 @@ public final class ServiceMachine implements CheckedMachine {
    * @throws IOException if the file is damaged, or no backup of this service
    */
   public void restore(Path backupFile) throws IOException {
-    StateFile file = StateFile.open(backupFile);
-    file.check();
-    try (StateFile.Parts parts = file.parts()) {
-      restore(parts);
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
-    } catch (RuntimeException e) {
-      throw new IOException(backupFile + " is not a backup of this service: " + e.getMessage(), e);
+    snapshots.restore(backupFile);
+  }
+
+  /** Takes the frame of a snapshot. The snapshot is whole if this machine has not joined yet. */
+  void restored(Frame next, Agreed then, Value snapshot) {
+    frame = next;
+    agreed = then;
+    isUsed = true;
+    if (!hasJoined) {
+      backup = Control.hash(snapshot);
     }
+    listener.run();
+  }
+
+  @Override
+  public void allowPauses(Archive archive, Runnable ended) {
+    snapshots.isStreamed = true;
+    state.runJobsOn(archive, ended);
+  }
+
+  @Override
+  public boolean isPaused() {
+    return state.isLent();
+  }
+
+  @Override
+  public void awaitPause() {
+    snapshots.awaitLoaded();
+  }
+
+  @Override
+  public long pausedBytes() {
+    return snapshots.isLarge ? snapshots.bytes : 0;
   }
 
   @Override
@@ -582,11 +561,7 @@ public final class ServiceMachine implements CheckedMachine {
 
   @Override
   public SortedMap<String, Long> fieldHashes(Iterator<Value> parts) {
-    Value snapshot = parts.next();
-    SortedMap<String, Long> hashes = program.schema().fieldHashes(Frame.stateOf(snapshot));
-    hashes.put(
-        "(timers)", new ValueReader(Control.hash(Frame.of(snapshot).timers.encode())).takeLong());
-    return hashes;
+    return snapshots.fieldHashes(parts);
   }
 
   @Override
@@ -598,7 +573,7 @@ public final class ServiceMachine implements CheckedMachine {
 
   @Override
   public String trouble() {
-    return failedSwitch.isEmpty() ? unencodable : failedSwitch;
+    return failedSwitch.isEmpty() ? snapshots.trouble : failedSwitch;
   }
 
   @Override

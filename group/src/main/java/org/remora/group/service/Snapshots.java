@@ -1,0 +1,334 @@
+package org.remora.group.service;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.lang.ref.Cleaner;
+import java.lang.ref.Reference;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedOutputStream;
+import org.jspecify.annotations.Nullable;
+import org.remora.group.codec.Schema;
+import org.remora.log.internal.Thrown;
+import org.remora.memory.Value;
+import org.remora.memory.ValueReader;
+import org.remora.memory.ValueWriter;
+import org.remora.memory.disk.StateFile;
+import org.remora.memory.platform.Platform;
+
+/**
+ * Writes and reads the snapshots of a {@link ServiceMachine}: the bytes of its {@link Frame}, and
+ * then those of the application's state. A small state is coded at once. A large one is streamed
+ * through a {@link Spool} by a job of the {@link StateHolder}. Both ways give the same bytes.
+ */
+final class Snapshots {
+  /** The limits of a small state. Its encoding takes a few milliseconds. */
+  private static final int SMALL_BYTES = 1 << 20;
+
+  private static final int SMALL_ITEMS = 1 << 15;
+
+  private final ServiceMachine machine;
+  private final StateHolder holder;
+  private final Platform platform = Platform.current();
+
+  /** Whether the log takes all parts for one sequence of bytes. Otherwise there is one part. */
+  boolean isStreamed;
+
+  /** The size of the newest snapshot, and whether it was large. */
+  volatile long bytes;
+
+  volatile boolean isLarge;
+
+  /** Why the newest snapshot has failed; else empty. */
+  volatile String trouble = "";
+
+  /** Frees the files of snapshots that were not read to their end. Its thread starts on demand. */
+  private static final class Abandoned {
+    static final Cleaner CLEANER = Cleaner.create();
+  }
+
+  Snapshots(ServiceMachine machine, StateHolder holder) {
+    this.machine = machine;
+    this.holder = holder;
+    bytes = machine.program.schema().initial().length();
+  }
+
+  // ---- Writing.
+
+  /** The tested snapshot in one piece. */
+  Value whole() {
+    return inOnePart(encoded()).next();
+  }
+
+  private Value encoded() {
+    return noting(() -> machine.agreed.schema().encodeState(holder.get()));
+  }
+
+  /** Takes and tests a snapshot, unless the state has more bytes. */
+  void testIfAtMost(int bytesMax) {
+    Value state = bytes > bytesMax ? null : small(bytesMax, SMALL_ITEMS);
+    if (state != null) {
+      var unused = inOnePart(state).next();
+    }
+  }
+
+  /** The bytes of the application's state; null if it is larger. */
+  @Nullable Value small(int bytesMax, long itemsMax) {
+    return noting(() -> machine.agreed.schema().encodeSmallState(holder.get(), bytesMax, itemsMax));
+  }
+
+  /** The thread that takes the parts tests the state, not the event loop. */
+  Iterator<Value> capture() {
+    if (!isStreamed) {
+      return inOnePart(encoded());
+    }
+    Value state =
+        holder.isLent() || bytes > 2 * SMALL_BYTES ? null : small(SMALL_BYTES, SMALL_ITEMS);
+    isLarge = state == null;
+    return state == null ? new Streamed() : inOnePart(state);
+  }
+
+  private Iterator<Value> inOnePart(Value state) {
+    Value prefix = machine.frame.prefix();
+    Schema schema = machine.agreed.schema();
+    bytes = (long) prefix.length() + state.length();
+    return Stream.of(state)
+        .map(all -> Frame.join(prefix, noting(() -> tested(schema, all))))
+        .iterator();
+  }
+
+  private static Value tested(Schema schema, Value state) {
+    if (state.length() <= SMALL_BYTES) {
+      return schema.tested(state);
+    }
+    schema.test(() -> new PartsInput(state, Collections.emptyIterator()));
+    return state;
+  }
+
+  /** The parts of a large snapshot. Only the encoding needs the state, so no reader prolongs it. */
+  private final class Streamed implements Iterator<Value> {
+    private final Schema schema = machine.agreed.schema();
+    private final Spool spool = holder.newSpool();
+    private final Iterator<Value> parts = spool.parts();
+    private Value prefix = machine.frame.prefix();
+    private volatile boolean isWritten;
+    private volatile @Nullable Throwable failure;
+
+    Streamed() {
+      int prefixBytes = prefix.length();
+      holder.lend(
+          state -> {
+            noting(() -> schema.encodeState(state, spool::rewrite));
+            bytes = prefixBytes + spool.bytes();
+            isWritten = true;
+          },
+          thrown -> {
+            spool.clear();
+            failure = thrown;
+          });
+      if (!platform.isSimulated()) { // A simulation must not depend on the garbage collector.
+        Abandoned.CLEANER.register(this, spool::clear);
+      }
+    }
+
+    @Override
+    public boolean hasNext() {
+      return !isWritten || prefix.length() > 0 || parts.hasNext();
+    }
+
+    @Override
+    public Value next() {
+      if (!isWritten) {
+        holder.finishJobs();
+      }
+      Throwable thrown = failure;
+      if (thrown != null) {
+        throw thrown instanceof RuntimeException own
+            ? own
+            : new IllegalStateException(Thrown.text(thrown), thrown);
+      }
+      Value part = prefix.length() > 0 ? prefix : parts.next();
+      prefix = Value.EMPTY;
+      // The log drops the commands before a complete snapshot, so the test precedes the last part.
+      if (!parts.hasNext()) {
+        try {
+          noting(() -> schema.test(spool::open));
+        } finally {
+          spool.clear();
+        }
+      }
+      Reference.reachabilityFence(this);
+      return part;
+    }
+  }
+
+  private void noting(Runnable coding) {
+    var unused =
+        noting(
+            () -> {
+              coding.run();
+              return Value.EMPTY;
+            });
+  }
+
+  private <T extends @Nullable Value> T noting(Supplier<T> coding) {
+    try {
+      T result = coding.get();
+      trouble = result == null ? trouble : "";
+      return result;
+    } catch (IllegalArgumentException lossy) {
+      trouble = "the state cannot be saved: " + lossy.getMessage();
+      throw lossy;
+    }
+  }
+
+  // ---- Reading.
+
+  /** Replaces frame and state. A large state may still be loading when this returns. */
+  void restore(Iterator<Value> parts) {
+    // A test's recording and the founding of a group need the snapshot in one piece.
+    boolean needsWhole = machine.watcher != null || !machine.hasJoined;
+    Value head = head(parts, needsWhole ? Integer.MAX_VALUE : SMALL_BYTES);
+    Frame next = Frame.of(head);
+    Agreed then = agreedOn(next);
+    if (next.hasShape() && !then.isOwn()) {
+      // A timer that this program cannot read would fail at upgraded members only, and be lost.
+      next.timers.commands().forEach(machine.program.schema()::decode);
+    }
+    Value first = Frame.stateOf(head);
+    boolean isEarlier = next.hasShape() && next.version < machine.program.version();
+    isLarge = parts.hasNext() || first.length() > SMALL_BYTES;
+    Object small = isLarge ? null : decode(first, then, isEarlier);
+    if (machine.watcher != null && machine.hasJoined) {
+      machine.watcher.restores(head, next);
+    }
+    bytes = head.length();
+    if (small == null) {
+      holder.load(() -> load(first, parts, then, isEarlier));
+    } else {
+      holder.set(small);
+    }
+    machine.restored(next, then, head);
+  }
+
+  /** Joins parts until it has the frame, and more than {@code bytesMin} bytes after it. */
+  private static Value head(Iterator<Value> parts, int bytesMin) {
+    Value head = Value.EMPTY;
+    // The first round finds the size of the frame.
+    for (long wanted = Frame.SIZE_BYTES; head.length() < wanted && parts.hasNext(); ) {
+      List<Value> pieces = new ArrayList<>(head.length() == 0 ? List.of() : List.of(head));
+      long length = head.length();
+      while (length < wanted && parts.hasNext()) {
+        pieces.add(parts.next());
+        length += pieces.get(pieces.size() - 1).length();
+      }
+      head = pieces.get(0);
+      if (pieces.size() > 1) {
+        ValueWriter all = new ValueWriter(Math.toIntExact(length));
+        pieces.forEach(all::putBytes);
+        head = all.toValue();
+      }
+      wanted = Frame.prefixBytes(head) + 1L + bytesMin;
+    }
+    return head;
+  }
+
+  private Agreed agreedOn(Frame next) {
+    try {
+      return next.version == machine.frame.version && next.shape.equals(machine.frame.shape)
+          ? machine.agreed
+          : Agreed.of(machine.program, next, machine.replicas > 0);
+    } catch (LinkageError newer) {
+      throw new IllegalArgumentException(newer.getMessage(), newer);
+    }
+  }
+
+  private Object decode(Value state, Agreed then, boolean isEarlier) {
+    Object restored = machine.program.restore(state);
+    Value again = isEarlier ? then.schema().encodeState(restored) : state;
+    if (!again.equals(state)) {
+      throw changes(then.schema().difference(state, again));
+    }
+    return restored;
+  }
+
+  /** The log gives its parts once, so they are spooled for the passes that a cycle needs. */
+  private Object load(Value first, Iterator<Value> rest, Agreed then, boolean isEarlier) {
+    Spool spool = holder.newSpool();
+    try {
+      Supplier<InputStream> source = () -> new PartsInput(first, spool.parts(rest));
+      Object restored = machine.program.restore(source);
+      bytes += spool.bytes();
+      if (isEarlier) {
+        CRC32C stored = new CRC32C();
+        first.addTo(stored);
+        spool.parts().forEachRemaining(part -> part.addTo(stored));
+        CRC32C again = new CRC32C();
+        then.schema()
+            .encodeState(
+                restored,
+                () -> {
+                  again.reset();
+                  return new CheckedOutputStream(OutputStream.nullOutputStream(), again);
+                });
+        if (again.getValue() != stored.getValue()) {
+          throw changes("the state");
+        }
+      }
+      return restored;
+    } finally {
+      spool.clear();
+    }
+  }
+
+  private static IllegalArgumentException changes(String field) {
+    return new IllegalArgumentException(
+        "this program would change "
+            + field
+            + " before its migration. Keep the types, the order of enum constants and the names of"
+            + " comparators, and finish the previous upgrade first");
+  }
+
+  /** As {@link ServiceMachine#restore(Path)}. */
+  void restore(Path backupFile) throws IOException {
+    StateFile file = StateFile.open(backupFile);
+    file.check();
+    try (StateFile.Parts parts = file.parts()) {
+      machine.restore(parts);
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    } catch (RuntimeException e) {
+      throw new IOException(backupFile + " is not a backup of this service: " + e.getMessage(), e);
+    }
+  }
+
+  /** Waits for a load, and throws its failure as that of a small state is thrown. */
+  void awaitLoaded() {
+    try {
+      var unused = holder.get();
+    } catch (LinkageError lost) {
+      if (lost.getCause() instanceof RuntimeException cause) {
+        throw cause;
+      }
+      throw lost;
+    }
+  }
+
+  SortedMap<String, Long> fieldHashes(Iterator<Value> parts) {
+    Value head = head(parts, 0);
+    SortedMap<String, Long> hashes =
+        machine.program.schema().fieldHashes(new PartsInput(Frame.stateOf(head), parts));
+    hashes.put(
+        "(timers)", new ValueReader(Control.hash(Frame.of(head).timers.encode())).takeLong());
+    return hashes;
+  }
+}

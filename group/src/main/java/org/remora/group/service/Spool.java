@@ -1,0 +1,120 @@
+package org.remora.group.service;
+
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.NoSuchElementException;
+import org.remora.memory.Archive;
+import org.remora.memory.Value;
+
+/**
+ * The bytes of a large state in a temporary file, which can be read several times. For one thread
+ * at a time.
+ */
+final class Spool {
+  /** Garbage collectors treat larger arrays as special, and free them late. */
+  static final int PART_BYTES = 256 * 1024;
+
+  /** The heap may stand in for a full disk up to this size. */
+  private static final long SPILLED_BYTES_MAX = 8 << 20;
+
+  private final Archive archive;
+  private Archive.Staging room = Archive.Staging.inMemory();
+  private int count;
+  private long bytes;
+
+  Spool(Archive archive) {
+    this.archive = archive;
+  }
+
+  /** Discards the contents, and returns a stream for new ones. They are whole once it is closed. */
+  OutputStream rewrite() {
+    clear();
+    return new OutputStream() {
+      private final ByteBuffer part = ByteBuffer.allocate(PART_BYTES);
+
+      @Override
+      public void write(int oneByte) {
+        write(new byte[] {(byte) oneByte}, 0, 1);
+      }
+
+      @Override
+      public void write(byte[] source, int from, int length) {
+        for (int done = 0; done < length; ) {
+          int taken = Math.min(length - done, part.remaining());
+          part.put(source, from + done, taken);
+          done += taken;
+          if (!part.hasRemaining()) {
+            close();
+          }
+        }
+      }
+
+      @Override
+      public void close() {
+        if (part.position() > 0) {
+          add(Value.copyOf(part, 0, part.position()));
+          part.clear();
+        }
+        if (room.spilledBytes() > SPILLED_BYTES_MAX) {
+          throw new IllegalArgumentException("the disk is full or has failed");
+        }
+      }
+    };
+  }
+
+  private void add(Value part) {
+    if (count == 0) {
+      room = archive.stage();
+    }
+    room.add(part);
+    count++;
+    bytes += part.length();
+  }
+
+  long bytes() {
+    return bytes;
+  }
+
+  /** The stored parts. */
+  Iterator<Value> parts() {
+    return parts(Collections.emptyIterator());
+  }
+
+  /** The stored parts, and then those of a source, which are stored on their way. */
+  Iterator<Value> parts(Iterator<Value> source) {
+    return new Iterator<>() {
+      private int next;
+
+      @Override
+      public boolean hasNext() {
+        return next < count || source.hasNext();
+      }
+
+      @Override
+      public Value next() {
+        if (next++ < count) {
+          return room.part(next - 1);
+        } else if (!source.hasNext()) {
+          throw new NoSuchElementException();
+        }
+        Value part = source.next();
+        add(part);
+        return part;
+      }
+    };
+  }
+
+  InputStream open() {
+    return new PartsInput(Value.EMPTY, parts());
+  }
+
+  /** Frees the file. */
+  void clear() {
+    room.close();
+    count = 0;
+    bytes = 0;
+  }
+}
