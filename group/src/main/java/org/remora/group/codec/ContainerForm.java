@@ -5,10 +5,8 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.SerializerProvider;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -27,7 +25,6 @@ import java.util.Spliterator;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.PriorityBlockingQueue;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -206,9 +203,6 @@ final class ContainerForm implements Form {
         || items.spliterator().hasCharacteristics(Spliterator.ORDERED);
   }
 
-  @SuppressWarnings("ArrayRecordComponent") // Nothing calls its equals.
-  private record Keyed(byte[] bytes, Object item) {}
-
   /** The elements or entries of a hash table, in an order that is the same at all replicas. */
   private List<?> sorted(Object table, Collection<?> items, Output out, SerializerProvider provider)
       throws IOException {
@@ -216,23 +210,21 @@ final class ContainerForm implements Form {
     if (known != null) {
       return known;
     }
-    List<Keyed> byBytes = new ArrayList<>(items.size());
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    for (Object item : items) {
-      bytes.reset();
-      try (Output key = new Output(out, bytes)) {
+    Object[] unsorted = items.toArray();
+    KeyOrder order = new KeyOrder(unsorted.length);
+    try (Output key = new Output(out, order)) {
+      for (Object item : unsorted) {
         keys.write(keyOf(item), key, provider);
         if (values != null && out.ranks != null) {
           // Immutable keys have no rank, and may still tie. Entries that tie are interchangeable.
           values.write(((Map.Entry<?, ?>) item).getValue(), key, provider);
         }
+        key.endKey();
+        order.endKey();
       }
-      byBytes.add(new Keyed(bytes.toByteArray(), item));
     }
-    byBytes.sort((one, other) -> Arrays.compareUnsigned(one.bytes, other.bytes));
-    if (out.ranks == null
-        && IntStream.range(1, byBytes.size())
-            .anyMatch(i -> Arrays.equals(byBytes.get(i - 1).bytes, byBytes.get(i).bytes))) {
+    List<?> sorted = order.sort(unsorted);
+    if (out.ranks == null && order.hasTie) {
       if (fixed == null) {
         throw new Survey.Needed();
       }
@@ -243,7 +235,6 @@ final class ContainerForm implements Form {
                 + " LinkedHashMap or LinkedHashSet");
       }
     }
-    List<?> sorted = byBytes.stream().map(Keyed::item).toList();
     out.sorted().put(table, sorted);
     return sorted;
   }

@@ -69,7 +69,7 @@ final class Detached {
    * Refuses a view of one of the mutable objects of the state. Lists and EnumSets are changed for a
    * moment, to see where the change shows.
    */
-  void check(Set<Object> objects) {
+  void check(List<Object> objects) {
     for (Object object : objects) {
       refuseIf(object instanceof HashMap<?, ?> map && copies.containsKey(map.keySet()), "keySet");
     }
@@ -85,7 +85,7 @@ final class Detached {
     }
   }
 
-  private void checkRanges(Set<Object> objects) {
+  private void checkRanges(List<Object> objects) {
     Object marker = new Object();
     try {
       for (List<Object> range : ranges.keySet()) {
@@ -119,7 +119,8 @@ final class Detached {
       throw new IllegalArgumentException(
           "a "
               + view
-              + " and its backing collection are both in the state; copy the view, or create it where it is used");
+              + " and its backing collection are both in the state; copy the view, or create it"
+              + " where it is used");
     }
   }
 }

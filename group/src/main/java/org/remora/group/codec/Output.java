@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /** The generator of one encoding, with the objects that the encoding has met. */
 final class Output extends JsonGeneratorDelegate {
   /** The number of each mutable object that was begun; negative until it has ended. */
-  final IdentityHashMap<Object, Integer> numbers = new IdentityHashMap<>(2);
+  ObjectNumbers numbers = new ObjectNumbers();
 
   /** How many objects were written, the immutable ones included. */
   int count;
@@ -88,7 +88,7 @@ final class Output extends JsonGeneratorDelegate {
     depth = 0;
   }
 
-  /** An output for a key that is encoded only to sort it. */
+  /** An output for keys that are encoded only to sort them. */
   Output(Output outer, OutputStream bytes) throws IOException {
     super(outer.factory.createGenerator(bytes), false);
     factory = outer.factory;
@@ -104,6 +104,14 @@ final class Output extends JsonGeneratorDelegate {
     // The new generator counts from 0, but runs on the same stack.
     depth = outer.depth + outer.getOutputContext().getNestingDepth() + 1;
     factory.streamWriteConstraints().validateNestingDepth(depth);
+  }
+
+  /** Passes on the bytes of a key. The objects of the next one are numbered anew. */
+  void endKey() throws IOException {
+    flush();
+    numbers = numbers.isEmpty() ? numbers : new ObjectNumbers();
+    count = 0;
+    begun = 0;
   }
 
   /** Counts the elements of a collection, before any work on them. Sorting writes no bytes. */
@@ -134,7 +142,7 @@ final class Output extends JsonGeneratorDelegate {
   /** Tests the detached views, once the whole state was written. */
   void checkDetached() {
     if ((first == null ? this : first).detached != null) {
-      detached().check(numbers.keySet());
+      detached().check(numbers.objects());
     }
   }
 

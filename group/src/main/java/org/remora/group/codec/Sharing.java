@@ -133,9 +133,12 @@ final class Sharing {
           out.survey.end(out);
         }
       } else {
-        Integer number = (out.sorting && out.ranks != null ? out.ranks : out.numbers).get(value);
-        if (number != null && (number >= 0 || !out.sorting)) {
-          out.writeNumber(number.intValue());
+        int number =
+            out.sorting && out.ranks != null
+                ? out.ranks.getOrDefault(value, ObjectNumbers.NONE)
+                : out.numbers.get(value);
+        if (number != ObjectNumbers.NONE && (number >= 0 || !out.sorting)) {
+          out.writeNumber(number);
           return;
         }
         // Each key is numbered anew while it is sorted, so a cycle through keys would never end.

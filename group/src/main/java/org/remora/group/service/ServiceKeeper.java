@@ -454,7 +454,7 @@ public final class ServiceKeeper implements AutoCloseable {
     boolean needsFounding = !frame.founded && machine.program.needsAgreement();
     if (machine.isRestoring()) {
       return "the group is restoring a backup. If the member that has it is down, start it or"
-                 + " remove it";
+          + " remove it";
     }
     if (wanted == Ballot.Kind.RESTORE) {
       return "too few replicas have the same backup and program";

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.remora.group.codec.Graphs.SEED;
 
+import java.io.ByteArrayInputStream;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -12,6 +13,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 import org.junit.jupiter.api.Test;
@@ -40,6 +43,7 @@ class GraphPropertiesTest {
             .isEqualTo(Graphs.change(steady, 4 * seed + round, 20));
         Value bytes = WORLDS.encode(Value.EMPTY, steady);
         assertThat(WORLDS.encode(Value.EMPTY, restored)).as("seed %d", seed).isEqualTo(bytes);
+        WORLDS.decodeAndDiscard(() -> new ByteArrayInputStream(bytes.toBytes()));
         restored = (World) WORLDS.decode(bytes);
         assertThat(WORLDS.encode(Value.EMPTY, restored)).as("seed %d", seed).isEqualTo(bytes);
       }
@@ -121,6 +125,37 @@ class GraphPropertiesTest {
               () -> CODECS.message(Types.of(Team.class), "Team").encode(Value.EMPTY, team))
           .hasMessageStartingWith("Team.players.team: the references form a cycle");
     }
+  }
+
+  record Squad(List<Team> teams, TreeSet<String> names, int size) {
+    Squad {
+      if (teams.size() != size || names.size() != size) {
+        throw new IllegalArgumentException("incomplete");
+      }
+    }
+  }
+
+  @Test
+  void aTestInBatchesFindsBrokenElementsAndBlamesNoGap() {
+    Player shared = new Player();
+    List<Team> teams = new ArrayList<>();
+    TreeSet<String> names = new TreeSet<>();
+    IntStream.range(0, 20_000)
+        .forEach(
+            i -> {
+              teams.add(new Team(List.of(i % 2 == 0 ? shared : new Player()), i));
+              names.add("name " + i);
+            });
+    Squad squad = new Squad(teams, names, teams.size());
+    Codec squads = CODECS.state(Types.of(Squad.class));
+    Runnable test =
+        () -> {
+          byte[] bytes = squads.encode(Value.EMPTY, squad).toBytes();
+          squads.decodeAndDiscard(() -> new ByteArrayInputStream(bytes));
+        };
+    test.run();
+    teams.get(15_001).players.get(0).zone = null;
+    assertThatThrownBy(test::run).hasMessageStartingWith("Squad.teams");
   }
 
   record Loop(Set<Loop> first, Set<Loop> second) {}

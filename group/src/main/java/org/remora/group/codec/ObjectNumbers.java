@@ -1,0 +1,66 @@
+package org.remora.group.codec;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A number for each object, by identity. It has no object for each entry: the garbage collector
+ * would copy millions of them while the event loop stands still.
+ */
+final class ObjectNumbers {
+  static final int NONE = Integer.MIN_VALUE;
+
+  private @Nullable Object[] objects = new Object[4];
+  private int[] numbers = new int[objects.length];
+  private int size;
+
+  @SuppressWarnings("ReferenceEquality") // Identity is the point.
+  private int placeOf(Object object) {
+    int mask = objects.length - 1;
+    int place = System.identityHashCode(object) * 0x9e3779b9 >>> Integer.numberOfLeadingZeros(mask);
+    while (objects[place] != null && objects[place] != object) {
+      place = (place + 1) & mask;
+    }
+    return place;
+  }
+
+  int get(Object object) {
+    int place = placeOf(object);
+    return objects[place] == null ? NONE : numbers[place];
+  }
+
+  void put(Object object, int number) {
+    int place = placeOf(object);
+    size += objects[place] == null ? 1 : 0;
+    objects[place] = object;
+    numbers[place] = number;
+    if (3L * size > 2L * objects.length) {
+      grow();
+    }
+  }
+
+  private void grow() {
+    @Nullable Object[] former = objects;
+    int[] formerNumbers = numbers;
+    objects = new Object[2 * former.length];
+    numbers = new int[objects.length];
+    size = 0;
+    for (int i = 0; i < former.length; i++) {
+      Object object = former[i];
+      if (object != null) {
+        put(object, formerNumbers[i]);
+      }
+    }
+  }
+
+  boolean isEmpty() {
+    return size == 0;
+  }
+
+  /** All objects, in no order. */
+  List<Object> objects() {
+    return Arrays.stream(objects).filter(Objects::nonNull).map(Objects::requireNonNull).toList();
+  }
+}
